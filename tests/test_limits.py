@@ -17,6 +17,7 @@ from clusckpt.importers.hives import reg_text
 from clusckpt.importers.logs import collector
 from clusckpt.importers.powershell import clixml
 from clusckpt.oracle import candidates, clock_skew
+from clusckpt.oracle.missing import backtracking, exhaustive
 from clusckpt.oracle.replay import MAX_VIOLATIONS
 from clusckpt.testkit.systems import rpc
 from clusckpt_proofs.queries import bounded
@@ -40,7 +41,9 @@ LIMITS = {
     "Levels in a key path (Windows allows 512)": names.MAX_LEVELS,
     "Bytes in one adapter message": rpc.MAX_LINE_BYTES,
     "Possible states": candidates.MAX_CANDIDATES,
-    "Lines whose order is unknown because of clock skew": clock_skew.MAX_WINDOW_LINES,
+    "Steps in the search of all orders within the clock skew": clock_skew.MAX_ORDER_STEPS,
+    "Steps in one search for missing events": backtracking.MAX_BACKTRACKING_STEPS,
+    "Steps in one exhaustive search for missing events": exhaustive.MAX_EXHAUSTIVE_STEPS,
     "Violations in one trace": MAX_VIOLATIONS,
     "Trace lines that `explain` searches": traces.MAX_LINES,
     "Characters of free text for `explain`": free_text.MAX_LENGTH,

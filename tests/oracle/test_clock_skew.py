@@ -4,8 +4,6 @@ import pytest
 
 from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.oracle import Report, VerdictKind, clock_skew, replay
-from clusckpt.oracle.clock_skew import apply_in_every_order
-from clusckpt.oracle.replay import Follower
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -80,22 +78,49 @@ def test_what_fits_in_no_order_is_a_violation() -> None:
     assert report.kind is VerdictKind.VIOLATES
 
 
-def test_too_many_orders_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
-    """More lines in no known order than are tried leave it open, and the report says so."""
-    monkeypatch.setitem(Follower.follow.__globals__, "MAX_WINDOW_LINES", 1)
-    report = _replayed(2.0, (MOVE, 10.0, "N2"), (WRITE, 11.0, "N1"))
+@pytest.mark.parametrize("limit", ["MAX_ORDER_STEPS", "MAX_CANDIDATES"])
+def test_a_search_that_is_cut_short_is_undecided(monkeypatch, limit):
+    """Past a limit, a later line is no violation: an order that was not tried may explain it."""
+    header = Header(TRACE_FORMAT, CLUSTER, skew=2.0)
+    lines = [
+        TraceLine(2, OnlineClusterResource("A"), 0, None, 0.0, "N1"),
+        TraceLine(3, MOVE, 0, None, 10.0, "N2"),
+        TraceLine(4, WRITE, 0, None, 11.0, "N1"),
+        TraceLine(5, OnlineClusterResource("A"), None, SEEN, 20.0, "N1"),
+    ]
+    assert replay(header, lines, MSCS_PAGE_RULES).kind is VerdictKind.CONFORMS
+
+    monkeypatch.setattr(clock_skew, limit, 0)
+    monkeypatch.setattr(clock_skew, "SAMPLE_PREFIXES", 1)
+    report = replay(header, lines, MSCS_PAGE_RULES)
 
     assert report.kind is VerdictKind.UNDECIDED
     assert "reduce the skew in the header" in report.decisive
 
 
-def test_too_many_states_between_orders_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Where the orders leave more states than are followed it is open, and nothing is raised."""
-    monkeypatch.setitem(apply_in_every_order.__globals__, "MAX_CANDIDATES", 0)
-    report = _replayed(2.0, (MOVE, 10.0, "N2"), (WRITE, 11.0, "N1"))
+def test_logs_may_be_concatenated():
+    """The last line of the file belongs before lines that are far apart from each other."""
+    other = RegSetValueEx("N2", KEY, "w", 1)
+    report = _replayed(2.0, (MOVE, 10.0, "N2"), (other, 50.0, "N2"), (WRITE, 5.0, "N1"))
 
-    assert report.kind is VerdictKind.UNDECIDED
-    assert report.decisive.startswith("too many states ")
+    assert (report.kind, report.order) == (VerdictKind.CONFORMS, ((5, 3, 4),))
+
+
+def test_a_clock_may_step_back():
+    """Timestamps that contradict the order of one clock's lines do not constrain other clocks."""
+    other = RegSetValueEx("N2", KEY, "w", 1)
+    report = _replayed(2.0, (MOVE, 30.0, "N2"), (other, 10.0, "N2"), (WRITE, 20.0, "N1"))
+
+    assert report.kind is VerdictKind.CONFORMS
+
+
+def test_a_long_window_is_searched_completely():
+    """Sixty lines of unknown order have few prefixes if they come from two clocks."""
+    writes = [(RegSetValueEx("N2", KEY, "w", n), 10 + n / 100, "N2") for n in range(58)]
+    wrong = RegSetValueEx("N1", KEY, "v", "third")
+
+    assert _replayed(2.0, (MOVE, 10.0, "N2"), *writes, (WRITE, 11.0, "N1")).explained == 61
+    assert _replayed(2.0, (MOVE, 10.0, "N2"), *writes, (wrong, 11.0, "N1")).violation.line == 3
 
 
 def test_a_line_without_a_moment_stands_where_it_stands() -> None:

@@ -73,9 +73,8 @@ def test_a_move_and_an_online_are_assumed() -> None:
 
 
 def test_what_no_event_explains_is_a_violation() -> None:
-    """A call that returns against the rules stays wrong, whatever else was not logged."""
-    every: tuple[Missing, ...] = ("registry", "lifecycle", "ownership")
-    report = _replayed(every, ONLINE, (OfflineClusterResource("A"), 5, None))
+    """No write makes an offline request fail. Unlogged crashes of all nodes would."""
+    report = _replayed(("registry",), ONLINE, (OfflineClusterResource("A"), 5, None))
 
     assert report.kind is VerdictKind.VIOLATES
     assert report.assumed == ()

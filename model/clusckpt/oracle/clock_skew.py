@@ -5,103 +5,238 @@ order of two lines from different clocks is known only if they are further apart
 line without a timestamp keeps its position in the file.
 
 A window is a run of lines whose order is not fully known. Only the resulting states matter, so the
-search enumerates the subsets of a window's lines that may have happened, not their permutations.
+search enumerates how many lines of each clock may have happened, not their permutations.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
-from typing import Final
+from collections import defaultdict
+from collections.abc import Container, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import accumulate, groupby
+from typing import Final, Generic
 
-from clusckpt.oracle.candidates import MAX_CANDIDATES, NoLikelyState, TooManyCandidates
+from clusckpt.oracle.candidates import MAX_CANDIDATES, NoLikelyState
 from clusckpt.oracle.state_set import States
 from clusckpt_spec.formats.trace import TraceLine
 
-MAX_WINDOW_LINES: Final = 12
-"""The most lines in one window. With more, the verdict is undecided."""
+MAX_ORDER_STEPS: Final = 10_000
+"""The most lines that are applied in the search of all orders of one window."""
+
+SAMPLE_PREFIXES: Final = 8
+"""Beyond a limit, the search continues with this many prefixes, those nearest to file order."""
+
+_ROUNDING: Final = 1e-6
+"""A margin in seconds, so that two times exactly `skew` apart stay unordered as floats."""
 
 Window = tuple[TraceLine, ...]
+
+Prefix = tuple[int, ...]
+"""The lines that have happened, as the number of lines of each clock."""
+
+
+def _is_timed(line: TraceLine) -> bool:
+    return line.at is not None and line.clock is not None
+
+
+class Ordering:
+    """The partial order that clocks and timestamps impose on some lines.
+
+    Each line has an interval, and precedes the lines of other clocks whose intervals begin after
+    its own ends. If a clock steps back, the intervals around the step are widened, so that the
+    timestamps cannot contradict the order of that clock's lines.
+    """
+
+    def __init__(self, lines: Sequence[TraceLine], skew: float | None) -> None:
+        """Order lines that are given with those of each clock in file order."""
+        clocks: dict[str | None, list[int]] = defaultdict(list)
+        times: list[tuple[int, float]] = []
+        section = 0
+        for index, line in enumerate(lines):
+            is_fixed = skew is None or not _is_timed(line)
+            # A line without a time has a section of its own, so no line can pass it.
+            times.append((section + is_fixed, line.at or 0.0))
+            section += 2 * is_fixed
+            clocks[None if is_fixed else line.clock].append(index)
+        self._chains = list(clocks.values())
+        self._begin: dict[int, tuple[int, float]] = {}
+        self._end: dict[int, tuple[int, float]] = {}
+        margin = (skew or 0.0) + _ROUNDING
+        for chain in self._chains:
+            own = [times[index] for index in chain]
+            self._begin.update(zip(reversed(chain), accumulate(reversed(own), min), strict=True))
+            ends = ((part, at + margin) for part, at in accumulate(own, max))
+            self._end.update(zip(chain, ends, strict=True))
+        self.start: Prefix = (0,) * len(self._chains)
+
+    def _heads(self, prefix: Prefix) -> list[tuple[int, int]]:
+        """Return the index of each clock's next line, with the number of that clock."""
+        return sorted(
+            (chain[done], clock)
+            for clock, (chain, done) in enumerate(zip(self._chains, prefix, strict=True))
+            if done < len(chain)
+        )
+
+    def next_lines(self, prefix: Prefix) -> dict[int, Prefix]:
+        """Return the indexes of the lines that can come next, ascending, with the new prefixes."""
+        heads = self._heads(prefix)
+        deadline = min((self._end[index] for index, _ in heads), default=(0, 0.0))
+        return {
+            index: (*prefix[:clock], prefix[clock] + 1, *prefix[clock + 1 :])
+            for index, clock in heads
+            if self._begin[index] <= deadline
+        }
+
+    def remaining(self, prefix: Prefix) -> Iterator[tuple[int, Prefix]]:
+        """Yield the lines after a prefix in the possible order that is nearest to file order."""
+        while following := self.next_lines(prefix):
+            index, prefix = next(iter(following.items()))
+            yield index, prefix
+
+    def is_forced(self, prefix: Prefix) -> bool:
+        """Return whether every line of a prefix precedes every other line."""
+        return all(
+            self._end[chain[done - 1]] < self._begin[index]
+            for index, clock in self._heads(prefix)
+            for other, (chain, done) in enumerate(zip(self._chains, prefix, strict=True))
+            if done and other != clock
+        )
 
 
 def skew_windows(lines: Iterable[TraceLine], skew: float | None) -> Iterator[Window]:
     """Split lines into windows, so that the order between windows is known.
+
+    The lines of a window are in a possible order. Any later line with a timestamp may belong before
+    them, so the trace is read ahead to the next line without one.
 
     Args:
         lines: the lines, in file order.
         skew: how far two clocks may disagree, in seconds; None if the file is in order.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
-    >>> moments = [(0.0, "N1"), (9.0, "N1"), (10.0, "N2"), (20.0, "N2")]
+    >>> moments = [(0.0, "N1"), (9.0, "N1"), (9.5, "N1"), (10.0, "N2"), (20.0, "N2")]
     >>> lines = [TraceLine(n, NodeCrash("N1"), None, None, *m) for n, m in enumerate(moments, 2)]
     >>> [[line.number for line in window] for window in skew_windows(lines, 2.0)]
-    [[2], [3, 4], [5]]
+    [[2], [3, 4, 5], [6]]
     """
     if skew is None:
         yield from zip(lines, strict=True)
         return
-    window: list[TraceLine] = []
-    for line in lines:
-        if window and all(precedes(other, line, skew) for other in window):
-            yield tuple(window)
-            window = []
-        window.append(line)
-    if window:
-        yield tuple(window)
+    for is_timed, section in groupby(lines, _is_timed):
+        if not is_timed:
+            yield from zip(section, strict=True)
+            continue
+        timed = list(section)
+        ordering, window = Ordering(timed, skew), []
+        for index, prefix in ordering.remaining(ordering.start):
+            window.append(timed[index])
+            if ordering.is_forced(prefix):
+                yield tuple(window)
+                window = []
 
 
-def precedes(line: TraceLine, other: TraceLine, skew: float | None) -> bool:
-    """Return whether a line is known to come before another."""
-    has_times = line.at is not None and other.at is not None and line.clock is not None
-    if skew is None or not has_times or other.clock is None or line.clock == other.clock:
-        return line.number < other.number
-    return line.at is not None and other.at is not None and line.at + skew < other.at
+def reordered_runs(numbers: Sequence[int]) -> Iterator[tuple[int, ...]]:
+    """Yield each shortest run of line numbers that departs from file order.
+
+    >>> list(reordered_runs([2, 5, 3, 4, 6, 8, 7]))
+    [(5, 3, 4), (8, 7)]
+    """
+    distinct, start = list(dict.fromkeys(numbers)), 0
+    pairs = zip(accumulate(distinct, max), sorted(distinct), strict=True)
+    for end, (highest, in_file) in enumerate(pairs, 1):
+        if highest == in_file:
+            if end - start > 1:
+                yield tuple(distinct[start:end])
+            start = end
 
 
-def next_indexes(window: Window, done: frozenset[int], skew: float | None) -> Iterator[int]:
-    """Yield the index of each remaining line that no other remaining line must precede."""
-    waiting = [index for index in range(len(window)) if index not in done]
-    for index in waiting:
-        if not any(
-            precedes(window[other], window[index], skew) for other in waiting if other != index
-        ):
-            yield index
+@dataclass(frozen=True, slots=True)
+class OrderSearch(Generic[States]):
+    """The result of applying a window in every order.
+
+    `states` are those after the longest accepted prefix, and `rest` has the lines after it. If all
+    lines were accepted, `order` has them in one accepted order, unless a limit prevented finding
+    one. `is_complete` is false if some orders were not tried.
+    """
+
+    states: States
+    rest: Window
+    order: Window
+    is_complete: bool
 
 
-def possible_order(window: Window, skew: float | None) -> Sequence[TraceLine]:
-    """Return the lines in one possible order, as close to file order as the timestamps allow."""
-    done: frozenset[int] = frozenset()
-    ordered: list[TraceLine] = []
-    while len(ordered) < len(window):
-        index = next(next_indexes(window, done, skew), None)
-        if index is None:
-            return window
-        ordered.append(window[index])
-        done |= {index}
-    return ordered
-
-
-def apply_in_every_order(states: States, window: Window, skew: float | None) -> States | None:
-    """Return the states after a window's lines in every order that matches, or None if none does.
+def apply_in_every_order(
+    states: States, window: Window, skew: float | None, *, first_only: bool = False
+) -> OrderSearch[States]:
+    """Apply a window's lines in every possible order, or only in the first that is accepted.
 
     Raises:
         TooManyCandidates: if the number of possible states exceeds the limit.
         TooManyOrders: if bringing a resource online has too many possible outcomes.
         NoLikelyState: if no order matches, but some were tried on only a sample of the states.
     """
-    layer = {frozenset[int](): states}
-    inconclusive = None
+    ordering = Ordering(window, skew)
+    layer = {ordering.start: states}
+    sources: dict[Prefix, list[Prefix]] = defaultdict(list)
+    distance = {ordering.start: 0}
+    steps, is_complete, inconclusive = 0, True, None
     for _ in window:
-        earlier, layer = layer, {}
-        for done, before in earlier.items():
-            for index in next_indexes(window, done, skew):
+        reached: dict[Prefix, States] = {}
+        for prefix, before in layer.items():
+            for index, longer in ordering.next_lines(prefix).items():
+                steps += 1
                 try:
                     after, violation = before.after(window[index])
                 except NoLikelyState as reason:
                     inconclusive = reason
                     continue
                 if violation is None:
-                    known = layer.get(done | {index})
-                    layer[done | {index}] = after if known is None else known.union(after)
-        if sum(reached.breadth for reached in layer.values()) > MAX_CANDIDATES:
-            raise TooManyCandidates
-    if inconclusive is not None and not layer:
-        raise inconclusive
-    return layer.get(frozenset(range(len(window))))
+                    reached[longer] = reached[longer].union(after) if longer in reached else after
+                    sources[longer].append(prefix)
+                    distance[longer] = distance[prefix] + index
+        if not reached:
+            if inconclusive is not None:
+                raise inconclusive
+            break
+        kept = sorted(reached, key=distance.__getitem__)
+        breadth = sum(found.breadth for found in reached.values())
+        if first_only or steps > MAX_ORDER_STEPS or breadth > MAX_CANDIDATES:
+            del kept[1 if first_only else SAMPLE_PREFIXES :]
+        is_complete &= len(kept) == len(reached)
+        layer = {prefix: reached[prefix] for prefix in kept}
+    prefix, after = next(iter(layer.items()))
+    rest = tuple(window[index] for index, _ in ordering.remaining(prefix))
+    order = () if rest else _accepted_order(states, window, ordering, _ancestors(prefix, sources))
+    return OrderSearch(after, rest, order, is_complete)
+
+
+def _ancestors(end: Prefix, sources: dict[Prefix, list[Prefix]]) -> set[Prefix]:
+    found, stack = set(), [end]
+    while stack:
+        if (prefix := stack.pop()) not in found:
+            found.add(prefix)
+            stack += sources[prefix]
+    return found
+
+
+def _accepted_order(
+    states: States, window: Window, ordering: Ordering, useful: Container[Prefix]
+) -> Window:
+    """Return one accepted order, found depth first: a union of states does not record one."""
+    order: list[TraceLine] = []
+    stack = [(states, iter(ordering.next_lines(ordering.start).items()))]
+    budget = len(window) + MAX_ORDER_STEPS
+    while stack and budget and len(order) < len(window):
+        before, choices = stack[-1]
+        choice = next((choice for choice in choices if choice[1] in useful), None)
+        if choice is None:
+            stack.pop()
+            del order[-1:]
+            continue
+        budget -= 1
+        try:
+            after, violation = before.after(window[choice[0]])
+        except NoLikelyState:
+            continue
+        if violation is None:
+            order.append(window[choice[0]])
+            stack.append((after, iter(ordering.next_lines(choice[1]).items())))
+    return tuple(order) if len(order) == len(window) else ()

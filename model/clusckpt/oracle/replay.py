@@ -7,9 +7,10 @@ and after every event.
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from functools import partial
 from operator import attrgetter
-from typing import Final, Generic, TypeVar
+from typing import Final, Generic, Self, TypeVar, cast
 
 from msgspec.structs import replace
 
@@ -24,16 +25,19 @@ from clusckpt.oracle.candidates import (
     TooManyCandidates,
 )
 from clusckpt.oracle.clock_skew import (
-    MAX_WINDOW_LINES,
+    OrderSearch,
     Window,
     apply_in_every_order,
-    possible_order,
+    reordered_runs,
     skew_windows,
 )
+from clusckpt.oracle.missing.backtracking import backtrack
+from clusckpt.oracle.missing.exhaustive import can_enumerate, shortest_run
+from clusckpt.oracle.missing.log import IncompleteLog
+from clusckpt.oracle.missing.run import Step, apply_lines, apply_with_inference, assumptions_of
 from clusckpt.oracle.partial_order import ONLINE
 from clusckpt.oracle.state_set import ExplicitStates, States
-from clusckpt.oracle.unlogged_events import assume_missing_events
-from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
+from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 MAX_NAMED_RESOURCES: Final = 6
@@ -59,7 +63,9 @@ class BaseFollower(ABC, Generic[States]):
         self._max_violations = MAX_VIOLATIONS if goes_on else 1
         self._explained = 0
         self._violations: list[Violation] = []
-        self._assumed: list[Assumption] = []
+        self._log = IncompleteLog(header, rules)
+        self._order: list[int] = []
+        self._partly_searched: Window = ()
         self._decisive = ""
         self._last_observation: Observation | None = None
 
@@ -85,33 +91,34 @@ class BaseFollower(ABC, Generic[States]):
             TooManyCandidates: if the number of possible states exceeds the limit.
             TooManyOrders: if bringing a resource online has too many possible outcomes.
         """
-        return self._attempt(lambda states: states.after(line, self._last_observation), [line])[1]
+        return self._apply(line)[1]
 
     def follow(self, line: TraceLine) -> None:
         """Check one more line, unless the report is final."""
         if self.has_ended:
             return
+        if self._header.missing:
+            self._follow_incomplete((line,))
+            return
         try:
-            states, violation = self._attempt(partial(self._after, line), [line])
+            states, violation = self._apply(line)
         except UNDECIDED_ERRORS as reason:
             self._decisive = self._would_decide(reason, line)
+            return
+        if violation is not None and self._partly_searched:
+            self._decisive = too_many_orders_message(self._partly_searched, line)
             return
         self._states, self._last_observation = states, line.observed
         if violation is not None:
             self._violations.append(violation)
         self._explained += not self._violations
 
+    def _apply(self, line: TraceLine) -> tuple[States, Violation | None]:
+        return self._attempt(partial(self._after, line), [line])
+
     def _after(self, line: TraceLine, states: States) -> tuple[States, Violation | None]:
-        """Apply a line. In an incomplete log, try the events that may be missing."""
-        after, violation = states.after(line, self._last_observation)
-        if (
-            violation
-            and self._header.missing
-            and (bridge := assume_missing_events(states, line, self._header.missing))
-        ):
-            self._assumed.append(bridge[1])
-            return bridge[0], None
-        return after, violation
+        """Return the states after a line, and the violation if none matches."""
+        return states.after(line, self._last_observation)
 
     def follow_all(self, lines: Iterable[TraceLine]) -> Report:
         """Check a trace until its report is final, and return the report."""
@@ -125,25 +132,116 @@ class BaseFollower(ABC, Generic[States]):
         """Check a window of lines whose order is unknown, in every possible order."""
         if self.has_ended:
             return
-        if len(window) > MAX_WINDOW_LINES:
-            self._decisive = window_too_long_message(window)
+        if self._header.missing:
+            self._follow_incomplete(window)
             return
-        skew = self._header.skew
-        after = None
-        if len(window) > 1:
+        while window and not self.has_ended:
+            if len(window) > 1:
+                window = self._follow_orders(window)
+            if window:
+                self.follow(window[0])
+                if self._header.skew is not None:
+                    self._order.append(window[0].number)
+                window = window[1:]
+
+    def _follow_orders(self, window: Window) -> Window:
+        """Follow as many lines as any order allows, and return the rest."""
+        search = partial(apply_in_every_order, window=window, skew=self._header.skew)
+        found: OrderSearch[States]
+        try:
             try:
-                after = self._attempt(
-                    lambda states: apply_in_every_order(states, window, skew), window
-                )
+                found = self._attempt(search, window)
+            except TooManyCandidates:
+                found = self._attempt(partial(search, first_only=True), window)
+        except UNDECIDED_ERRORS as reason:
+            self._decisive = self._would_decide(reason, window[-1])
+            return ()
+        if len(found.rest) < len(window):
+            self._states, self._last_observation = found.states, None
+        self._explained += 0 if self._violations else len(window) - len(found.rest)
+        rest = set(map(id, found.rest))
+        self._order += [line.number for line in found.order or window if id(line) not in rest]
+        if not found.is_complete:
+            self._partly_searched = window
+        return found.rest
+
+    def _follow_incomplete(self, window: Window) -> None:
+        """Check a window of a log with missing events; `oracle.missing` describes the method."""
+        log, first = self._log, len(self._log.lines)
+        log.lines += window
+        for index, line in enumerate(window, first):
+            try:
+                found = self._attempt(partial(self._next_step, index), [line])
             except UNDECIDED_ERRORS as reason:
-                self._decisive = self._would_decide(reason, window[-1])
+                self._decisive = self._would_decide(reason, line)
                 return
-        if after is not None:
-            self._states = after
-            self._explained += 0 if self._violations else len(window)
-            return
-        for line in possible_order(window, skew):
-            self.follow(line)
+            if found is not None:
+                self._states, self._last_observation = found[0], line.observed
+                log.run.append(found[1])
+                self._explained += not self._violations
+            elif self._recover(index) or self.has_ended:
+                return
+
+    def _next_step(self, index: int, states: States) -> tuple[States, Step] | None:
+        line = self._log.lines[index]
+        if (after := apply_lines(states, [line])) is not None:
+            return after, Step(index)
+        return apply_with_inference(states, index, line, self._header.missing)
+
+    def _recover(self, index: int) -> bool:
+        """Handle a line that the run rejects. Return whether another run explains every line."""
+        log, line = self._log, self._log.lines[index]
+        violation = None
+        with suppress(*UNDECIDED_ERRORS):
+            # A subclass may have accepted lines on its own, and then the log is not whole.
+            if self._explained == index or self._violations:
+                violation = log.impossible_observation(log.lines[index:], self.violation_if_next)
+            if not violation and self._explained == index and not self._violations:
+                is_explained, violation = self._search(index)
+                if is_explained:
+                    return True
+        if violation is not None:
+            self._violations.append(violation)
+            if violation.line == line.number:
+                with suppress(*UNDECIDED_ERRORS):
+                    self._states, self._last_observation = self._apply(line)[0], line.observed
+                    log.run.append(Step(index))
+                    return False
+        self._decisive = log.advice(index)
+        return False
+
+    def _search(self, index: int) -> tuple[bool, Violation | None]:
+        """Search from the start. Return whether a run was found, or else a proven violation."""
+        log, header = self._log, self._header
+        if not log.start_search():
+            return False, None
+        if violation := log.control_violation(
+            lambda bare, lines: self._restarted(bare).follow_all(lines)
+        ):
+            return False, violation
+        if self._replace_run(lambda start: backtrack(start, header, log.lines, log.run, index)):
+            return True, None
+        if not can_enumerate(header, log.lines):
+            return False, None
+        run = shortest_run(header, log.lines, self._rules)
+        if run is None:
+            return False, self.violation_if_next(log.lines[index])
+        return self._replace_run(lambda start: log.replayed(start, run)), None
+
+    def _replace_run(self, search: Callable[[States], tuple[States, list[Step]] | None]) -> bool:
+        """Run a search on the initial states, and continue from the run that it finds, if any."""
+        fresh, found = self._restarted(self._header), None
+        with suppress(*UNDECIDED_ERRORS):
+            found = fresh._attempt(search, ())  # noqa: SLF001
+        if found is not None:
+            self._states, self._log.run = found
+            self._explained, self._last_observation = len(self._log.run), None
+        return found is not None
+
+    def _restarted(self, header: Header) -> Self:
+        """Return a follower of the same kind at the start of a trace."""
+        create = cast("Callable[..., Self]", type(self))
+        return create(header, self._rules, goes_on=self._max_violations > 1)
 
     def _attempt(self, operation: Callable[[States], _T], _lines: Sequence[TraceLine], /) -> _T:
         """Run an operation that applies some lines to the current states."""
@@ -162,7 +260,8 @@ class BaseFollower(ABC, Generic[States]):
             self._explained,
             tuple(self._violations),
             "" if self._violations else self._decisive,
-            tuple(sorted(self._assumed, key=attrgetter("line"))),
+            tuple(sorted(assumptions_of(self._log.run, self._log.lines), key=attrgetter("line"))),
+            tuple(reordered_runs(self._order or self._log.order())),
         )
 
 
@@ -222,10 +321,10 @@ def too_many_states_message(line: TraceLine, unseen: Sequence[str] = ()) -> str:
     return f"{problem}; to get a verdict, record the states of {names}{more} at that line"
 
 
-def window_too_long_message(window: Window) -> str:
-    """Return the message for too many lines of unknown order, with advice."""
+def too_many_orders_message(window: Window, line: TraceLine) -> str:
+    """Return the message for a rejected line after a window of which some orders were not tried."""
     return (
-        f"the order of {len(window)} lines starting at line {window[0].number} is unknown "
-        f"(the limit is {MAX_WINDOW_LINES}); to get a verdict, synchronize the clocks and reduce "
-        "the skew in the header"
+        f"no order that was tried explains line {line.number}, but the {len(window)} lines "
+        f"starting at line {window[0].number} have too many possible orders to try all; to get a "
+        "verdict, synchronize the clocks and reduce the skew in the header"
     )

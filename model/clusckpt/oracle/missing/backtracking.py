@@ -1,0 +1,149 @@
+"""Search for a run that explains an incomplete log, best first, around a run that got stuck.
+
+The search can insert events before any recent line, drop an earlier assumption, and reorder lines
+within the clock skew. Few changes near the rejected line come first. Any run that it finds is
+valid, but finding none shows nothing.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from heapq import heappop, heappush
+from itertools import count
+from math import log2
+from typing import Final, Generic
+
+from clusckpt.oracle.clock_skew import Ordering, Prefix
+from clusckpt.oracle.missing.alphabet import likely_events
+from clusckpt.oracle.missing.run import Events, Step, apply_lines, apply_with_inference, expanded
+from clusckpt.oracle.state_set import States
+from clusckpt_spec.formats.trace import Header, TraceLine
+
+MAX_BACKTRACKING_STEPS: Final = 1_500
+"""The most lines and assumed events that one search applies, besides replaying the run."""
+
+MAX_LOOKBACK: Final = 200
+"""The most lines between an inserted event and the rejected line."""
+
+_REVISED_ASSUMPTIONS: Final = 3
+"""The events that could explain this many earlier lines are tried again, in other places."""
+
+_INFERENCE_STEPS: Final = 3
+"""About as many lines as `apply_with_inference` applies."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Node(Generic[States]):
+    """A partial run. `pending` has the events that were assumed since its last line."""
+
+    states: States
+    prefix: Prefix
+    run: tuple[Step, ...]
+    pending: Events = ()
+
+
+def backtrack(
+    start: States, header: Header, lines: Sequence[TraceLine], run: Sequence[Step], rejected: int
+) -> tuple[States, list[Step]] | None:
+    """Return a run that explains all lines, with the states after it, or None if none was found.
+
+    Args:
+        start: the initial states.
+        header: the header of the trace.
+        lines: the lines so far.
+        run: a run that explains some of them.
+        rejected: the index of the line that the run cannot continue with.
+    """
+    return _Search[States](header, lines, run, rejected).result(start)
+
+
+class _Search(Generic[States]):
+    """A priority queue of moves that were not tried yet: the next line, or events to assume."""
+
+    def __init__(
+        self, header: Header, lines: Sequence[TraceLine], run: Sequence[Step], rejected: int
+    ) -> None:
+        self._header, self._lines, self._run, self._rejected = header, lines, run, lines[rejected]
+        self._ordering = Ordering(lines, header.skew)
+        self._kept = max(len(run) - MAX_LOOKBACK, 0)
+        revised = [lines[step.index] for step in run[self._kept :] if step.before or step.after]
+        self._events = likely_events(header, [self._rejected, *revised[-_REVISED_ASSUMPTIONS:]])
+        self._queue: list[tuple[float, int, int, _Node[States], int | Events]] = []
+        self._counter = count()
+        self._visited: set[object] = set()
+        self._budget = MAX_BACKTRACKING_STEPS + len(lines) - len(run)
+
+    def result(self, start: States) -> tuple[States, list[Step]] | None:
+        node = _Node(start, self._ordering.start, ())
+        for position, step in enumerate(self._run):
+            is_recent = position >= self._kept
+            if is_recent:
+                self._expand(node, 0.0, tried=step.index)
+            states = apply_lines(node.states, expanded(step, self._lines[step.index]))
+            if states is None:
+                return None
+            prefix = self._ordering.next_lines(node.prefix)[step.index]
+            node = _Node(states, prefix, (*node.run, step) if is_recent else ())
+        self._expand(node, 0.0)
+        while self._queue and self._budget > 0:
+            cost, _, _, node, move = heappop(self._queue)
+            if isinstance(move, int):
+                reached = self._after_line(node, move)
+                cost += self._cost_of_line(reached, node)
+            else:
+                reached = self._after_events(node, move)
+            if reached is None:
+                continue
+            if self._depth(reached) == len(self._lines):
+                return reached.states, [*self._run[: self._kept], *reached.run]
+            self._expand(reached, cost)
+        return None
+
+    def _depth(self, node: _Node[States]) -> int:
+        return self._kept + len(node.run)
+
+    def _cost_of_line(self, reached: _Node[States] | None, node: _Node[States]) -> float:
+        """Charge for inferred events, and reward a run that gets further than the stuck one."""
+        if reached is None:
+            return 0.0
+        step = reached.run[-1]
+        is_inferred = bool(step.after) or step.before != node.pending
+        return 0.25 * is_inferred - 0.5 * (self._depth(node) >= len(self._run))
+
+    def _expand(self, node: _Node[States], cost: float, tried: int | None = None) -> None:
+        # Samples stand for the whole set. That may skip a run, which an incomplete search may do.
+        samples = frozenset(sample.state for sample in node.states.samples(self._rejected))
+        if (node.prefix, samples) in self._visited:
+            return
+        self._visited.add((node.prefix, samples))
+        depth = self._depth(node)
+        penalty = 1 + log2(1 + max(len(self._run) - depth, 0)) / 4
+        moves: list[tuple[float, int | Events]] = [
+            (penalty / 2 if rank else 0.0, index)
+            for rank, index in enumerate(self._ordering.next_lines(node.prefix))
+            if index != tried
+        ]
+        moves += [(penalty, events) for events in self._events]
+        for more, move in moves:
+            # At equal cost, follow the lines to the end before trying another insertion.
+            rank = -depth - isinstance(move, int) * len(self._lines)
+            heappush(self._queue, (cost + more, rank, next(self._counter), node, move))
+
+    def _after_line(self, node: _Node[States], index: int) -> _Node[States] | None:
+        line, step = self._lines[index], Step(index)
+        self._budget -= 1
+        states = apply_lines(node.states, [line])
+        if states is None:
+            self._budget -= _INFERENCE_STEPS
+            found = apply_with_inference(node.states, index, line, self._header.missing)
+            if found is None:
+                return None
+            states, step = found
+        step = Step(index, node.pending + step.before, step.after)
+        return _Node(states, self._ordering.next_lines(node.prefix)[index], (*node.run, step))
+
+    def _after_events(self, node: _Node[States], events: Events) -> _Node[States] | None:
+        self._budget -= len(events)
+        states = apply_lines(node.states, [TraceLine(0, event) for event in events])
+        if states is None:
+            return None
+        return _Node(states, node.prefix, node.run, node.pending + events)
