@@ -172,9 +172,9 @@ def test_status_number() -> None:
             ),
         ),
         (
-            crash(observed={"registry": {"N1": {"Software": {"a": 1, "b": []}}}}),
+            crash(observed={"registry": {"N1": {"Software": {"a": 1, "b": True}}}}),
             (
-                "invalid value (a list of length 0) at observed.registry.N1.Software.b; allowed: "
+                "invalid value true at observed.registry.N1.Software.b; allowed: "
                 'text or an integer from 0 to 4294967295 or an object with the fields "type", '
                 f'"hex" or null; next: correct the value; {SEE}'
             ),

@@ -173,7 +173,7 @@ class Pseudonyms:
         return Trace(self.header(trace.header), lines)
 
     def line(self, line: TraceLine, path: str) -> TraceLine:
-        """Return a trace line with pseudonyms.
+        """Return a trace line with pseudonyms, and without `extra`: any part of it may be a name.
 
         Raises:
             UnusableInput: The line has raw buffers or buffer sizes, which depend on the real names.
@@ -191,6 +191,7 @@ class Pseudonyms:
             event=self._replaced(line.event, self._event),
             observed=None if seen is None else self._replaced(seen, self._observation),
             clock=None if line.clock is None else self.node(line.clock),
+            extra=None,
         )
 
     def node(self, name: str) -> str:

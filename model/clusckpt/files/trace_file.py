@@ -1,6 +1,6 @@
 """Read and write `clusckpt-trace/1` files: the events on a cluster, as JSON Lines.
 
-A trace is read line by line in constant memory, so only the length of each line is limited.
+A trace is read line by line, so only the length of each line is limited.
 """
 
 from collections.abc import Container, Iterable, Iterator
@@ -17,6 +17,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import (
     header_without_hives,
 )
+from clusckpt.files.line_notations import HEADER_VALUES, with_raw_lists
 from clusckpt.files.locations import Fault, FileLine
 from clusckpt.files.source_text import empty_file_error, text_lines
 from clusckpt.files.trace_checks import (
@@ -151,6 +152,8 @@ def _dump_line(line: TraceLine) -> bytes:
         fields["at"] = line.at
     if line.clock is not None:
         fields["clock"] = line.clock
+    if line.extra is not None:
+        fields["extra"] = line.extra
     return msgspec.json.encode(fields)
 
 
@@ -187,6 +190,7 @@ def header_of(content: object, source: FileLine) -> Header:
     Raises:
         UnusableInput: The data is not a valid header.
     """
+    content = with_raw_lists(content, HEADER_VALUES, source)
     header = header_without_hives(to_struct(content, Header, source))
     if located := next(header_faults(header), None):
         raise source.refusal(*located)

@@ -15,11 +15,13 @@ import msgspec
 from clusckpt.core.registry import content_fits_everywhere, value_of
 from clusckpt.files.call_aliases import event_of_cmdlet, suggest_events
 from clusckpt.files.conversion import SEE_FORMAT_DOCS, to_struct
+from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import (
     event_without_hive,
     observation_without_hives,
 )
 from clusckpt.files.json_text import parse_json
+from clusckpt.files.line_notations import LINE_VALUES, seconds_of, with_raw_lists
 from clusckpt.files.locations import Fault, FileLine
 from clusckpt.files.messages import did_you_mean, format_value, invalid
 from clusckpt.files.trace_checks import (
@@ -68,14 +70,16 @@ def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNam
         UnusableInput: The object is not a valid event for this cluster.
     """
     source = FileLine(path, number)
+    fields = with_raw_lists(fields, LINE_VALUES, source)
     returned = _parse_status(fields.pop("returned", None), source)
     seen = fields.pop("observed", None)
-    when = {name: fields.pop(name) for name in ("at", "clock") if name in fields}
+    when = {name: fields.pop(name) for name in Moment.__struct_fields__ if name in fields}
     moment = to_struct(when, Moment, source) if when else NO_MOMENT
     event = event_of(fields, _event_type(fields, source), source, names)
     names.learn(event)
     observed = _parse_observation(seen, source, names)
-    return TraceLine(number, event, returned, observed, moment.at, moment.clock)
+    at = seconds_of(moment.at, source)
+    return TraceLine(number, event, returned, observed, at, moment.clock, moment.extra)
 
 
 def event_of(
@@ -224,6 +228,18 @@ _MALFORMED_LINE_ERRORS: Final = (AttributeError, KeyError, RecursionError, TypeE
 """The exceptions that the fast path can raise for JSON that is not a trace line."""
 
 
+_NOWHERE: Final = FileLine("")
+"""The fast path discards its errors: `parse_line` repeats them with their location."""
+
+
+def _is_simple(data: object, depth: int = 4) -> bool:
+    """Return whether JSON data is clearly within the limits on nesting and numbers."""
+    if isinstance(data, dict | list):
+        items = data.values() if isinstance(data, dict) else data
+        return depth > 0 and all(_is_simple(item, depth - 1) for item in items)
+    return not isinstance(data, int | float) or abs(data) < 1 << 63
+
+
 def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceLine | None:
     """Parse a line if its `line_key` is in `allowed`; otherwise return None.
 
@@ -242,20 +258,23 @@ def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceL
             return None
         returned, seen = fields.pop("returned", None), fields.pop("observed", None)
         moment = NO_MOMENT
-        if "at" in fields or "clock" in fields:
-            when = {name: fields.pop(name) for name in ("at", "clock") if name in fields}
+        if "at" in fields or "clock" in fields or "extra" in fields:
+            when = {name: fields.pop(name) for name in Moment.__struct_fields__ if name in fields}
             moment = msgspec.convert(when, Moment)
+            if not _is_simple(moment.extra):
+                return None
         if fields["call"] not in CALLS and (aliased := event_of_cmdlet(fields["call"])):
             fields["call"] = aliased.__name__
         event = msgspec.convert(fields, CALLS[fields["call"]])
         observed = None if seen is None else msgspec.convert(seen, Observation)
-        line = TraceLine(number, event, returned, observed, moment.at, moment.clock)
+        at = seconds_of(moment.at, _NOWHERE)
+        line = TraceLine(number, event, returned, observed, at, moment.clock, moment.extra)
         if line_key(line) in allowed:
             return line
         observed = observed and observation_without_hives(observed)
         line = msgspec.structs.replace(line, event=event_without_hive(event), observed=observed)
         return line if line_key(line) in allowed else None
-    except (msgspec.MsgspecError, *_MALFORMED_LINE_ERRORS):
+    except (msgspec.MsgspecError, UnusableInput, *_MALFORMED_LINE_ERRORS):
         return None
 
 

@@ -71,6 +71,7 @@ def trace_schema() -> Schema:
     """
     _, definitions = _components((Header, Observation, Moment, *EVENTS))
     beside = _beside_event() | definitions.pop("Moment")["properties"]
+    _allow_string_lists(definitions)
     for event in EVENTS:
         definitions[event.__name__]["properties"] |= beside
     definitions["Returned"] = _returned()
@@ -272,6 +273,15 @@ def _reason_keys() -> list[str]:
 
 def _named_only(properties: Schema) -> Schema:
     return {"type": "object", "properties": properties, "additionalProperties": False}
+
+
+def _allow_string_lists(schema: object) -> None:
+    """Add a list of strings, which is read as a REG_MULTI_SZ, wherever a registry value can be."""
+    if isinstance(schema, list) and {"$ref": "#/$defs/RawValue"} in schema:
+        schema.append({"type": "array", "items": {"type": "string"}})
+    elif isinstance(schema, list | dict):
+        for part in schema.values() if isinstance(schema, dict) else schema:
+            _allow_string_lists(part)
 
 
 def _beside_event() -> Schema:

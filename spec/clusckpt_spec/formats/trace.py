@@ -4,7 +4,7 @@ The first line is a header with the initial cluster. Each further line is one ev
 status and the observations made right after it. Anything not observed is omitted.
 """
 
-from typing import Annotated, Final, Literal
+from typing import Annotated, Any, Final, Literal
 
 import msgspec
 
@@ -129,10 +129,14 @@ class Observation(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
 
 
 class Moment(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """The timestamp of a line, and the clock that produced it."""
+    """The timestamp of a line, the clock that produced it, and the user's own data.
 
-    at: Seconds | None = None
+    `at` is a number of seconds, or an ISO 8601 date and time.
+    """
+
+    at: Seconds | str | None = None
     clock: Annotated[str, msgspec.Meta(min_length=1, max_length=255)] | None = None
+    extra: Any = None
 
 
 class TraceLine(msgspec.Struct, frozen=True):
@@ -141,7 +145,8 @@ class TraceLine(msgspec.Struct, frozen=True):
     In the file the fields of the event stand beside `returned`, `observed`, `at` and `clock`;
     `number` is the line's number, counted from 1. `at` is when it happened by the `clock` of that
     name, which is a node's, say. Lines of one clock are in order; of two lines of different clocks
-    the order is known only if they are further apart than the skew of the header.
+    the order is known only if they are further apart than the skew of the header. `extra` is
+    the user's own data, which no check reads.
     """
 
     number: int
@@ -150,6 +155,7 @@ class TraceLine(msgspec.Struct, frozen=True):
     observed: Observation | None = None
     at: float | None = None
     clock: str | None = None
+    extra: Any = None
 
 
 class Trace(msgspec.Struct, frozen=True):

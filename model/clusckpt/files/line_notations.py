@@ -1,0 +1,84 @@
+"""Convert the notations that other projects' logs use to those of the format structures."""
+
+import re
+from datetime import UTC, datetime
+from typing import Any, Final
+
+from clusckpt.files.locations import Fault, FileLine, Location
+from clusckpt.files.messages import invalid
+from clusckpt_spec.formats.values import RegistryType
+
+_DATE_AND_TIME: Final = re.compile(r"[0-9]{4}[-0-9W]+[Tt ][0-9]{2}")
+
+_TIME_FAULT: Final = (
+    "seconds as a number, or an ISO 8601 date and time from 1970 on",
+    'write the time as 12.5 or as "2024-05-01T12:00:00Z"',
+)
+
+
+def seconds_of(at: float | str | None, source: FileLine) -> float | None:
+    """Return a time in seconds. ISO 8601 becomes Unix time, and is UTC if it has no offset.
+
+    Raises:
+        UnusableInput: The text is not a date and time.
+
+    >>> seconds_of("1970-01-01T02:00:01.5+02:00", FileLine("a"))
+    1.5
+    """
+    if not isinstance(at, str):
+        return at
+    try:
+        moment = datetime.fromisoformat(at.upper())
+        seconds = moment.replace(tzinfo=moment.tzinfo or UTC).timestamp()
+    except ValueError:
+        seconds = -1
+    if seconds < 0 or not _DATE_AND_TIME.match(at):
+        raise source.refusal(("at",), Fault(invalid(at), *_TIME_FAULT))
+    return seconds
+
+
+_ANY: Final = None
+"""In a path, every key of an object."""
+
+LINE_VALUES: Final = (
+    ("value",),
+    ("observed", "registry", _ANY, _ANY, _ANY),
+    ("observed", "stored", _ANY, _ANY, _ANY, _ANY),
+)
+HEADER_VALUES: Final = (("registry", _ANY, _ANY, _ANY),)
+
+_Path = tuple[str | None, ...]
+
+
+def with_raw_lists(content: Any, paths: tuple[_Path, ...], source: FileLine) -> Any:  # noqa: ANN401
+    r"""Return parsed JSON in which each list at the path of a registry value is a REG_MULTI_SZ.
+
+    Raises:
+        UnusableInput: An item of such a list is not a string, or contains the separator.
+
+    >>> with_raw_lists({"value": ["a", "b"]}, LINE_VALUES, FileLine("a"))
+    {'value': {'type': 'REG_MULTI_SZ', 'hex': '61000000620000000000'}}
+    """
+    for path in paths:
+        content = _converted(content, path, (), source)
+    return content
+
+
+def _converted(content: object, path: _Path, location: Location, source: FileLine) -> object:
+    if not path and isinstance(content, list | tuple):
+        for index, item in enumerate(content):
+            if not isinstance(item, str) or "\0" in item:
+                allowed = "text without a null character, as in any REG_MULTI_SZ"
+                advice = 'for other data, write {"type": "REG_BINARY", "hex": "00ff"}'
+                raise source.refusal((*location, index), Fault(invalid(item), allowed, advice))
+        text = "".join(f"{item}\0" for item in content) + "\0"
+        data = text.encode("utf-16-le", "surrogatepass")
+        return {"type": RegistryType.REG_MULTI_SZ.name, "hex": data.hex()}
+    if not path or not isinstance(content, dict):
+        return content
+    return {
+        name: _converted(item, path[1:], (*location, name), source)
+        if path[0] in {_ANY, name}
+        else item
+        for name, item in content.items()
+    }
