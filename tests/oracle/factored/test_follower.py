@@ -113,7 +113,7 @@ def test_every_event_type_is_drawn_and_compared():
     rules = rulebook(with_choice(WINDOWS_OBSERVED_RULES.reading, AmbiguityID.A42, "two-steps"))
     for seed in range(2000):
         header, lines = random_trace(Random(seed), rules)  # noqa: S311 - repeatable
-        if any(type(line.event) in missing for line in lines):
+        if any(type(line.event) in missing and line.returned for line in lines):
             reference, _ = compare(header, lines, rules)
             if reference.kind is not VerdictKind.UNDECIDED:
                 missing -= {type(line.event) for line in lines[: reference.explained]}

@@ -70,16 +70,27 @@ def _write(random, node, key, values):
     )
 
 
+def _sequences(owner, value):
+    """Return sequences that end in an event which is rarely enabled otherwise."""
+    offline, root = events.OfflineClusterResource("A"), "S\\A"
+    write = events.RegSetValueEx(owner, root, "v", value)
+    return [
+        [offline, events.DllOffline("A")],
+        [offline, events.DllTerminate("A")],
+        [offline, events.DeleteClusterResource("A"), events.DropStoredCopies("A")],
+        [write, events.TakeSnapshot("A", root), events.StoreSnapshot("A", root)],
+        [events.NodeCrash(owner), events.NodeJoin(owner)],
+        [events.MoveClusterGroup("GA", "N2"), events.FailbackClusterGroup("GA")],
+    ]
+
+
 def _events(random, state, rules, values):
     pick = random.choice
     node, key, name = pick((*NODES, state.groups["GA"].owner)), pick(KEYS), pick("AAB")
     if (enabled := list(internal_events(state, rules))) and random.random() < 0.25:
         return [pick(enabled)]
-    if random.random() < 0.08:
-        # Single events rarely reach the steps that follow an offline or a deletion.
-        deletion = [events.DeleteClusterResource("A"), events.DropStoredCopies("A")]
-        later = pick(([events.DllOffline("A")], [events.DllTerminate("A")], deletion))
-        return [events.OfflineClusterResource("A"), *later]
+    if random.random() < 0.15:
+        return pick(_sequences(state.groups["GA"].owner, next(values)))
     if random.random() < 0.3:
         return [_write(random, node, key, values) for _ in range(pick((1, 1, 2, 5, 6)))]
     usual = [

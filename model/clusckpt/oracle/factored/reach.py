@@ -4,8 +4,9 @@ Code that dispatches on these classes ends in `assert_never`, so a new event typ
 until it is listed here.
 """
 
-from collections.abc import Mapping
-from typing import assert_never
+from collections.abc import Collection, Mapping
+from itertools import islice
+from typing import Any, assert_never
 
 from clusckpt.core.names import fold
 from clusckpt.core.state import ClusterState
@@ -13,6 +14,7 @@ from clusckpt.core.steps import Outcome
 from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.oracle.factored.cell import CellStates, KeyEvent
 from clusckpt.oracle.factored.layout import Cell
+from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 
@@ -66,9 +68,20 @@ def affected_cells(
     named = {move.arguments[0] for move in outcome.moves if move.arguments}
     if isinstance(event, GroupEvent):
         named = set(outcome.state.members(fold(event.group))) if named else named
+        if isinstance(event, events.FailoverClusterGroup) and _is_at_rest(before, named, cells):
+            return []
     elif not isinstance(event, ResourceEvent | events.RestoreCheckpoint):
         assert_never(event)
     return [cell for cell in cells if not named.isdisjoint(cell.resources)]
+
+
+def _is_at_rest(
+    before: ClusterState, members: Collection[Any], cells: Mapping[Cell, CellStates]
+) -> bool:
+    """Whether a group can change its owner with nothing to save, restore or capture."""
+    return all(
+        before.resources[name].state is ResourceState.OFFLINE for name in members
+    ) and not any(states.model.rules.has_side_effects for states in islice(cells.values(), 1))
 
 
 def _is_bystander(before: ClusterState, cell: Cell, states: CellStates, event: AnyEvent) -> bool:

@@ -8,7 +8,7 @@ checkpoint and no backup or blocked key. All other cells are stepped under their
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import lru_cache
-from typing import Final
+from typing import Any, Final
 
 from msgspec import Struct, structs
 from rpds import HashTrieMap
@@ -69,7 +69,9 @@ def placeholders(naming: Naming) -> Naming:
 def renamed_data(data: ClusterState, old: Naming, new: Naming) -> ClusterState:
     """Return the data of a cell under other names."""
     resource, name = data.resources[old.resource], new.checkpoint.name
-    flags = {flag: frozenset({name}) for flag in PROGRESS_FIELDS if getattr(resource, flag)}
+    flags: dict[str, Any] = {
+        flag: frozenset({name}) for flag in PROGRESS_FIELDS if getattr(resource, flag)
+    }
     resource = replace(
         resource,
         name=new.spelling,
