@@ -9,6 +9,7 @@ from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Report
+from clusckpt_spec.formats.events import OfflineClusterResource
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
@@ -28,6 +29,13 @@ class Position:
         self.follower, self.line = follower, line
         self._samples: dict[tuple[int, ...], ClusterState] = same._samples if same else {}  # noqa: SLF001 - same class
         self._sample: ClusterState | None = None
+
+    @property
+    def may_restore(self) -> bool:
+        """Whether the line can cause or reveal a restore. A bare offline request cannot."""
+        return self.line.observed is not None or not isinstance(
+            self.line.event, OfflineClusterResource
+        )
 
     def sample(self) -> ClusterState:
         """Return the most advanced state of the components that the line involves."""

@@ -57,6 +57,7 @@ class Rulebook:
         of_product: also allows behaviour that no document forbids, for checking real
             implementations. For example, they may capture at any time while a resource is online,
             or change the persistent state of resources that start or stop because of a dependency.
+        captures_any_time: allows the first of those freedoms alone.
     """
 
     reading: Reading
@@ -72,6 +73,7 @@ class Rulebook:
     replacement: Replacement = replace_tree
     target: Target = owner_node
     of_product: bool = False
+    captures_any_time: bool = False
 
     def chooses(self, ambiguity: AmbiguityID, choice: str) -> bool:
         """Return whether the reading makes a choice. New code uses the predicates of `Reading`."""

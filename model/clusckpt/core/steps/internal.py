@@ -129,7 +129,7 @@ def capturable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
         names |= resource.severed
     if resource.state is ResourceState.ONLINE_PENDING:
         names &= resource.restored
-    if rules.of_product and resource.state is ResourceState.ONLINE:
+    if (rules.of_product or rules.captures_any_time) and resource.state is ResourceState.ONLINE:
         names |= _out_of_date(state, name)
     return [entry for entry in sorted_checkpoints(resource) if entry.name in names]
 

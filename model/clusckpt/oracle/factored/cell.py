@@ -112,17 +112,33 @@ class CellStates:
     def closed(self, context: Context) -> "CellStates":
         """Add every state that restores and captures can reach."""
         if context not in self._closures:
-            rows = self._closure(context)
+            is_sample = self.precision is Precision.SAMPLED
+            rows = self._with_final_rows(context) if is_sample else self._closure(context)
             self._closures[context] = None
             if len(rows) > len(self.rows):
                 closure = self._closures[context] = self.with_rows(rows)
                 closure._closures[context] = None  # noqa: SLF001 - same class
         return self._closures[context] or self
 
+    def _with_final_rows(self, context: Context) -> Rows:
+        """Add one state for each row, in which everything that was due is done.
+
+        Overlapping roots are then captured together, so a write adds one row, not one per subset.
+        """
+        rows = dict(self.rows)
+        for start, history in self.rows.items():
+            row, changes, visited = start, history, set[Row]()
+            while row not in visited:
+                visited.add(row)
+                for edge in self.model.internal_edges(row[0], context, self.precision):
+                    row = edge.shape, edge.select(row[1])
+                    changes = self.model.extended(changes, edge.changes)
+            rows.setdefault(row, changes)
+        return rows
+
     def _closure(self, context: Context) -> Rows:
         edges, extended = self.model.internal_edges, self.model.extended
         max_shapes = MAX_SHAPES // _cost(self.rows)
-        is_sample = self.precision is Precision.SAMPLED
         rows, waiting, shapes = dict(self.rows), list(self.rows), {shape for shape, _ in self.rows}
         while waiting:
             shape, trees = row = waiting.pop()
@@ -132,7 +148,7 @@ class CellStates:
                     rows[after] = extended(rows[row], edge.changes)
                     waiting.append(after)
                     shapes.add(edge.shape)
-            if not is_sample and (len(shapes) > max_shapes or len(rows) > MAX_ROWS):
+            if len(shapes) > max_shapes or len(rows) > MAX_ROWS:
                 raise TooManyCandidates
         return rows
 

@@ -18,11 +18,11 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import STOPPED, ClusterState
 from clusckpt.core.steps import Outcome
-from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, candidate_key
-from clusckpt.oracle.factored.cell import CellStates, KeyEvent, both_ends
+from clusckpt.oracle.factored.cell import CellStates, both_ends
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.projection import join
+from clusckpt.oracle.factored.reach import affected_cells
 from clusckpt.oracle.factored.transitions import Context, Precision, Transitions
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
@@ -32,18 +32,15 @@ MAX_PRODUCTS: Final = 4096
 MAX_PRODUCTS_PER_CONTROL: Final = 128
 """Products with the same control state are compared pairwise, so fewer of them are kept."""
 
-SAMPLE_PRODUCTS: Final = 8
+_MAX_SAMPLED_PRODUCTS: Final = 48
 _SMALL_CONTROL: Final = 16
 
-ClusterEvent = (
-    events.NodeCrash
-    | events.NodeJoin
-    | events.CaptureDelayPasses
-    | events.QuorumChange
-    | events.BackupClusterDatabase
-    | events.RestoreClusterDatabase
-)
-"""Events that happen in every component."""
+
+_START = events.BringOnline | events.DllOnline
+
+
+class TooManyControls(TooManyCandidates):
+    """The resources of a component can be in too many combinations of states."""
 
 
 class Product(Struct, frozen=True):
@@ -78,8 +75,8 @@ class Component(Struct, frozen=True):
 
     def with_products(self, products: list[Product]) -> "Component":
         """Return other states of the same component."""
-        if self.precision is Precision.SAMPLED:
-            products = both_ends(products, SAMPLE_PRODUCTS)
+        if self.is_sample:
+            products = both_ends(products, _MAX_SAMPLED_PRODUCTS)
         elif len(products) > MAX_PRODUCTS:
             raise TooManyCandidates
         return Component(products, self.model, self.precision)
@@ -87,6 +84,11 @@ class Component(Struct, frozen=True):
     def context(self, product: Product, cell: Cell) -> Context:
         """Return the control state that a cell of a product runs in."""
         return self.model.context(product.control.state, cell.resources)
+
+    @property
+    def is_sample(self) -> bool:
+        """Whether states have been dropped, so that a mismatch proves nothing."""
+        return self.precision >= Precision.FEW_CONTROLS
 
     @property
     def is_idle(self) -> bool:
@@ -106,24 +108,43 @@ class Component(Struct, frozen=True):
         return replace(self, products=products)
 
     def closed(
-        self, online: frozenset[Folded] = frozenset(), *, with_log: bool = False
+        self,
+        online: frozenset[Folded] = frozenset(),
+        *,
+        with_log: bool = False,
+        max_controls: int = MAX_PRODUCTS,
     ) -> "Component":
         """Add every state that the cluster service can reach by itself.
+
+        In a sample, only the cells take steps here; `sampling` advances the control state.
 
         Args:
             online: resources that were seen online; states in which they are not may be left out.
             with_log: whether states that differ only in their log entries are kept apart.
+            max_controls: with more control states than this, `TooManyControls` is raised.
         """
-        if self.is_idle:
-            return replace(self, products=[self._close_cells(self.products[0])])
+        if self.is_idle or self.is_sample:
+            return replace(self, products=[*map(self.with_closed_cells, self.products)])
         known: dict[object, list[Product]] = defaultdict(list)
         waiting, count = deque(self.products), 0
         while waiting:
-            product = self._close_cells(waiting.popleft())
+            product = self.with_closed_cells(waiting.popleft())
             similar = known[candidate_key(product.control, with_log=with_log)]
-            if not _insert(similar, product):
+            if not insert_product(similar, product):
                 continue
-            successors = list(self._successors(product, online))
+            state = product.control.state
+            possible = self.model.control_events(state)
+            possible = _ample(product, possible, online, self.model.rules) or possible
+            # Each subset of the resources that can start leads to a control state of its own.
+            starting = sum(isinstance(event, _START) for event in possible)
+            if max(len(known), 2**starting) > max_controls:
+                raise TooManyControls
+            successors = [
+                after
+                for event in possible
+                if not (self.precision and isinstance(event, events.TakeSnapshot))
+                for after in self.after_internal(product, event)
+            ]
             # Steps of a large control state are slow, so fewer of them are explored.
             resources = product.control.state.resources.values()
             size = sum(1 + len(resource.checkpoints) for resource in resources)
@@ -131,10 +152,7 @@ class Component(Struct, frozen=True):
             count += sum(
                 states.weight for cell, states in product.cells.items() if len(cell.resources) > 1
             )
-            if self.precision is Precision.SAMPLED:
-                if len(known) > MAX_PRODUCTS or len(similar) > MAX_PRODUCTS_PER_CONTROL:
-                    break
-            elif count > MAX_PRODUCTS or len(similar) > MAX_PRODUCTS_PER_CONTROL:
+            if count > MAX_PRODUCTS or len(similar) > MAX_PRODUCTS_PER_CONTROL:
                 raise TooManyCandidates
             waiting += successors
         return self.with_products([product for similar in known.values() for product in similar])
@@ -151,7 +169,8 @@ class Component(Struct, frozen=True):
         ]
         return self.with_products(products) if products else self
 
-    def _close_cells(self, product: Product) -> Product:
+    def with_closed_cells(self, product: Product) -> Product:
+        """Add the states that the restores and captures of each cell can reach."""
         if not product.stale:
             return product
         closed = {
@@ -159,24 +178,11 @@ class Component(Struct, frozen=True):
         }
         return Product(product.control, product.cells | closed)
 
-    def _successors(self, product: Product, online: frozenset[Folded]) -> Iterator[Product]:
-        state = product.control.state
-        possible = self.model.control_events(state)
-        for event in _ample(product, possible, online, self.model.rules) or possible:
-            if self.precision and isinstance(event, events.TakeSnapshot):
-                continue
-            moved = False
-            for outcome in self.model.control_outcomes(state, event):
-                if after := self._synchronized(product, event, outcome, product.control.outcome):
-                    moved |= outcome.state != state
-                    yield after
-            is_choice = isinstance(event, events.FailoverClusterGroup)
-            if (
-                moved
-                and self.precision is Precision.SAMPLED
-                and not (is_choice and len(state.groups) == 1)
-            ):
-                return
+    def after_internal(self, product: Product, event: InternalEvent) -> Iterator[Product]:
+        """Yield the results of an internal step of the control state."""
+        for outcome in self.model.control_outcomes(product.control.state, event):
+            if after := self._synchronized(product, event, outcome, product.control.outcome):
+                yield after
 
     def step(
         self, event: AnyEvent, status: int | None, lists: ClusterState | None = None
@@ -207,7 +213,7 @@ class Component(Struct, frozen=True):
             isinstance(event, events.FailoverClusterGroup | events.FailbackClusterGroup)
             and before.state.nodes[before.state.groups[fold(event.group)].owner].up
         )
-        for cell in _affected(product, event, outcome):
+        for cell in affected_cells(before.state, product.cells, event, outcome):
             states = product.cells[cell]
             context = self.model.context(before.state, None if sees_all else cell.resources)
             target = self.model.control(outcome.state, context.resources)
@@ -293,6 +299,8 @@ class Component(Struct, frozen=True):
 
         if precision is self.precision:
             return self
+        if precision is Precision.FEW_CONTROLS:
+            return Component([], self.model, precision).with_products([*self.products])
         products = [
             product for product in self.products if not _has_snapshots(product.control.state)
         ]
@@ -307,7 +315,7 @@ def _union(first: CellStates, second: CellStates) -> CellStates:
     return first.with_rows(first.rows | second.rows | first.rows)
 
 
-def _insert(products: list[Product], new: Product) -> bool:
+def insert_product(products: list[Product], new: Product) -> bool:
     """Add a product to those with the same control state; return whether it adds any state."""
     if any(old.covers(new) for old in products):
         return False
@@ -326,26 +334,6 @@ def _insert(products: list[Product], new: Product) -> bool:
             return True
     products.append(new)
     return True
-
-
-_NO_EFFECT_ON_CELLS = (
-    KeyEvent
-    | CaptureStep
-    | events.ClusterResourceControl
-    | events.LoseStoredCopy
-    | events.CreateClusterResource
-)
-
-
-def _affected(product: Product, event: AnyEvent, outcome: Outcome) -> list[Cell]:
-    if isinstance(event, _NO_EFFECT_ON_CELLS):
-        return []
-    named = {move.arguments[0] for move in outcome.moves if move.arguments}
-    if isinstance(event, ClusterEvent):
-        return list(product.cells)
-    if named and hasattr(event, "group"):
-        named = set(outcome.state.members(fold(event.group)))
-    return [cell for cell in product.cells if not named.isdisjoint(cell.resources)]
 
 
 def _ample(

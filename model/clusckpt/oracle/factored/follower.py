@@ -1,25 +1,23 @@
-"""The follower that the commands use. It retries a line if the layout or precision must change."""
+"""Apply lines to factored states, and retry a line if the layout or precision must change."""
 
-import dataclasses
-from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TypeVar
 
 from clusckpt.core.initial import initial_state
-from clusckpt.core.rules import Rulebook, rulebook
+from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
-from clusckpt.oracle.candidates import MAX_CANDIDATES, Candidate, TooManyCandidates
+from clusckpt.oracle.candidates import MAX_CANDIDATES, Candidate
 from clusckpt.oracle.clock_skew import Window
+from clusckpt.oracle.factored.advice import what_to_observe
 from clusckpt.oracle.factored.bursts import Bursts
 from clusckpt.oracle.factored.component import Component
-from clusckpt.oracle.factored.layout import Cell, LayoutTooFine, checkpoint_id, initial_layout
+from clusckpt.oracle.factored.layout import Cell, LayoutTooFine
 from clusckpt.oracle.factored.provenance import with_history
-from clusckpt.oracle.factored.regrouping import Regrouping, initial_components, multiplied_out
-from clusckpt.oracle.factored.routing import Router
-from clusckpt.oracle.factored.states import FactoredStates, Inexact, Overflow
-from clusckpt.oracle.factored.transitions import Precision, transitions_for
-from clusckpt.oracle.replay import MAX_NAMED_RESOURCES, BaseFollower, Follower
-from clusckpt.oracle.verdict import Report
+from clusckpt.oracle.factored.regrouping import multiplied_out
+from clusckpt.oracle.factored.retries import regrouped, with_lower_precision
+from clusckpt.oracle.factored.states import FactoredStates, Inexact, Overflow, initial_states
+from clusckpt.oracle.factored.transitions import Precision
+from clusckpt.oracle.replay import BaseFollower
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
@@ -27,24 +25,18 @@ from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 _T = TypeVar("_T")
 
 
-class FactoredFollower(BaseFollower[FactoredStates]):
-    """Gives the verdicts of `Follower` at a cost that is linear in the number of disjoint roots."""
+class ProductFollower(BaseFollower[FactoredStates]):
+    """Follows factored states. It is undecided at a line that only a sample rejects."""
 
     def __init__(
         self, header: Header, rules: Rulebook, *, goes_on: bool = False, settled: bool = False
     ) -> None:
         """Start with the cluster of a header. `settled`: no resource is pending after a line."""
-        model = transitions_for(rules)
-        state = initial_state(header)
-        layout = initial_layout(state)
-        states = FactoredStates(
-            initial_components(state, layout, model),
-            layout,
-            Router(layout, model.rules, state.platform),
-            repairs=goes_on,
-            settled=settled,
-        )
-        super().__init__(header, model.rules, states, goes_on=goes_on)
+        states = initial_states(initial_state(header), rules, repairs=goes_on, settled=settled)
+        super().__init__(header, states.components[0].model.rules, states, goes_on=goes_on)
+        self._lost_at: dict[int, TraceLine | None] = {}
+        """For each component that is not exact, the line at which it had too many states."""
+        self._has_cut_controls = False
         self._bursts = Bursts()
         self._last: TraceLine | None = None
         self._deferred: TraceLine | None = None
@@ -52,25 +44,17 @@ class FactoredFollower(BaseFollower[FactoredStates]):
     def follow(self, line: TraceLine) -> None:
         """Check one more line, unless the report is final."""
         self._last = line
-        if not self.has_ended and self._bursts.defer(self._states, line):
+        may_defer = not self.has_ended and not self._header.missing
+        if may_defer and self._bursts.defer(self._states, line):
             self._last_observation, self._deferred = line.observed, line
             self._explained += not self._violations
         else:
             super().follow(line)
 
     def follow_window(self, window: Window) -> None:
-        """Check lines of unknown order. In an incomplete log, each component has its own order."""
-        if len(window) == 1:
-            self.follow(window[0])
-            return
-        parts: dict[tuple[int, ...], list[TraceLine]] = defaultdict(list)
-        if self._header.missing and not self.has_ended:
-            routes = self._attempt(lambda states: [*map(states.route, window)], window)
-            for line, route in zip(window, routes, strict=True):
-                parts[tuple(route.components)].append(line)
-        is_separable = parts and all(len(numbers) == 1 for numbers in parts)
-        for lines in parts.values() if is_separable else [window]:
-            super().follow_window(tuple(lines))
+        """Check lines of unknown order."""
+        self._last = window[-1]
+        super().follow_window(window)
 
     def _attempt(self, operation: Callable[[FactoredStates], _T], lines: Sequence[TraceLine]) -> _T:
         """Run an operation, with a coarser layout or a lower precision if it needs one."""
@@ -78,7 +62,7 @@ class FactoredFollower(BaseFollower[FactoredStates]):
         while True:
             try:
                 if request is not None:
-                    self._regroup(request)
+                    self._states = regrouped(self._flush_all(self._states.components), request)
                     request = None
                 for line in lines:
                     self._flush(line)
@@ -86,19 +70,10 @@ class FactoredFollower(BaseFollower[FactoredStates]):
             except LayoutTooFine as needed:
                 request = needed
             except Overflow as overflow:
-                components = self._states.components
-                best = min(components[number].precision for number in overflow.components)
-                if best is Precision.SAMPLED:
-                    raise
-                lower = Precision(best + 1) if self._rules.delays_captures else Precision.SAMPLED
-                self._states = self._states.with_components(
-                    {
-                        number: components[number].with_precision(
-                            max(lower, components[number].precision)
-                        )
-                        for number in overflow.components
-                    }
-                )
+                self._states = with_lower_precision(self._states, overflow)
+                self._has_cut_controls |= overflow.is_of_controls
+                for number in overflow.components:
+                    self._lost_at.setdefault(number, lines[-1] if lines else self._last)
 
     def _flush(self, line: TraceLine) -> None:
         """Apply the deferred writes that a line can depend on."""
@@ -107,7 +82,6 @@ class FactoredFollower(BaseFollower[FactoredStates]):
             isinstance(line.event, events.RegSetValueEx)
             and route.cell not in self._states.layout.coupled
             and not route.parents
-            and not self._header.missing
         )
         for number in route.components:
             checks = route.checks.get(number, {})
@@ -119,44 +93,19 @@ class FactoredFollower(BaseFollower[FactoredStates]):
             self._states = self._bursts.flush(self._states, number)
         return self._states
 
-    def _regroup(self, request: LayoutTooFine) -> None:
-        states = self._flush_all(self._states.components)
-        regrouping = Regrouping(states.layout, states.components, request)
-        try:
-            self._states = dataclasses.replace(
-                states,
-                components=regrouping.apply(),
-                router=Router(states.layout, self._rules, states.router.platform),
-            )
-        except TooManyCandidates:
-            raise Overflow(regrouping.numbers) from None
-
     def _would_decide(self, reason: Exception, line: TraceLine) -> str:
-        layout = self._states.layout
-        numbers = [reason.component] if isinstance(reason, Inexact) else self._states.components
-        spelling = {
-            checkpoint_id(resource.name, root.key): root.key
-            for resource in self._header.cluster.resources
-            for root in resource.registry_checkpoints
-        }
-        roots = {
-            spelling.get(checkpoint, checkpoint[1])
-            for cell, number in layout.cells.items()
-            if number in numbers and (len(cell.checkpoints) > 1 or cell in layout.coupled)
-            for checkpoint in cell.checkpoints
-        }
-        problem = f"too many states remain possible at line {line.number}"
-        if roots:
-            return (
-                f"{problem}: the roots {_format_names(roots)} depend on each other; observe their "
-                "stored copies and resources more often, or check fewer of them at once"
-            )
-        names = {
-            resource.name
-            for resource in self._header.cluster.resources
-            if layout.component_of(resource.name) in numbers
-        }
-        return f"{problem}; observe the states and owners of {_format_names(names)} more often"
+        states = self._states
+        numbers = [reason.component] if isinstance(reason, Inexact) else [*states.components]
+        lost_at = next(filter(None, map(self._lost_at.get, numbers)), line)
+        precision = max(states.components[number].precision for number in numbers)
+        advice = what_to_observe(
+            self._header.cluster,
+            states.layout,
+            numbers,
+            lost_at,
+            of_data=precision is not Precision.FEW_CONTROLS,
+        )
+        return f"too many states remain possible at line {line.number}; to get a verdict, {advice}"
 
     def inspect(self, read: Callable[[FactoredStates], _T], line: TraceLine) -> _T:
         """Read the states, with all writes applied in the components that a line involves."""
@@ -248,22 +197,3 @@ class FactoredFollower(BaseFollower[FactoredStates]):
                 candidates,
                 TraceLine(line.number, line.event, None if part else line.returned, part),
             )
-
-
-def _format_names(names: Collection[str]) -> str:
-    more = (
-        f" and {len(names) - MAX_NAMED_RESOURCES} more" if len(names) > MAX_NAMED_RESOURCES else ""
-    )
-    return ", ".join(sorted(names)[:MAX_NAMED_RESOURCES]) + more
-
-
-def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Report:
-    """Check a trace until its end, its first violation, or a limit that leaves it undecided.
-
-    Factoring is valid for the clauses of readings. A rulebook with clauses of its own uses the
-    reference follower.
-    """
-    is_standard = dataclasses.replace(rules, of_product=False) == rulebook(rules.reading)
-    if not is_standard:
-        return Follower(header, rules).follow_all(lines)
-    return FactoredFollower(header, rules).follow_all(lines)

@@ -11,20 +11,22 @@ from rpds import HashTrieMap
 
 from clusckpt.core.names import fold, join_path
 from clusckpt.core.registry import EMPTY_KEY, find, put_key
+from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.candidates import Candidate, NoLikelyState, TooManyCandidates
-from clusckpt.oracle.factored.cell import CellStates, observed_keys, place_of
-from clusckpt.oracle.factored.component import Component, Product
+from clusckpt.oracle.factored.cell import CellStates, KeyEvent, observed_keys, place_of
+from clusckpt.oracle.factored.component import MAX_PRODUCTS, Component, Product, TooManyControls
 from clusckpt.oracle.factored.diagnosis import Diagnosis, with_control
-from clusckpt.oracle.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFine
+from clusckpt.oracle.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFine, initial_layout
 from clusckpt.oracle.factored.projection import backup_contents, checkpoint_lists, join
 from clusckpt.oracle.factored.provenance import LINE_START, NO_HISTORY
-from clusckpt.oracle.factored.regrouping import merged, with_data
+from clusckpt.oracle.factored.regrouping import initial_components, merged, with_data
 from clusckpt.oracle.factored.routing import Checks, Route, Router
+from clusckpt.oracle.factored.sampling import sampled
 from clusckpt.oracle.factored.shapes import Place
-from clusckpt.oracle.factored.transitions import Precision
+from clusckpt.oracle.factored.transitions import Precision, transitions_for
 from clusckpt.oracle.line import call_failed, force_event
 from clusckpt.oracle.observation import ObservationComparer
 from clusckpt.oracle.partial_order import observed_online
@@ -40,6 +42,7 @@ class Overflow(TooManyCandidates):
     """Some components have too many states for their precision."""
 
     components: Collection[int]
+    is_of_controls: bool = False
 
 
 @dataclass
@@ -56,6 +59,8 @@ class FactoredStates:
     `repairs` is whether the follower continues from the nearest states after a violation.
     `settled` means that no resource is pending after a line, as an adapter guarantees.
     `needs_snapshots` is set once a line depends on the moment at which a copy was stored.
+    `max_controls` limits the control states of a component that is followed exactly.
+    `keeps_unfinished` makes a sample keep states in which the cluster service is behind.
     """
 
     components: dict[int, Component]
@@ -64,6 +69,8 @@ class FactoredStates:
     repairs: bool
     settled: bool
     needs_snapshots: bool = False
+    max_controls: int = MAX_PRODUCTS
+    keeps_unfinished: bool = True
 
     def with_components(self, changed: Mapping[int, Component]) -> "FactoredStates":
         """Return a copy with some components replaced."""
@@ -74,6 +81,8 @@ class FactoredStates:
             self.repairs,
             self.settled,
             self.needs_snapshots,
+            self.max_controls,
+            self.keeps_unfinished,
         )
 
     def route(self, line: TraceLine) -> Route:
@@ -88,8 +97,8 @@ class FactoredStates:
         for number in numbers:
             try:
                 changed[number] = change(self.components[number])
-            except TooManyCandidates:
-                raise Overflow([number]) from None
+            except TooManyCandidates as error:
+                raise Overflow([number], isinstance(error, TooManyControls)) from None
         return self.with_components(changed)
 
     @property
@@ -107,16 +116,7 @@ class FactoredStates:
         self, line: TraceLine, earlier: Observation | None = None
     ) -> tuple["FactoredStates", Violation | None]:
         """Return the states after a line; if there are none, the nearest ones and the violation."""
-        route = self.route(line)
-        step = _LineApplier(self, line, route)
-        if (states := step.accepted()) is not None:
-            return states, None
-        # Blame has to tell this line's changes from older ones, so run it again with a marker.
-        marked = self.mapped(
-            route.components,
-            lambda component: component.map_cells(partial(_mark_line_start, step.suspects)),
-        )
-        return _LineApplier(marked, line, route).rejected(earlier)
+        return LineApplier(self, line, self.route(line)).result(earlier)
 
     def union(self, other: "FactoredStates") -> "FactoredStates":
         """Return the states that are in either set."""
@@ -181,6 +181,17 @@ class FactoredStates:
         return with_data(product.control, cells)
 
 
+def initial_states(
+    state: ClusterState, rules: Rulebook, *, repairs: bool, settled: bool = False
+) -> FactoredStates:
+    """Return the factored form of one state."""
+    model, layout = transitions_for(rules), initial_layout(state)
+    router = Router(layout, model.rules, state.platform)
+    return FactoredStates(
+        initial_components(state, layout, model), layout, router, repairs, settled
+    )
+
+
 def _mark_line_start(cells: Collection[Cell], states: CellStates) -> CellStates:
     if next(iter(states.rows))[0].cell not in cells:
         return states
@@ -197,22 +208,44 @@ _Stage = tuple[FactoredStates, Checks, ClusterState | None]
 """States, checks to apply to them, and data from other cells that the checks need."""
 
 
-class _LineApplier:
+class LineApplier:
     """Applies one line: internal steps, the event, internal steps again, and the observation."""
 
     def __init__(self, states: FactoredStates, line: TraceLine, route: Route) -> None:
+        """Take the internal steps before the event."""
         self._line, self._route = line, route
         self._seen = seen = line.observed or Observation()
         self._status = None if line.returned is None else status_number(line.returned)
         self._with_log = bool(seen.logged)
+        self._trusts_sample = False
         self._before = states.mapped(
             route.components,
-            lambda component: component.begin_line().closed(with_log=self._with_log),
+            lambda component: component.begin_line().closed(
+                with_log=self._with_log, max_controls=states.max_controls
+            ),
         )
         self._before.needs_snapshots |= bool(seen.stored or seen.logged) or isinstance(
             line.event, _NEEDS_SNAPSHOTS
         )
         self.suspects: set[Cell] = set()
+
+    def result(
+        self, earlier: Observation | None, *, trusts_sample: bool = False
+    ) -> tuple[FactoredStates, Violation | None]:
+        """Return the states after the line; if there are none, the nearest ones and the violation.
+
+        Raises:
+            Inexact: if only a sample rejects the line, unless `trusts_sample` is set.
+        """
+        if (states := self.accepted()) is not None:
+            return states, None
+        # Blame has to tell this line's changes from older ones, so run it again with a marker.
+        self._before = self._before.mapped(
+            self._route.components,
+            lambda component: component.map_cells(partial(_mark_line_start, self.suspects)),
+        )
+        self._trusts_sample = trusts_sample
+        return self._rejected(earlier)
 
     def accepted(self) -> FactoredStates | None:
         """Return the states that explain the line, or None."""
@@ -226,7 +259,7 @@ class _LineApplier:
                 return None
         return states
 
-    def rejected(self, earlier: Observation | None) -> tuple[FactoredStates, Violation | None]:
+    def _rejected(self, earlier: Observation | None) -> tuple[FactoredStates, Violation | None]:
         """Return the nearest states and the violation."""
         states, line = self._after_event(self._status), self._line
         violation = None
@@ -275,11 +308,13 @@ class _LineApplier:
 
     def _exact(self, failing: Collection[int]) -> list[int]:
         """Return the components whose failure proves a violation; raise if there is none."""
+        if self._trusts_sample:
+            return [*failing]
         components = self._before.components
         strict = self._before.needs_snapshots or components[0].model.rules.spreads_copies
         limit = Precision.EXACT if strict else Precision.NO_SNAPSHOTS
         exact = [number for number in failing if components[number].precision <= limit]
-        worst = max(components, key=lambda number: components[number].precision)
+        worst = max(self._route.components, key=lambda number: components[number].precision)
         if exact == [0] and components[worst].precision > limit:
             # Component 0 judges parent keys and backups with facts from all the others.
             raise Inexact(worst)
@@ -288,36 +323,22 @@ class _LineApplier:
         return exact
 
     def _after_event(self, status: int | None) -> FactoredStates:
-        states, event, targets, cell = (
-            self._before,
-            self._line.event,
-            self._route.targets,
-            self._route.cell,
-        )
-        if states.router.is_above_a_root(event):
-            place = place_of(event, states.router.platform)
-            states = _with_parent(states, place)
-            if isinstance(event, events.RegDeleteTree):
-                states = _deleted_below(states, place, event)
-        if cell is not None:
-            return states.mapped(
-                targets, lambda component: component.step_cell(cell, event, status)
-            )
-        lists = None
-        if (
-            isinstance(event, events.ClusterResourceControl)
-            and not control_code(event.code).needs_all_access
-        ):
-            lists = _certain(states, states.layout.cells_of(fold(event.resource)), checkpoint_lists)
-        return states.mapped(targets, lambda component: component.step(event, status, lists))
+        return after_event(self._before, self._line.event, status, self._route)
 
     def _closed(self, states: FactoredStates) -> FactoredStates:
         online = observed_online(self._line)
-        states = states.mapped(
-            self._route.components,
-            lambda component: component.closed(online, with_log=self._with_log),
-        )
+        # The service may be behind just after a request, or an observation may show that it is.
+        is_recent = self._line.observed is not None or not isinstance(self._line.event, KeyEvent)
 
+        def closed(component: Component) -> Component:
+            if component.is_sample:
+                keeps_unfinished = states.keeps_unfinished or is_recent
+                return sampled(component, self._seen, keeps_unfinished=keeps_unfinished)
+            return component.closed(
+                online, with_log=self._with_log, max_controls=states.max_controls
+            )
+
+        states = states.mapped(self._route.components, closed)
         return states.mapped(self._route.components if states.settled else (), Component.settled)
 
     def _stages(self) -> Iterator[Callable[[FactoredStates], _Stage]]:
@@ -391,6 +412,28 @@ class _LineApplier:
                     kept.append(product.updated(cells))
             changed[number] = component.with_products(kept)
         return states.with_components(changed)
+
+
+def after_event(
+    states: FactoredStates, event: AnyEvent, status: int | None, route: Route | None = None
+) -> FactoredStates:
+    """Apply an event without any internal step, and keep the outcomes that return `status`."""
+    route = route or states.route(TraceLine(0, event))
+    targets, cell = route.targets, route.cell
+    if states.router.is_above_a_root(event):
+        place = place_of(event, states.router.platform)
+        states = _with_parent(states, place)
+        if isinstance(event, events.RegDeleteTree):
+            states = _deleted_below(states, place, event)
+    if cell is not None:
+        return states.mapped(targets, lambda component: component.step_cell(cell, event, status))
+    lists = None
+    if (
+        isinstance(event, events.ClusterResourceControl)
+        and not control_code(event.code).needs_all_access
+    ):
+        lists = _certain(states, states.layout.cells_of(fold(event.resource)), checkpoint_lists)
+    return states.mapped(targets, lambda component: component.step(event, status, lists))
 
 
 def _shapes(states: FactoredStates, cell: Cell) -> set[ClusterState]:

@@ -88,7 +88,7 @@ class CheckedRun:
         `settled` relies on the protocol's promise that no resource is pending after a call.
         """
         self.program, self._reconsider = program, reconsider
-        self._follower = partial(FactoredFollower, program.header, settled=settled)
+        self._follower = partial(FactoredFollower, program.header, settled=settled, thorough=True)
         self.rulebooks = {rules.reading.name: rules for rules in rulebooks}
         self.followers = {name: self._follower(rules) for name, rules in self.rulebooks.items()}
         self.lines: list[TraceLine] = []
@@ -100,8 +100,10 @@ class CheckedRun:
 
     @property
     def has_ended(self) -> bool:
-        """Whether every reading has reached its final verdict."""
-        return all(follower.has_ended for follower in self.followers.values())
+        """Whether every reading is violated or undecided."""
+        return all(
+            follower.has_ended or follower.is_undecided for follower in self.followers.values()
+        )
 
     @property
     def tested(self) -> frozenset[RuleID]:

@@ -1,0 +1,183 @@
+"""The follower that the commands use: exact while that is cheap, and between two bounds beyond.
+
+1. It follows a component exactly up to a low limit, and a sample of its states from there. A
+   sample that explains every line shows that the trace conforms.
+2. If the sample rejects a line, it asks the upper bound. A line that this rejects is a violation.
+3. Otherwise it reads the trace again, *thoroughly*: with a high limit and a larger sample, which
+   becomes exact again as soon as the observations leave no other states.
+
+If that also ends between the bounds, the trace can no longer be shown to conform. The follower
+goes on from the nearest states, because the upper bound may still reject a later line.
+"""
+
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from dataclasses import replace
+from itertools import islice
+from typing import Final
+
+from clusckpt.core.rules import Rulebook, rulebook
+from clusckpt.oracle.candidates import NoLikelyState
+from clusckpt.oracle.factored.follower import ProductFollower
+from clusckpt.oracle.factored.states import FactoredStates, Inexact, LineApplier
+from clusckpt.oracle.factored.upper_bound import UpperBound
+from clusckpt.oracle.replay import UNDECIDED_ERRORS, Follower
+from clusckpt.oracle.verdict import Report, Violation
+from clusckpt_spec.formats.trace import Header, TraceLine
+
+QUICK_CONTROLS: Final = 24
+"""The first limit on the control states of a component."""
+
+_CONTROLS_AFTER_A_LOSS: Final = 256
+"""A component that passed the high limit once is likely to pass it again, which is slow."""
+
+
+class FactoredFollower(ProductFollower):
+    """Gives the verdicts of `Follower` at a cost that is linear in the number of disjoint roots."""
+
+    def __init__(
+        self,
+        header: Header,
+        rules: Rulebook,
+        *,
+        goes_on: bool = False,
+        settled: bool = False,
+        thorough: bool = False,
+    ) -> None:
+        """Start with the cluster of a header. `settled`: no resource is pending after a line."""
+        super().__init__(header, rules, goes_on=goes_on, settled=settled)
+        # A view reads lines in file order, and assumes that none is missing.
+        self._has_bounds = not header.missing and header.skew is None
+        self._is_thorough = thorough or not self._has_bounds
+        if not self._is_thorough:
+            self._states = replace(
+                self._states, max_controls=QUICK_CONTROLS, keeps_unfinished=False
+            )
+        self._upper_bound = UpperBound(header, self._rules)
+        self._source: Iterable[TraceLine] | None = None
+        self._lines: list[TraceLine] = []
+        self._count = 0
+        self._undecided: Report | None = None
+
+    @property
+    def is_undecided(self) -> bool:
+        """Whether some line is neither known to be possible, nor known to be a violation."""
+        return bool(self._undecided or self._decisive) and not self._violations
+
+    def report(self) -> Report:
+        """Return the verdict on the lines so far."""
+        return self._undecided if self._undecided and not self._violations else super().report()
+
+    def can_reread(self, lines: Iterable[TraceLine]) -> None:
+        """Name the lines that will be followed. If they can be read twice, they are not kept."""
+        if not self._count and not isinstance(lines, Iterator):
+            self._source = lines
+
+    def follow_all(self, lines: Iterable[TraceLine]) -> Report:
+        """Check a trace until its report is final, and return the report."""
+        self.can_reread(lines)
+        return super().follow_all(lines)
+
+    def _earlier_lines(self) -> list[TraceLine]:
+        if self._source is not None:
+            self._lines, self._source = [*islice(self._source, self._count)], None
+        return self._lines
+
+    def follow(self, line: TraceLine) -> None:
+        """Check one more line, unless the report is final."""
+        was_open = not self.has_ended
+        super().follow(line)
+        if not was_open or not self._has_bounds:
+            return
+        self._count += 1
+        if self._source is None:
+            self._lines.append(line)
+        if self._violations and self._decisive:
+            self._become_thorough()  # to list the later violations
+        if self._undecided or self._violations:
+            return
+        if self._decisive and not self._become_thorough():
+            self._continue_undecided(line)
+        elif self._is_thorough and self._lost_at and line.observed:
+            self._regain_precision()
+
+    def _become_thorough(self) -> bool:
+        """Follow the lines so far again; return whether that can tell more."""
+        if self._is_thorough or not self._has_cut_controls:
+            return False
+        self._is_thorough, states = True, self._states
+        other = FactoredFollower(
+            self._header, self._rules, goes_on=states.repairs, settled=states.settled, thorough=True
+        )
+        for line in self._earlier_lines():
+            other.follow(line)
+        if is_better := not other.is_undecided and len(other._violations) >= len(self._violations):
+            vars(self).update(vars(other))
+        return is_better
+
+    def _continue_undecided(self, line: TraceLine) -> None:
+        self._undecided = super().report()
+        with suppress(*UNDECIDED_ERRORS):
+            self._states = self._nearest(line)
+            self._decisive, self._last_observation = "", line.observed
+            self._explained += 1
+
+    def _nearest(self, line: TraceLine) -> FactoredStates:
+        """Force a line on the states. The result is no longer a lower bound."""
+
+        def forced(states: FactoredStates) -> FactoredStates:
+            applier = LineApplier(replace(states, repairs=True), line, states.route(line))
+            nearest, _ = applier.result(self._last_observation, trusts_sample=True)
+            return replace(nearest, repairs=states.repairs)
+
+        return self._attempt(forced, [line])
+
+    def _regain_precision(self) -> None:
+        for number in [number for number in self._lost_at if number in self._states.components]:
+            if self._states.components[number].is_idle:
+                with suppress(*UNDECIDED_ERRORS):
+                    states = self._flush_all([number])
+                    if exact := self._upper_bound.completed(states, number, self._earlier_lines()):
+                        limit = min(states.max_controls, _CONTROLS_AFTER_A_LOSS)
+                        self._states = replace(
+                            states.with_components({number: exact}), max_controls=limit
+                        )
+                        del self._lost_at[number]
+
+    def _apply(self, line: TraceLine) -> tuple[FactoredStates, Violation | None]:
+        try:
+            return super()._apply(line)
+        except Inexact as reason:
+            if not self._has_bounds:
+                raise
+            bound, earlier = self._upper_bound, self._earlier_lines()
+            violation = bound.violation(self._states, reason.component, earlier, line)
+            if violation is None and not (self._undecided and bound.has_budget):
+                raise
+        return self._nearest(line), violation
+
+    def violation_if_next(self, line: TraceLine) -> Violation | None:
+        """Return the violation that a line would cause if it came next, without consuming it.
+
+        Raises:
+            TooManyCandidates, TooManyOrders, NoLikelyState: if that is undecided.
+        """
+        try:
+            violation = super().violation_if_next(line)
+        except Inexact:
+            if not self._become_thorough():
+                raise
+            return self.violation_if_next(line)
+        if violation is None and self._undecided:
+            raise NoLikelyState
+        return violation
+
+
+def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Report:
+    """Check a trace until its end, its first violation, or a limit that leaves it undecided.
+
+    Factoring is valid for the clauses of readings. A rulebook with clauses of its own uses the
+    reference follower.
+    """
+    is_standard = replace(rules, of_product=False) == rulebook(rules.reading)
+    return (FactoredFollower if is_standard else Follower)(header, rules).follow_all(lines)
