@@ -94,9 +94,13 @@ def test_every_fixture_marker_and_option_is_listed(pytester: pytest.Pytester) ->
         pytester.runpytest_inprocess(flag).stdout.str()
         for flag in ("--fixtures", "--markers", "--help")
     )
-    names = set(re.findall(r"(?:--)?\b(?:checkpoint|clusckpt)[-_][a-z]\w+", output))
+    names = set(re.findall(r"(?:--)?\b(?:checkpoint|clusckpt)[-_][a-z][\w-]+", output))
 
     assert names == {
+        "--clusckpt-assume-failures",
+        "--clusckpt-fail-undecided",
+        "clusckpt_assume_failures",
+        "clusckpt_fail_undecided",
         "checkpoint_cluster",
         "checkpoint_oracle",
         "clusckpt_reading",

@@ -7,9 +7,12 @@ import msgspec
 import pytest
 
 import clusckpt
+from clusckpt.checking import CheckOptions, check_trace
 from clusckpt.checking.api import check
+from clusckpt.checking.html import draw_trace
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import load_trace, parse_trace
+from clusckpt.files.trace_file import TraceFile, load_trace, parse_trace
+from clusckpt.oracle.evidence import explains
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
@@ -190,3 +193,15 @@ def test_invalid_arguments_are_rejected(trace, options):
     """An empty list of traces does not pass."""
     with pytest.raises(UnusableInput):
         check(trace, **options)
+
+
+def test_the_conform_field_applies_to_every_part_of_the_report():
+    """No resource is pending in such a trace, so the slice and the diagram show the violation."""
+    trace = _trace(ONLINE, WRITE, DELAY, _moved(1), conform={"settled": True})
+    file = TraceFile("trace", trace.header, trace.lines)
+    checked = check_trace(file, CheckOptions(WINDOWS_OBSERVED))
+
+    assert checked.slice is not None
+    assert checked.slice.lines[-1] == 5
+    assert [step.line for step in draw_trace(checked).diagram.steps if step.violation] == [5]
+    assert not explains(WINDOWS_OBSERVED, trace)

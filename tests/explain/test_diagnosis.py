@@ -172,7 +172,7 @@ def test_check_describes_the_accepted_run():
     path = DATA / "explain" / "write-while-pending.jsonl"
     output = " ".join(CliRunner().invoke(app, ["check", str(path)]).stdout.split())
 
-    assert "Line 3: Mode is set on N1, while R is OnlinePending" in output
+    assert "Line 3: Mode is set on N1, while R is assumed to be OnlinePending" in output
     assert "was stopped" not in output
     assert "could not restore" not in output
 

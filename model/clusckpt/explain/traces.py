@@ -283,7 +283,7 @@ class _Losses:
         if isinstance(event, RegSetValueEx):
             self._record(event, line, is_assumed=is_assumed)
         is_harmless = isinstance(event, RegSetValueEx | CaptureDelayPasses)
-        self._before = None if is_harmless else position.sample()
+        self._before = position.sample() if position.may_restore and not is_harmless else None
 
     def after(self, position: Position) -> None:
         if self._before is not None:

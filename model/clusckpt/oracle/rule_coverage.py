@@ -187,7 +187,8 @@ class BasisWatcher:
         is_enough = bool(self._decided) and self._lines >= MAX_BASIS_LINES
         self.is_done = is_enough or self._states > MAX_BASIS_STATES
         is_write = isinstance(position.line.event, RegistryWrite)
-        self._before = None if self.is_done or is_write else position.sample()
+        is_needed = position.may_restore and not (self.is_done or is_write)
+        self._before = position.sample() if is_needed else None
 
     def after(self, position: Position) -> None:
         """Record the rules that determined the line's results, and the trees left unread."""
