@@ -64,14 +64,12 @@ def _moved(states: dict[str, str]) -> Report:
     return replay(_header(), lines, MSCS_PAGE_RULES)
 
 
-def test_what_is_said_to_decide_does(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A trace that leaves too many states possible is judged once the states were seen as well."""
+@pytest.mark.parametrize("states", [{}, dict.fromkeys(NAMES, "Online")])
+def test_an_unwritten_value_violates_past_the_state_limit(monkeypatch, states) -> None:
+    """It does not matter whether the states were observed."""
     monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 12)
-    blind = _moved({})
 
-    assert blind.kind is VerdictKind.UNDECIDED
-    assert blind.decisive.endswith("observe the states and owners of A, B, C, D more often")
-    assert _moved(dict.fromkeys(NAMES, "Online")).kind is VerdictKind.VIOLATES
+    assert _moved(states).kind is VerdictKind.VIOLATES
 
 
 def test_what_is_online_waits_for_nothing_more() -> None:

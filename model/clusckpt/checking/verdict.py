@@ -18,6 +18,7 @@ from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind, with_
 from clusckpt.oracle.accepted_run import accepted_lines, exact_header, is_exact
 from clusckpt.oracle.conditions import MAX_CONDITION_LINES, conditions
 from clusckpt.oracle.followers import Watcher, follow_watched, follower_for
+from clusckpt.oracle.initial_values import header_hint
 from clusckpt.oracle.resource_failures import WithImpliedFailures, assumed_failures
 from clusckpt.oracle.rule_coverage import BasisWatcher, verdict_basis
 from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for, tolerance_notes
@@ -72,6 +73,10 @@ def check_trace(
     with _addition("look for a recreated key", trace):
         if additions.loses_recreated_key(trace, checked):
             checked = replace(checked, advice=(*checked.advice, RECREATED_KEY_ADVICE))
+    if violation := checked.judgement.deciding_report.violation:
+        with _addition("look for a value that the header lacks", trace):
+            if hint := header_hint(trace.header, trace.lines, violation):
+                checked = replace(checked, advice=(*checked.advice, hint))
     with _addition("build the slice", trace, requested=options.writes_slice):
         checked = additions.with_slice(checked, progress)
     checked = _with_open_choices(checked)

@@ -78,6 +78,18 @@ def test_a_group_of_thirty_is_decided(shows):
     assert [report.violation.line for report in wrong] == [run.lines[-1].number] * 2
 
 
+def test_a_large_group_with_clock_skew_rejects_an_unwritten_value():
+    """Views need the order of the lines, but the coarsest bound does not."""
+    run = GroupRun(Random(2), RULES, 16, "one")
+    run.start()
+    run.do(events.FailClusterResource("R0"))
+    run.move(["R3"])
+    header = replace(run.header, skew=1.0)
+
+    assert verdict(header, run.lines).kind is VerdictKind.CONFORMS
+    assert verdict(header, run.with_last_value("R3", 999)).kind is VerdictKind.VIOLATES
+
+
 def test_precision_comes_back():
     """No single resource shows that the group cannot be failed; only the exact states do."""
     run = GroupRun(Random(1), RULES, 16, "all")

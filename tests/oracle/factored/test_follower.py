@@ -84,7 +84,7 @@ def compare(header, lines, rules):
     reference = Follower(header, rules).follow_all(lines)
     found = FactoredFollower(header, rules, goes_on=True).follow_all(lines)
     accepted = lines[: reference.explained]
-    plain, factored = Follower(header, rules), FactoredFollower(header, rules)
+    plain, factored = Follower(header, rules), FactoredFollower(header, rules, thorough=True)
 
     if reference.kind is VerdictKind.UNDECIDED:
         assert found.explained >= reference.explained

@@ -89,14 +89,13 @@ def test_model_steps_grow_linearly(tmp_path):
 
 
 @pytest.mark.parametrize("legal", [True, False])
-def test_overlapping_roots_are_named(tmp_path, legal):
-    """Past the state limit a legal run can still be found, but a violation cannot be shown."""
+def test_many_nested_roots_are_decided(tmp_path, legal):
+    """Even one value of them has too many states, but nobody wrote the wrong data."""
     lines = wide_trace(1, 14, "moves", legal=legal)
     lines[0]["cluster"]["resources"][0]["registry_checkpoints"].append({"key": "Software\\App0"})
     output = check(save(tmp_path / "t.jsonl", lines))
 
-    assert output.startswith("conforms" if legal else "undecided")
-    assert legal or "the roots Software\\App0, Software\\App0\\K0" in output
+    assert output.startswith("conforms" if legal else "violates")
 
 
 @pytest.mark.parametrize(

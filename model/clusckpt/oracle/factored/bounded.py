@@ -10,17 +10,21 @@ If that also ends between the bounds, the trace can no longer be shown to confor
 goes on from the nearest states, because the upper bound may still reject a later line.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 from typing import Final
 
+from msgspec import structs
+
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.candidates import NoLikelyState
+from clusckpt.oracle.clock_skew import Window
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, LineApplier
 from clusckpt.oracle.factored.upper_bound import UpperBound
+from clusckpt.oracle.missing.impossible import TraceFacts
 from clusckpt.oracle.replay import UNDECIDED_ERRORS, Follower
 from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -70,7 +74,7 @@ class FactoredFollower(ProductFollower):
 
     def can_reread(self, lines: Iterable[TraceLine]) -> None:
         """Name the lines that will be followed. If they can be read twice, they are not kept."""
-        if not self._count and not isinstance(lines, Iterator):
+        if self._has_bounds and not self._count and not isinstance(lines, Iterator):
             self._source = lines
 
     def follow_all(self, lines: Iterable[TraceLine]) -> Report:
@@ -82,6 +86,12 @@ class FactoredFollower(ProductFollower):
         if self._source is not None:
             self._lines, self._source = [*islice(self._source, self._count)], None
         return self._lines
+
+    def follow_window(self, window: Window) -> None:
+        """Check lines of unknown order."""
+        if self._header.skew is not None:
+            self._lines += window
+        super().follow_window(window)
 
     def follow(self, line: TraceLine) -> None:
         """Check one more line, unless the report is final."""
@@ -118,17 +128,17 @@ class FactoredFollower(ProductFollower):
     def _continue_undecided(self, line: TraceLine) -> None:
         self._undecided = super().report()
         with suppress(*UNDECIDED_ERRORS):
-            self._states = self._nearest(line)
+            self._states = self._nearest(line)[0]
             self._decisive, self._last_observation = "", line.observed
             self._explained += 1
 
-    def _nearest(self, line: TraceLine) -> FactoredStates:
+    def _nearest(self, line: TraceLine) -> tuple[FactoredStates, Violation | None]:
         """Force a line on the states. The result is no longer a lower bound."""
 
-        def forced(states: FactoredStates) -> FactoredStates:
+        def forced(states: FactoredStates) -> tuple[FactoredStates, Violation | None]:
             applier = LineApplier(replace(states, repairs=True), line, states.route(line))
-            nearest, _ = applier.result(self._last_observation, trusts_sample=True)
-            return replace(nearest, repairs=states.repairs)
+            nearest, violation = applier.result(self._last_observation, trusts_sample=True)
+            return replace(nearest, repairs=states.repairs), violation
 
         return self._attempt(forced, [line])
 
@@ -148,13 +158,27 @@ class FactoredFollower(ProductFollower):
         try:
             return super()._apply(line)
         except Inexact as reason:
-            if not self._has_bounds:
+            if self._header.missing:  # `oracle.missing` has its own arguments
                 raise
             bound, earlier = self._upper_bound, self._earlier_lines()
-            violation = bound.violation(self._states, reason.component, earlier, line)
+            violation = (
+                bound.violation(self._states, reason.component, earlier, line)
+                if self._has_bounds
+                else None
+            ) or self._impossible_observation([*earlier, line])
             if violation is None and not (self._undecided and bound.has_budget):
                 raise
-        return self._nearest(line), violation
+        return self._nearest(line)[0], violation
+
+    def _impossible_observation(self, lines: Sequence[TraceLine]) -> Violation | None:
+        """Apply the coarsest bound to the last line. It finds a value that nobody wrote."""
+        line = lines[-1]
+        if part := TraceFacts(self._header, lines, self._rules).impossible_part(line):
+            violation = self._nearest(structs.replace(line, returned=None, observed=part))[1]
+            if violation is not None:
+                allowed = (*violation.allowed, "possibly others; too many states remain to list")
+                return replace(violation, allowed=allowed)
+        return None
 
     def violation_if_next(self, line: TraceLine) -> Violation | None:
         """Return the violation that a line would cause if it came next, without consuming it.

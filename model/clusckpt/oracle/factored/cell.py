@@ -38,7 +38,7 @@ MAX_ROWS: Final = 4096
 MAX_SHAPES: Final = 1024
 """Limits for one cell. Shapes have a lower one, because each costs steps of the model."""
 
-SAMPLE_ROWS: Final = 32
+SAMPLE_ROWS: Final = 128
 
 _SMALL_CELL: Final = 4
 

@@ -24,7 +24,8 @@ from clusckpt.oracle.verdict import Violation
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
-MAX_VALUE_VIEWS: Final = 64
+MAX_QUESTIONS: Final = 128
+"""How many lines and values are examined at most. Each may cost a pass over the trace."""
 
 
 class UpperBound:
@@ -34,12 +35,12 @@ class UpperBound:
         """Start without views."""
         self._header, self._rules = header, rules
         self._views: dict[object, tuple[View | None, int]] = {}
-        self._value_views = 0
+        self._questions = 0
 
     @property
     def has_budget(self) -> bool:
-        """Whether another value may be examined. Each costs a pass over the trace."""
-        return self._value_views < MAX_VALUE_VIEWS
+        """Whether another line or value may be examined."""
+        return self._questions < MAX_QUESTIONS
 
     def violation(
         self, sample: FactoredStates, number: int, earlier: Sequence[TraceLine], line: TraceLine
@@ -48,6 +49,7 @@ class UpperBound:
 
         A view has every sampled state. It is therefore not asked what the sample can explain.
         """
+        self._questions += 1
         seen, units = line.observed or Observation(), units_of(sample, number)
         for unit in units:
             about = structs.replace(projected(seen, unit), states=seen.states, groups=seen.groups)
@@ -82,7 +84,7 @@ class UpperBound:
                     if self.has_budget and not _explains(
                         sample, structs.replace(line, observed=alone)
                     ):
-                        self._value_views += 1
+                        self._questions += 1
                         yield OneValue(key_path(key), name, data, unit.roots, platform)
 
     def _groups(self, unit: Cell, lines: Sequence[TraceLine]) -> frozenset[Folded]:
