@@ -194,7 +194,8 @@ def test_malformed(tmp_path: Path, raw: bytes, message: str) -> None:
             (
                 'unknown field "nodes" at nodes; allowed: the fields "format", "cluster", '
                 '"title", "source", "incident", "outcome", "registry", "containers", "missing", '
-                '"skew"; next: remove the field; see docs/reference/formats.md for the format'
+                '"skew", "conform"; next: remove the field; '
+                "see docs/reference/formats.md for the format"
             ),
         ),
         (
