@@ -92,10 +92,13 @@ class _Sampler:
         """Return the product, and what each group's possible failovers lead to."""
         placements = [product]
         changes = [event for event in self.enabled(product) if isinstance(event, _OwnerChange)]
-        for _, choices in groupby(changes, lambda event: event.group):
+        for group, choices in groupby(changes, lambda event: fold(event.group)):
+            # A state with another owner than the observed one would be rejected anyway.
+            wanted = self._owners.get(group)
             moved = [
                 after
                 for event in choices
+                if wanted is None or fold(getattr(event, "node", wanted)) == wanted
                 for before in placements
                 for after in self._after(before, event)
             ]
