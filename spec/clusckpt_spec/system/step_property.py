@@ -1,0 +1,51 @@
+"""Step properties: formulas over a state and its successor. The seven rules and users share them."""
+
+from collections.abc import Callable, Mapping
+from contextvars import ContextVar
+from dataclasses import dataclass
+from inspect import cleandoc
+from typing import Any, Final
+
+from clusckpt_spec.system.symbols import Symbols, bound
+from clusckpt_spec.system.terms import Term
+
+DECLARED: Final[ContextVar[list[object]]] = ContextVar("declared")
+"""If set, it receives every property as it is declared, whether or not a name keeps it."""
+
+
+@dataclass(frozen=True)
+class StepProperty:
+    """A function from a state, its successor and some variables to a z3 formula."""
+
+    function: Callable[..., Term]
+    variables: Mapping[str, str]
+
+    @property
+    def name(self) -> str:
+        """The function's name."""
+        return self.function.__name__
+
+    @property
+    def purpose(self) -> str:
+        """The function's docstring."""
+        return cleandoc(self.function.__doc__ or "")
+
+    def body(self, before: Symbols, after: Symbols) -> Term:
+        """Return the formula with its variables free."""
+        free = {name: bound(before, sort, name)[0] for name, sort in self.variables.items()}
+        return self.function(before, after, **free)
+
+
+def step_property(function: Callable[..., Term] | None = None, /, **variables: str) -> Any:  # noqa: ANN401 - a decorator with or without arguments
+    """Declare that a formula holds in every step of every run, for all values of the variables.
+
+    The function takes the state, its successor, and the variables. Each keyword names a variable
+    and gives its sort, as in `r="resource"`.
+    """
+
+    def declare(function: Callable[..., Term]) -> StepProperty:
+        declared = StepProperty(function, variables)
+        DECLARED.get([]).append(declared)
+        return declared
+
+    return declare(function) if function else declare
