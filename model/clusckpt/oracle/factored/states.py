@@ -218,16 +218,20 @@ class LineApplier:
         self._status = None if line.returned is None else status_number(line.returned)
         self._with_log = bool(seen.logged)
         self._trusts_sample = False
-        self._before = states.mapped(
-            route.components,
+        self._states, self._before = states, self._begun(states)
+        self.suspects: set[Cell] = set()
+
+    def _begun(self, states: FactoredStates) -> FactoredStates:
+        before = states.mapped(
+            self._route.components,
             lambda component: component.begin_line().closed(
                 with_log=self._with_log, max_controls=states.max_controls
             ),
         )
-        self._before.needs_snapshots |= bool(seen.stored or seen.logged) or isinstance(
-            line.event, _NEEDS_SNAPSHOTS
+        before.needs_snapshots |= bool(self._seen.stored or self._seen.logged) or isinstance(
+            self._line.event, _NEEDS_SNAPSHOTS
         )
-        self.suspects: set[Cell] = set()
+        return before
 
     def result(
         self, earlier: Observation | None, *, trusts_sample: bool = False
@@ -240,11 +244,11 @@ class LineApplier:
         if (states := self.accepted()) is not None:
             return states, None
         # Blame has to tell this line's changes from older ones, so run it again with a marker.
-        self._before = self._before.mapped(
+        marked = self._states.mapped(
             self._route.components,
             lambda component: component.map_cells(partial(_mark_line_start, self.suspects)),
         )
-        self._trusts_sample = trusts_sample
+        self._before, self._trusts_sample = self._begun(marked), trusts_sample
         return self._rejected(earlier)
 
     def accepted(self) -> FactoredStates | None:
