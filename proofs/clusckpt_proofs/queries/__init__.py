@@ -7,6 +7,7 @@ from clusckpt_proofs.queries.bounded import Bounds
 from clusckpt_proofs.queries.checking import QueryResult, QueryVerdict, check_invariant
 from clusckpt_proofs.queries.query import Query, invariant, load_queries, reachable
 from clusckpt_spec.system.state import State
+from clusckpt_spec.system.step_property import step_property
 from clusckpt_spec.system.symbols import (
     DELETED,
     FAILED,
@@ -32,4 +33,5 @@ __all__ = [
     "invariant",
     "load_queries",
     "reachable",
+    "step_property",
 ]

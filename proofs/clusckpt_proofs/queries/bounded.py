@@ -106,8 +106,12 @@ class Encoding:
         self.searched = -1
         """The latest search found no run of this many steps or fewer."""
 
-    def shortest_runs(self, goal: Term, steps: int, deadline: float) -> Iterator[FiniteRun]:
+    def shortest_runs(
+        self, goal: Term, steps: int, deadline: float, *, is_step: bool = False
+    ) -> Iterator[FiniteRun]:
         """Yield runs from an initial state to a goal, all of the least length.
+
+        If `is_step`, the goal is about the last step of the run, and not its last state.
 
         Raises:
             TimeoutError: at the deadline.
@@ -122,7 +126,8 @@ class Encoding:
         path = [self._encode(self._system.initial, *self._system.axioms.values()), *self._one_hot]
         step = z3.And(step, *self._one_hot)
         for depth in range(steps + 1):
-            terms = [*path, self._at_depth(target, depth)]
+            start = depth - 1 if is_step else depth
+            terms = [*path, self._at_depth(target, start) if start >= 0 else z3.BoolVal(val=False)]
             solver = _solver(*terms)
             if is_satisfiable(solver, deadline):
                 # A run without restrictions on owners is easier to read.

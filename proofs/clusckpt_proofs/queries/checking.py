@@ -20,8 +20,9 @@ from clusckpt_proofs.queries.formulas import (
     normalized,
     premise_never_met,
     sources,
+    state_symbols,
 )
-from clusckpt_proofs.queries.query import Property, Query
+from clusckpt_proofs.queries.query import Property, Query, as_query
 from clusckpt_proofs.queries.replay import describe, trace_of, violates
 from clusckpt_proofs.stratification import sort_cycle
 from clusckpt_proofs.unbounded import after_action
@@ -29,6 +30,7 @@ from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action
+from clusckpt_spec.system.step_property import StepProperty
 from clusckpt_spec.system.symbols import Scope, unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term, mentioned
@@ -90,17 +92,18 @@ class QueryResult:
 
 
 def check_invariant(
-    query: Query | Property,
+    query: Query | StepProperty | Property,
     reading: str | Reading = WINDOWS_OBSERVED,
     *,
-    lemmas: Iterable[Query | Property] = (),
+    lemmas: Iterable[Query | StepProperty | Property] = (),
     bounds: Bounds = DEFAULT_BOUNDS,
     timeout: float = DEFAULT_TIMEOUT,
 ) -> QueryResult:
     """Check a property, with the shipped invariants as lemmas.
 
     Args:
-        query: a function with `@invariant` or `@reachable`, or a plain function of the state.
+        query: a function with `@invariant`, `@reachable` or `@step_property`, or a plain function
+            of the state.
         reading: a shipped reading, or its name.
         lemmas: more invariants. One is used only if it is proved too.
         bounds: where to search for a counterexample.
@@ -116,9 +119,7 @@ def check_invariant(
             f"unsupported reading {getattr(reading, 'name', reading)!r}",
         )
         raise UnusableInput(source, None, problem, ", ".join(READINGS), "use a built-in reading")
-    first, *others = (
-        given if isinstance(given, Query) else Query(given) for given in (query, *lemmas)
-    )
+    first, *others = map(as_query, (query, *lemmas))
     return _Check(first, others, _system(chosen), bounds, timeout).result()
 
 
@@ -150,14 +151,21 @@ class _Check:
         self._query, self._system, self._bounds = query, system, bounds
         self._written = query.formula(system.before)
         self._formula = normalized(self._written)
-        self._lemmas = [(lemma.name, normalized(lemma.formula(system.before))) for lemma in lemmas]
+        # A step property is proved from invariants, so as a lemma it would add nothing to them.
+        self._lemmas = [
+            (lemma.name, normalized(lemma.formula(system.before)))
+            for lemma in lemmas
+            if not lemma.is_step
+        ]
+        # An invariant may be assumed before a step. Assuming a step property would be circular.
+        self._hypothesis = [] if query.is_step else [self._formula]
         self._unproved: list[str] = []
-        self._encoding = cache(lambda scope: Encoding(system, scope, mentioned(self._written)))
+        self._encoding = cache(lambda scope: Encoding(system, scope, state_symbols(self._written)))
         self._deadline = time.monotonic() + timeout
         self._result = partial(QueryResult, query.name, system.reading.name)
 
     def result(self) -> QueryResult:
-        failure = self._induction(self._formula, [])
+        failure = self._induction(self._formula, [], is_step=self._query.is_step)
         if failure and self._lemmas:
             failure = self._induction_with_lemmas()
         if failure is None:
@@ -177,8 +185,8 @@ class _Check:
         """Drop lemmas until the rest are inductive together with the query (Houdini)."""
         lemmas = list(self._lemmas)
         while True:
-            assumed = [self._formula, *(formula for _, formula in lemmas)]
-            if failure := self._induction(self._formula, assumed):
+            assumed = [*self._hypothesis, *(formula for _, formula in lemmas)]
+            if failure := self._induction(self._formula, assumed, is_step=self._query.is_step):
                 return failure
             failed = next(
                 (
@@ -192,17 +200,22 @@ class _Check:
                 return None
             self._unproved.append(lemmas.pop(failed)[0])
 
-    def _induction(self, formula: Term, assumed: Sequence[Term]) -> _Failure | None:
+    def _induction(
+        self, formula: Term, assumed: Sequence[Term], *, is_step: bool = False
+    ) -> _Failure | None:
         system = self._system
         axioms = list(system.axioms.values())
         # The first test needs no induction; what it cannot show at once is left to the others.
         if self._solve([*axioms, system.invariant, z3.Not(formula)], _FIRST_TRY) is False:
             return None
-        if (satisfiable := self._solve([*axioms, system.initial, z3.Not(formula)])) is not False:
+        initially = [*axioms, system.initial, z3.Not(formula)]
+        if not is_step and (satisfiable := self._solve(initially)) is not False:
             return _Failure(None, bool(satisfiable))
-        primed = in_next_state(system, formula)
+        claim, hypothesis = (
+            (formula, []) if is_step else (in_next_state(system, formula), [formula])
+        )
         for action in CHECKPOINTS.actions_under(system.reading):
-            terms = [*after_action(system, action, primed), formula, *assumed]
+            terms = [*after_action(system, action, claim), *hypothesis, *assumed]
             if (satisfiable := self._solve(terms, _FIRST_TRY)) is False:
                 continue
             example = (
@@ -231,10 +244,10 @@ class _Check:
         if is_finite(formula):
             with suppress(TimeoutError):
                 runs = self._encoding(self._bounds.scope).shortest_runs(
-                    z3.Not(formula), self._bounds.steps, self._deadline
+                    z3.Not(formula), self._bounds.steps, self._deadline, is_step=self._query.is_step
                 )
                 for run in islice(runs, MAX_REPLAYS):
-                    if not violates(run, formula):
+                    if not violates(run, formula, is_step=self._query.is_step):
                         message = f"the solver's run does not execute as predicted: {run.steps}"
                         raise AssertionError(message)
                     yield run
@@ -251,6 +264,7 @@ class _Check:
                 run,
                 self._formula,
                 f"{self._query.name} is {verdict} under {self._system.reading.name}",
+                is_step=self._query.is_step,
             ):
                 break
         if run is None:
@@ -259,7 +273,7 @@ class _Check:
             verdict,
             f"A shortest run within the bounds ({self._bounds}):",
             tuple(name for name, _ in run.steps),
-            tuple(describe(run, mentioned(self._formula) | {"owner", "registry", "under"})),
+            tuple(describe(run, state_symbols(self._formula) | {"owner", "registry", "under"})),
             trace,
             ()
             if trace
@@ -317,7 +331,7 @@ class _Check:
             tuple(
                 describe(
                     failure.example,
-                    mentioned(self._formula)
+                    state_symbols(self._formula)
                     | mentioned(guard)
                     | sources(self._system, failure.action, self._formula),
                 )
@@ -328,7 +342,7 @@ class _Check:
         never = premise_never_met(self._written)
         if never is None:
             return ()
-        if self._induction(never, [self._formula]) is None:
+        if self._induction(never, self._hypothesis, is_step=self._query.is_step) is None:
             return ("its premise is never met, so it holds vacuously",)
         if next(self._runs_violating(never), None):
             return ()

@@ -5,7 +5,7 @@ from contextlib import suppress
 import z3
 
 from clusckpt_proofs.mutation.evaluation import Node, Reader
-from clusckpt_proofs.queries.query import SORTS, SYMBOLS
+from clusckpt_proofs.queries.query import NEXT, SORTS, SYMBOLS
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.symbols import variables
 from clusckpt_spec.system.system import TransitionSystem
@@ -41,12 +41,17 @@ def in_next_state(system: TransitionSystem, formula: Term) -> Term:
     return z3.substitute_funs(formula, *pairs)
 
 
+def state_symbols(formula: Term) -> frozenset[str]:
+    """Return the symbols that a formula reads, in a state or in its successor."""
+    return frozenset(name.removesuffix(NEXT) for name in mentioned(formula)) & frozenset(SYMBOLS)
+
+
 def sources(system: TransitionSystem, action: Action, formula: Term) -> frozenset[str]:
     """Return the symbols from which an action computes those of a formula."""
     after = action.clause(system.before, *action.arguments(system.sorts)).after
     updates = (
         getattr(after, name)(*variables(system.sorts, SYMBOLS[name]))
-        for name in mentioned(formula) & SYMBOLS.keys()
+        for name in state_symbols(formula)
     )
     return frozenset[str]().union(*map(mentioned, updates))
 

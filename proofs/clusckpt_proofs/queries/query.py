@@ -18,11 +18,14 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import did_you_mean, escaped
 from clusckpt.files.source_text import read_source
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Declaration, Symbols, declarations
+from clusckpt_spec.system.step_property import StepProperty
+from clusckpt_spec.system.symbols import Declaration, Symbols, declarations, declare
 from clusckpt_spec.system.terms import Term, memoized
 
 SORTS: Final = ("node", "resource", "key", "data", "status")
 SYMBOLS: Final = {symbol.name: symbol for symbol in declarations(State)}
+NEXT: Final = "_next"
+"""The suffix of a symbol in the successor state."""
 
 Property = Callable[..., Term]
 
@@ -49,6 +52,8 @@ class Query:
     function: Property
     variables: Mapping[str, str] = field(default_factory=dict)
     asks_reachable: bool = False
+    is_step: bool = False
+    """Whether the function takes a state and its successor."""
 
     @property
     def name(self) -> str:
@@ -74,8 +79,11 @@ class Query:
                 name: z3.FreshConst(state.sorts.named(sort), name)
                 for name, sort in self.variables.items()
             }
+            states = [state]
+            if self.is_step:
+                states.append(declare(State, state.sorts, state.reading, NEXT))
             with _without_truth_values():
-                body = self.function(_CheckedState(state), **bound)
+                body = self.function(*map(_CheckedState, states), **bound)
             if not z3.is_bool(body):
                 _reject(
                     f"{self.name} returned {body!r}",
@@ -83,7 +91,7 @@ class Query:
                 )
             body = z3.Not(body) if self.asks_reachable else body
             formula = z3.ForAll(list(bound.values()), body) if bound else body
-            known = {getattr(state, name).get_id() for name in SYMBOLS}
+            known = {getattr(each, name).get_id() for each in states for name in SYMBOLS}
             for symbol, name in sorted(_uninterpreted(formula)):
                 if symbol not in known:
                     _reject(
@@ -91,6 +99,13 @@ class Query:
                         "declare it in the decorator, or bind it with ForAll or Exists",
                     )
         return formula
+
+
+def as_query(given: Query | StepProperty | Property) -> Query:
+    """Return the query for a decorated function. A plain function is an invariant."""
+    if isinstance(given, StepProperty):
+        return Query(given.function, given.variables, is_step=True)
+    return given if isinstance(given, Query) else Query(given)
 
 
 def invariant(function: Property | None = None, /, **variables: str) -> Any:  # noqa: ANN401
@@ -123,7 +138,9 @@ def load_queries(path: str | Path) -> list[Query]:
         if twice := [name for name, count in defined.items() if count > 1]:
             _reject(f"{twice[0]} is defined twice", "rename one, or only the last would be checked")
         exec(compile(tree, str(path), "exec"), names)  # noqa: S102 - as documented
-        queries = [value for value in names.values() if isinstance(value, Query)]
+        queries = [
+            as_query(value) for value in names.values() if isinstance(value, Query | StepProperty)
+        ]
         if not queries:
             _reject(
                 "no query found",

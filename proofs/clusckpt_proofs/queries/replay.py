@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
-from itertools import product
+from itertools import pairwise, product
 
 import msgspec
 
@@ -16,6 +16,7 @@ from clusckpt_proofs.explanation import facts
 from clusckpt_proofs.mutation.evaluation import Reader
 from clusckpt_proofs.mutation.finite import Case, rows, sizes
 from clusckpt_proofs.queries.bounded import FiniteRun
+from clusckpt_proofs.queries.query import NEXT
 from clusckpt_proofs.witness_run import run as execute
 from clusckpt_spec.formats.cluster import Group
 from clusckpt_spec.formats.events import AnyEvent, RegSetKeySecurity
@@ -25,12 +26,16 @@ from clusckpt_spec.system.compiler import Table
 from clusckpt_spec.system.terms import Term
 
 
-def violates(run: FiniteRun, formula: Term) -> bool:
-    """Return whether the compiled clauses lead through a state in which a formula is false."""
+def violates(run: FiniteRun, formula: Term, *, is_step: bool = False) -> bool:
+    """Return whether the compiled clauses lead through a state or step that violates a formula."""
     scope = run.program.scope
-    cases = [
-        Case(run.tables(state), {}, scope) for state in execute(run.program, run.start, run.steps)
-    ]
+    states = [run.tables(state) for state in execute(run.program, run.start, run.steps)]
+    if is_step:
+        states = [
+            before | {name + NEXT: table for name, table in after.items()}
+            for before, after in pairwise(states)
+        ]
+    cases = [Case(tables, {}, scope) for tables in states]
     return rows(cases, sizes(scope), Reader()).formula(formula) is not True
 
 
@@ -46,7 +51,7 @@ def describe(run: FiniteRun, symbols: frozenset[str]) -> Iterator[str]:
                 yield f"     {change}"
 
 
-def trace_of(run: FiniteRun, formula: Term, title: str) -> Trace | None:
+def trace_of(run: FiniteRun, formula: Term, title: str, *, is_step: bool = False) -> Trace | None:
     """Return the run as a trace of the reference model, if that violates the formula too."""
     tables, scope = run.tables(run.start), run.program.scope
     under = tables["under"]
@@ -74,7 +79,7 @@ def trace_of(run: FiniteRun, formula: Term, title: str) -> Trace | None:
     try:
         checked_header(title, cluster.header)
         trace, steps = replay_on_model(cluster, run.steps, title, exactly=False)
-        return trace if violates(replace(run, steps=steps), formula) else None
+        return trace if violates(replace(run, steps=steps), formula, is_step=is_step) else None
     except (ValueError, UnusableInput):
         return None
 
