@@ -21,8 +21,6 @@ from clusckpt.core.names import FoldedPath, fold, join_path
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import STOPPED, Checkpoint, ClusterState, Quorum
 from clusckpt.core.steps import internal_events, step
-from clusckpt.stateful import CheckpointMachine
-from clusckpt.testkit.systems.objects import OPERATIONS
 from clusckpt_proofs.agreement import Carrier, explained
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.api.control_codes import ControlCode
@@ -140,22 +138,27 @@ class RuleBroken(Exception):
         self.violation, self.begun, self.run = violation, begun, run
 
 
-class ModelMachine(CheckpointMachine):
+class ModelMachine(RuleBasedStateMachine):
     """A random run of a correct or faulty model through every kind of event.
 
-    The whole state is visible here, so monitors check each step in place of the oracle. The rules
-    below replace most inherited operations, because they also choose among the outcomes.
+    The whole state is visible here, so monitors check each step in place of the oracle, and the
+    rules also choose among the outcomes.
     """
-
-    left_out = tuple(sorted(OPERATIONS.keys() - {"wait", "join"}))
 
     def __init__(self, begin: Callable[[ClusterState], Run]) -> None:
         """Take what starts a run in a state."""
         super().__init__()
         self.begin = begin
 
-    def reset(self, cluster, registry=None) -> None:
-        """`start` draws a whole state instead."""
+    @rule()
+    def wait(self) -> None:
+        """Every change is captured."""
+        self.perform(events.CaptureDelayPasses())
+
+    @rule(node=picks)
+    def join(self, node: int) -> None:
+        """A node is restarted."""
+        self.perform(events.NodeJoin(_pick(self.nodes, node)))
 
     @initialize(state=strategies.start_states(), first=strategies.first_checkpoints)
     def start(self, state: ClusterState, first: list[tuple[int, str, bool]]) -> None:

@@ -49,7 +49,7 @@ def test_the_published_log_has_a_sensible_verdict(tmp_path: Path) -> None:
     every = _run("check", trace, "--reading", "all")
 
     assert observed.exit_code == every.exit_code == 0
-    assert observed.stdout.startswith(f"conforms {trace} (2 events, windows-observed)\n")
+    assert observed.stdout.startswith(f"conforms {trace} (2 events, windows-observed), but only")
     assert "OnlineClusterResource" in observed.stdout
     assert "RegDeleteTree" in observed.stdout
     assert every.stdout.startswith("allowed only under readings {ms-cmrp, windows-observed} ")
@@ -81,7 +81,9 @@ def test_an_event_log_may_speak_for_itself(tmp_path: Path) -> None:
     """Events that name resource, key and node give a cluster to judge them by."""
     trace = _exported(tmp_path, LOGS / "events.xml")
 
-    assert _run("check", trace).stdout.startswith(f"conforms {trace} (1 event, windows-observed)\n")
+    assert _run("check", trace).stdout.startswith(
+        f"conforms {trace} (1 event, windows-observed), but only"
+    )
 
 
 @pytest.mark.parametrize("inputs", [[PUBLISHED], [CLUSTER], [CLUSTER, LOGS / "events-german.csv"]])

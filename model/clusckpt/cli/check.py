@@ -69,13 +69,15 @@ WithEvidence = Annotated[
 
 
 AssumeFailures = Annotated[
-    bool | None,
+    bool,
     typer.Option(
-        "--assume-failures/--no-assume-failures",
+        "--assume-failures",
         help="Assume that a resource that is observed as Failed may have failed for a reason of "
-        "its own. Default: on under windows-observed, otherwise off.",
-        show_default=False,
+        "its own. This is the default under windows-observed only.",
     ),
+]
+NoAssumeFailures = Annotated[
+    bool, typer.Option("--no-assume-failures", help="Never assume that; overrides the other.")
 ]
 SliceFolder = Annotated[
     Path | None,
@@ -95,7 +97,8 @@ def check(
     form: FormatOption = CheckFormat.TEXT,
     output: OutputOption = None,
     *,
-    assume_failures: AssumeFailures = None,
+    assume_failures: AssumeFailures = False,
+    no_assume_failures: NoAssumeFailures = False,
     with_evidence: WithEvidence = False,
     slices: SliceFolder = None,
     stand_ins: PseudonymsOption = None,
@@ -125,7 +128,7 @@ def check(
         chosen,
         None if chosen is None else reading,
         by_all=reading == ALL,
-        assume_failures=assume_failures,
+        assume_failures=False if no_assume_failures else assume_failures or None,
         # Each reading costs a full replay, and the text needs the others only for a violation.
         other_readings=form is not CheckFormat.TEXT,
         evidence=with_evidence,
