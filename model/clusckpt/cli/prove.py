@@ -7,7 +7,7 @@ import difflib
 import os
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, dataclass
 from itertools import count, product
 from pathlib import Path
 from time import perf_counter
@@ -109,18 +109,50 @@ InvariantFile = Annotated[
     ),
 ]
 SearchScope = Annotated[
-    tuple[int, int, int],
+    tuple[int, int, int] | None,
     typer.Option(
         "--scope",
         metavar="NODES RESOURCES KEYS",
-        help="Cluster size for the counterexample search.",
+        help="Search for a counterexample in this cluster size only. Default: several sizes, "
+        "up to one element for each variable of the query.",
         rich_help_panel=_QUERIES,
     ),
 ]
 Steps = Annotated[
-    int,
+    int | None,
     typer.Option(
-        "--steps", min=0, help="Maximum length of a counterexample.", rich_help_panel=_QUERIES
+        "--steps",
+        min=0,
+        help="Maximum length of a counterexample. Default: 14 in small scopes, otherwise 10.",
+        rich_help_panel=_QUERIES,
+    ),
+]
+Without = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--without",
+        metavar="ACTION",
+        help="Assume that this action, such as lose_copy, never happens. Can be repeated. "
+        "`faults` selects all faults.",
+        rich_help_panel=_QUERIES,
+    ),
+]
+DesignFile = Annotated[
+    Path | None,
+    typer.Option(
+        "--design",
+        metavar="FILE",
+        help="Ask about the nodes, possible owners and checkpoints of this cluster file only.",
+        rich_help_panel=_QUERIES,
+    ),
+]
+Resources = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--resource",
+        metavar="NAME",
+        help="Consider only this resource of the design. Can be repeated. Default: all.",
+        rich_help_panel=_QUERIES,
     ),
 ]
 Timeout = Annotated[
@@ -146,9 +178,12 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
     form: FormatOption = Format.TEXT,
     output: OutputOption = None,
     invariant: InvariantFile = None,
-    scope: SearchScope = (2, 2, 2),
-    steps: Steps = 10,
+    scope: SearchScope = None,
+    steps: Steps = None,
     timeout: Timeout = 60,
+    without: Without = None,
+    design: DesignFile = None,
+    resource: Resources = None,
 ) -> None:
     """Prove the invariants with Z3 for any cluster size, or check your own.
 
@@ -168,11 +203,14 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
             raise typer.BadParameter(message, param_hint="--invariant")
         readings = [resolve_reading(name) for name in reading or [WINDOWS_OBSERVED.name]]
         folder = counterexamples or Path("counterexamples")
+        options = QueryOptions(scope, steps, timeout, without or (), design, resource or ())
         with open_report(output) as console:
-            status = check_queries(
-                console, invariant, readings, (*scope, steps), timeout, folder, form
-            )
+            status = check_queries(console, invariant, readings, options, folder, form)
         raise typer.Exit(status)
+    for option, value in (("--without", without), ("--design", design), ("--resource", resource)):
+        if value:
+            message = "needs --invariant FILE.py"
+            raise typer.BadParameter(message, param_hint=option)
     chosen = None if only is None else rule(only).id
     readings = [resolve_reading(name) for name in reading or _default_readings()]
     with open_report(output) as console:
@@ -309,12 +347,23 @@ def _default_readings() -> list[str]:
     return [entry.name for entry in PROVED_READINGS if entry.name in READINGS]
 
 
+@dataclass(frozen=True)
+class QueryOptions:
+    """The options that apply to every query of a file."""
+
+    scope: tuple[int, int, int] | None
+    steps: int | None
+    timeout: float
+    without: Sequence[str]
+    design: Path | None
+    resources: Sequence[str]
+
+
 def check_queries(
     console: Console,
     path: Path,
     readings: Sequence[Reading],
-    limits: tuple[int, int, int, int],
-    timeout: float,
+    options: QueryOptions,
     folder: Path,
     form: Format,
 ) -> int:
@@ -322,14 +371,24 @@ def check_queries(
     from clusckpt_proofs.queries import Bounds, check_invariant, load_queries
 
     try:
-        bounds = Bounds(*limits)
+        bounds = Bounds(*options.scope) if options.scope else None
     except ValueError as error:
         raise typer.BadParameter(str(error), param_hint="--scope") from error
     queries = load_queries(path)
     records, statuses = [], set()
     for query, reading in product(queries, readings):
         lemmas = [other for other in queries if other is not query and not other.asks_reachable]
-        result = check_invariant(query, reading, lemmas=lemmas, bounds=bounds, timeout=timeout)
+        result = check_invariant(
+            query,
+            reading,
+            lemmas=lemmas,
+            bounds=bounds,
+            timeout=options.timeout,
+            steps=options.steps,
+            without=options.without,
+            design=options.design,
+            resources=options.resources,
+        )
         trace = None
         if result.trace:
             with secondary_output(f"save the trace of {query.name}"):

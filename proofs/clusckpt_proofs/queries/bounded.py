@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache, cached_property
 from itertools import combinations
 from typing import Final, cast
@@ -14,6 +14,7 @@ from clusckpt_proofs.mutation.evaluation import Value
 from clusckpt_proofs.mutation.finite import sizes
 from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_proofs.queries.query import SYMBOLS
+from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, equalities
 from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table
 from clusckpt_spec.system.solver import check_interruptibly
@@ -59,6 +60,15 @@ class Bounds:
 
 
 @dataclass(frozen=True)
+class Constraints:
+    """The element that each named constant denotes, and conditions on the searched runs."""
+
+    constants: Mapping[str, int] = field(default_factory=dict)
+    always: tuple[Term, ...] = ()
+    at_end: tuple[Term, ...] = ()
+
+
+@dataclass(frozen=True)
 class FiniteRun:
     """A state and some actions, on a program that has the rigid symbols of the solver's model."""
 
@@ -92,8 +102,15 @@ class Encoding:
     History symbols are left out unless `symbols` depend on them.
     """
 
-    def __init__(self, system: TransitionSystem, scope: Scope, symbols: Iterable[str]) -> None:
+    def __init__(
+        self,
+        system: TransitionSystem,
+        scope: Scope,
+        symbols: Iterable[str],
+        constraints: Constraints,
+    ) -> None:
         """Encode nothing yet."""
+        self._constraints, self._constants = constraints, {**_CONSTANTS, **constraints.constants}
         self._system, self._scope, self._sizes = system, scope, sizes(scope)
         self._symbols = {
             *symbols,
@@ -103,8 +120,11 @@ class Encoding:
         self._terms = Interpretation(Logic(TermAlgebra()), self._sizes, self._leaf)
         self._bits: list[tuple[str, str]] = []
         self._one_hot: list[Term] = []
-        self.searched = -1
-        """The latest search found no run of this many steps or fewer."""
+        self._searched: dict[int, tuple[Term, int]] = {}
+
+    def searched(self, goal: Term) -> int:
+        """Return the length up to which no run reaches a goal, or -1 before any search."""
+        return self._searched.get(goal.get_id(), (goal, -1))[1]
 
     def shortest_runs(
         self, goal: Term, steps: int, deadline: float, *, is_step: bool = False
@@ -116,20 +136,22 @@ class Encoding:
         Raises:
             TimeoutError: at the deadline.
         """
-        self.searched = -1
         state = self._system.before
         resource, node = bound(state, "resource", "r")[0], bound(state, "node", "n")[0]
         plain = self._encode(
             z3.ForAll([resource, node], cast("State", state).possible(resource, node))
         )
         target, step = self._encode(goal), self._transition
+        always = self._encode(*self._constraints.always)
+        at_end = self._encode(*self._constraints.at_end)
         path = [self._encode(self._system.initial, *self._system.axioms.values()), *self._one_hot]
         step = z3.And(step, *self._one_hot)
         for depth in range(steps + 1):
+            path.append(self._at_depth(always, depth))
             start = depth - 1 if is_step else depth
             terms = [*path, self._at_depth(target, start) if start >= 0 else z3.BoolVal(val=False)]
-            solver = _solver(*terms)
-            if is_satisfiable(solver, deadline):
+            terms.append(self._at_depth(at_end, depth))
+            if depth > self.searched(goal) and is_satisfiable(solver := _solver(*terms), deadline):
                 # A run without restrictions on owners is easier to read.
                 for candidate in (_solver(*terms, plain), solver):
                     while is_satisfiable(candidate, deadline):
@@ -152,14 +174,15 @@ class Encoding:
                             )
                         )
                 return
-            self.searched = depth
+            # The goal is kept, so that Z3 does not reuse its ID.
+            self._searched[goal.get_id()] = goal, max(depth, self.searched(goal))
             path.append(self._at_depth(step, depth))
 
     def step_satisfying(
         self, terms: Iterable[Term], action: Action, deadline: float
     ) -> FiniteRun | None:
         """Return a state and an instance of the action in which all the terms hold, if any."""
-        solver = _solver(self._encode(*terms), *self._one_hot)
+        solver = _solver(self._encode(*terms, *self._constraints.always), *self._one_hot)
         return self._decode(solver.model(), [action]) if is_satisfiable(solver, deadline) else None
 
     @cached_property
@@ -192,8 +215,8 @@ class Encoding:
         return z3.And([self._terms.formula(term) for term in terms])
 
     def _leaf(self, name: str, sort: str, arguments: tuple[int, ...]) -> Value:
-        if name in _CONSTANTS:
-            return _CONSTANTS[name]
+        if name in self._constants:
+            return self._constants[name]
         entries = [(name, f"{arguments}{value}") for value in range(self._sizes.get(sort, 1))]
         self._bits += entries
         bits = [_bit(*entry) for entry in entries]
@@ -219,9 +242,7 @@ class Encoding:
             name: table(name, (*symbol.domain, symbol.range)) for name, symbol in SYMBOLS.items()
         } | _CONSTANTS
         rigid = {name: tables[name] for name in _RIGID}
-        program = Program(
-            self._system.specification, self._system.reading, self._scope, rigid, history=True
-        )
+        program = Program(CHECKPOINTS, self._system.reading, self._scope, rigid, history=True)
         steps = tuple(
             (
                 action.name,

@@ -8,12 +8,16 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from functools import cache, partial
 from itertools import islice
-from typing import Final
+from pathlib import Path
+from typing import Final, cast
 
 import z3
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt_proofs.queries.bounded import Bounds, Encoding, FiniteRun, is_satisfiable
+from clusckpt_proofs.queries.bounded import Bounds, Constraints, Encoding, FiniteRun, is_satisfiable
+from clusckpt_proofs.queries.design import Design, load_design
+from clusckpt_proofs.queries.design_runs import design_trace, with_names
+from clusckpt_proofs.queries.design_system import search_constraints, with_design
 from clusckpt_proofs.queries.formulas import (
     in_next_state,
     is_finite,
@@ -24,12 +28,14 @@ from clusckpt_proofs.queries.formulas import (
 )
 from clusckpt_proofs.queries.query import Property, Query, as_query
 from clusckpt_proofs.queries.replay import describe, trace_of, violates
+from clusckpt_proofs.queries.search import default_scopes, schedule
+from clusckpt_proofs.queries.without import excluded_actions, specification_without
 from clusckpt_proofs.stratification import sort_cycle
 from clusckpt_proofs.unbounded import after_action
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
-from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action
+from clusckpt_spec.system.state import State
 from clusckpt_spec.system.step_property import StepProperty
 from clusckpt_spec.system.symbols import Scope, unbounded
 from clusckpt_spec.system.system import TransitionSystem
@@ -60,6 +66,7 @@ class QueryResult:
 
     `steps` are the actions of the shortest run or of the counterexample to induction, and
     `counterexample` prints them with their states. `trace` is the run on the reference model.
+    The verdict is valid only under its `assumptions`.
     """
 
     name: str
@@ -70,6 +77,7 @@ class QueryResult:
     counterexample: tuple[str, ...] = ()
     trace: Trace | None = None
     warnings: tuple[str, ...] = ()
+    assumptions: tuple[str, ...] = ()
 
     @property
     def status(self) -> int:
@@ -84,6 +92,7 @@ class QueryResult:
         return "\n  ".join(
             (
                 f"{self.verdict}: {self.name} ({self.reading})",
+                *self.assumptions,
                 self.summary,
                 *self.counterexample,
                 *warnings,
@@ -91,13 +100,17 @@ class QueryResult:
         )
 
 
-def check_invariant(
+def check_invariant(  # noqa: PLR0913 - the options of the command
     query: Query | StepProperty | Property,
     reading: str | Reading = WINDOWS_OBSERVED,
     *,
     lemmas: Iterable[Query | StepProperty | Property] = (),
-    bounds: Bounds = DEFAULT_BOUNDS,
+    bounds: Bounds | None = None,
     timeout: float = DEFAULT_TIMEOUT,
+    steps: int | None = None,
+    without: str | Iterable[str] = (),
+    design: str | Path | None = None,
+    resources: str | Iterable[str] = (),
 ) -> QueryResult:
     """Check a property, with the shipped invariants as lemmas.
 
@@ -106,11 +119,17 @@ def check_invariant(
             of the state.
         reading: a shipped reading, or its name.
         lemmas: more invariants. One is used only if it is proved too.
-        bounds: where to search for a counterexample.
+        bounds: the only scope in which to search for a counterexample. By default, several
+            scopes are searched, up to one element for each variable of the query.
         timeout: seconds for the solver.
+        steps: the maximum length of a counterexample, in every scope.
+        without: actions that are assumed never to happen. `faults` selects all faults.
+        design: a `clusckpt-cluster/1` file. The verdict is then about that cluster only.
+        resources: the resources of the design to consider. Default: all.
 
     Raises:
-        UnusableInput: if a function has a mistake, or the reading is not a shipped one.
+        UnusableInput: if a function has a mistake, the reading is not a shipped one, an action
+            is unknown, or the design cannot be searched.
     """
     chosen = READINGS.get(reading) if isinstance(reading, str) else reading
     if chosen is None or chosen not in READINGS.values():
@@ -120,12 +139,42 @@ def check_invariant(
         )
         raise UnusableInput(source, None, problem, ", ".join(READINGS), "use a built-in reading")
     first, *others = map(as_query, (query, *lemmas))
-    return _Check(first, others, _system(chosen), bounds, timeout).result()
+    if design is None and resources:
+        _reject_option("--resource", "needs --design")
+    if design is not None and bounds:
+        _reject_option("--scope", "cannot be combined with --design, which sets the cluster size")
+    if steps is not None and steps < 0:
+        _reject_option("--steps", "must be at least 0")
+    excluded = excluded_actions(without)
+    cluster = None if design is None else load_design(design, resources)
+    system = _system(chosen, excluded, cluster)
+    scopes = (
+        [bounds if steps is None else replace(bounds, steps=steps)]
+        if bounds
+        else default_scopes(normalized(first.formula(system.before)), cluster, steps)
+    )
+    assumptions = (
+        *(
+            [f"Assuming that these actions never happen: {', '.join(excluded)}."]
+            if excluded
+            else ()
+        ),
+        *(cluster.assumptions if cluster else ()),
+    )
+    result = _Check(first, others, system, scopes, timeout, cluster).result()
+    return replace(result, assumptions=assumptions)
+
+
+def _reject_option(option: str, problem: str) -> None:
+    raise UnusableInput(option, None, problem, "valid options", "", problem)
 
 
 @cache
-def _system(reading: Reading) -> TransitionSystem:
-    return TransitionSystem(CHECKPOINTS, reading, unbounded())
+def _system(reading: Reading, excluded: tuple[str, ...], design: Design | None) -> TransitionSystem:
+    specification = specification_without(excluded)
+    if design:
+        specification = with_design(specification, design)
+    return TransitionSystem(specification, reading, unbounded())
 
 
 @dataclass(frozen=True)
@@ -145,10 +194,11 @@ class _Check:
         query: Query,
         lemmas: Sequence[Query],
         system: TransitionSystem,
-        bounds: Bounds,
+        scopes: Sequence[Bounds],
         timeout: float,
+        design: Design | None,
     ) -> None:
-        self._query, self._system, self._bounds = query, system, bounds
+        self._query, self._system, self._scopes, self._design = query, system, scopes, design
         self._written = query.formula(system.before)
         self._formula = normalized(self._written)
         # A step property is proved from invariants, so as a lemma it would add nothing to them.
@@ -160,7 +210,11 @@ class _Check:
         # An invariant may be assumed before a step. Assuming a step property would be circular.
         self._hypothesis = [] if query.is_step else [self._formula]
         self._unproved: list[str] = []
-        self._encoding = cache(lambda scope: Encoding(system, scope, state_symbols(self._written)))
+        state = cast("State", system.before)
+        constraints = search_constraints(state, design) if design else Constraints()
+        self._encoding = cache(
+            lambda scope: Encoding(system, scope, state_symbols(self._written), constraints)
+        )
         self._deadline = time.monotonic() + timeout
         self._result = partial(QueryResult, query.name, system.reading.name)
 
@@ -170,12 +224,13 @@ class _Check:
             failure = self._induction_with_lemmas()
         if failure is None:
             if self._query.asks_reachable:
-                return self._result(
-                    QueryVerdict.UNREACHABLE, "No cluster of any size reaches such a state."
-                )
+                subject = "No run of this design" if self._design else "No cluster of any size"
+                return self._result(QueryVerdict.UNREACHABLE, f"{subject} reaches such a state.")
             return self._result(
                 QueryVerdict.PROVED,
-                "It holds for any number of nodes, resources and keys.",
+                "It holds in every run of this design, with any registry contents."
+                if self._design
+                else "It holds for any number of nodes, resources and keys.",
                 warnings=self._vacuity(),
             )
         violation = self._violation()
@@ -214,7 +269,7 @@ class _Check:
         claim, hypothesis = (
             (formula, []) if is_step else (in_next_state(system, formula), [formula])
         )
-        for action in CHECKPOINTS.actions_under(system.reading):
+        for action in system.specification.actions_under(system.reading):
             terms = [*after_action(system, action, claim), *hypothesis, *assumed]
             if (satisfiable := self._solve(terms, _FIRST_TRY)) is False:
                 continue
@@ -234,17 +289,24 @@ class _Check:
         return None
 
     def _example(self, terms: Sequence[Term], action: Action) -> FiniteRun | None:
+        smallest = () if self._design else (Scope(1, 1, 1, 4), Scope(1, 1, 2, 4))
         with suppress(TimeoutError):
-            for scope in (Scope(1, 1, 1, 4), Scope(1, 1, 2, 4), self._bounds.scope):
+            for scope in dict.fromkeys((*smallest, *(bounds.scope for bounds in self._scopes))):
                 if run := self._encoding(scope).step_satisfying(terms, action, self._deadline):
                     return run
         return None
 
     def _runs_violating(self, formula: Term) -> Iterator[FiniteRun]:
-        if is_finite(formula):
-            with suppress(TimeoutError):
-                runs = self._encoding(self._bounds.scope).shortest_runs(
-                    z3.Not(formula), self._bounds.steps, self._deadline, is_step=self._query.is_step
+        """Yield shortest runs from the first scope that has any."""
+        if not is_finite(formula):
+            return
+        run = None
+        with suppress(TimeoutError):
+            for bounds in schedule(self._scopes):
+                if run or time.monotonic() >= self._deadline:
+                    return
+                runs = self._encoding(bounds.scope).shortest_runs(
+                    z3.Not(formula), bounds.steps, self._deadline, is_step=self._query.is_step
                 )
                 for run in islice(runs, MAX_REPLAYS):
                     if not violates(run, formula, is_step=self._query.is_step):
@@ -252,28 +314,36 @@ class _Check:
                         raise AssertionError(message)
                     yield run
 
-    def _searched(self) -> Bounds | None:
-        steps = self._encoding(self._bounds.scope).searched
-        return replace(self._bounds, steps=steps) if steps >= 0 else None
+    def _searched(self, formula: Term) -> list[Bounds]:
+        return [
+            replace(bounds, steps=steps)
+            for bounds in self._scopes
+            if (steps := self._encoding(bounds.scope).searched(z3.Not(formula))) >= 0
+        ]
+
+    def _describe(self, run: FiniteRun, symbols: frozenset[str]) -> tuple[str, ...]:
+        lines = describe(run, symbols)
+        return tuple(with_names(lines, run, self._design) if self._design else lines)
 
     def _violation(self) -> QueryResult | None:
         verdict = QueryVerdict.REACHABLE if self._query.asks_reachable else QueryVerdict.VIOLATED
-        run, trace = None, None
+        title = f"{self._query.name} is {verdict} under {self._system.reading.name}"
+        run, trace, is_step = None, None, self._query.is_step
         for run in self._runs_violating(self._formula):
-            if trace := trace_of(
-                run,
-                self._formula,
-                f"{self._query.name} is {verdict} under {self._system.reading.name}",
-                is_step=self._query.is_step,
+            if trace := (
+                design_trace(run, self._design, self._formula, title, is_step=is_step)
+                if self._design
+                else trace_of(run, self._formula, title, is_step=is_step)
             ):
                 break
         if run is None:
             return None
+        bounds = next(bounds for bounds in self._scopes if bounds.scope == run.program.scope)
         return self._result(
             verdict,
-            f"A shortest run within the bounds ({self._bounds}):",
+            f"A shortest run within the bounds ({bounds}):",
             tuple(name for name, _ in run.steps),
-            tuple(describe(run, state_symbols(self._formula) | {"owner", "registry", "under"})),
+            self._describe(run, state_symbols(self._formula) | {"owner", "registry", "under"}),
             trace,
             ()
             if trace
@@ -286,16 +356,16 @@ class _Check:
         )
 
     def _undecided(self, failure: _Failure) -> QueryResult:
-        bounds = self._searched()
+        bounds = self._searched(self._formula)
         searched = (
-            f"No run was found within the bounds ({bounds})."
+            f"Undecided: no run found within these bounds: {'; '.join(map(str, bounds))}."
             if bounds
             else "No runs were searched."
         )
         warnings = [
             f"the lemma {name} was not proved, so it was not used" for name in self._unproved
         ]
-        if bounds and bounds != self._bounds:
+        if bounds and bounds != [*self._scopes]:
             warnings.append("the search timed out before the requested number of steps")
         if not is_finite(self._formula):
             warnings.append(
@@ -328,8 +398,8 @@ class _Check:
                 "lemma that excludes it."
             ),
             (failure.action.name,),
-            tuple(
-                describe(
+            (
+                self._describe(
                     failure.example,
                     state_symbols(self._formula)
                     | mentioned(guard)
@@ -346,9 +416,10 @@ class _Check:
             return ("its premise is never met, so it holds vacuously",)
         if next(self._runs_violating(never), None):
             return ()
+        searched = "; ".join(map(str, self._searched(never)))
         return (
             (
-                f"its premise was not met in any searched run ({self._searched() or 'none'}); "
+                f"its premise was not met in any searched run ({searched or 'none'}); "
                 "it may hold vacuously"
             ),
         )

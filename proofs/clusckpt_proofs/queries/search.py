@@ -1,0 +1,60 @@
+"""Where runs are searched, and in which order: small scopes first, and deeper than large ones."""
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import replace
+from math import prod
+from typing import Final
+
+from clusckpt_proofs.mutation.evaluation import Node, Reader
+from clusckpt_proofs.queries.bounded import MAX_SIZE, Bounds
+from clusckpt_proofs.queries.design import Design
+from clusckpt_proofs.queries.formulas import is_finite
+from clusckpt_spec.system.terms import Term
+
+SMALL_SCOPE_STEPS: Final = 14
+"""The default depth of a small scope. Microsoft's scenario for rule 7 takes 11 steps."""
+
+_SMALL: Final = 4
+"""The largest product of nodes, resources and keys that counts as a small scope."""
+
+_ROUNDS: Final = (5, 11)
+"""Every scope is searched to these depths in turn, so that none uses up the time of the others."""
+
+
+def default_scopes(formula: Term, design: Design | None, steps: int | None) -> list[Bounds]:
+    """Return scopes from small to large, up to one element for each variable of a formula."""
+    counted = _variables(Reader().read(formula)) if is_finite(formula) else Counter()
+    needed = [max(1, min(counted[sort], MAX_SIZE)) for sort in ("Node", "Resource", "Key")]
+    if design:
+        roots = len(design.roots)
+        keys = (max(roots, 1), min(roots + 1, MAX_SIZE), max(roots, needed[2]))
+        scopes = {(len(design.nodes), len(design.members), number) for number in keys}
+    else:
+        usual = [(1, 1, 1), (2, 2, 1), (2, 2, 2)]
+        scopes = {*usual} | {
+            (max(nodes, needed[0]), max(resources, needed[1]), max(keys, needed[2]))
+            for nodes, resources, keys in usual
+        }
+    ordered = sorted(scopes, key=lambda scope: (prod(scope), scope))
+
+    def depth(scope: tuple[int, int, int]) -> int:
+        is_small = prod(scope) <= _SMALL or scope == ordered[0]
+        return SMALL_SCOPE_STEPS if is_small else Bounds().steps
+
+    return [Bounds(*scope, depth(scope) if steps is None else steps) for scope in ordered]
+
+
+def schedule(scopes: Sequence[Bounds]) -> list[Bounds]:
+    """Return the order of the searches. A later search of a scope resumes the earlier one."""
+    if len(scopes) == 1:
+        return [*scopes]
+    early = (
+        replace(bounds, steps=min(bounds.steps, depth)) for depth in _ROUNDS for bounds in scopes
+    )
+    return [*dict.fromkeys((*early, *scopes))]
+
+
+def _variables(node: Node) -> Counter[str]:
+    own = Counter(() if node.name else node.sorts)
+    return sum(map(_variables, node.parts), own)
