@@ -91,7 +91,7 @@ SliceFolder = Annotated[
 ]
 
 
-def check(
+def check(  # noqa: PLR0913 - each parameter is an option
     traces: Traces,
     reading: ReadingOption = None,
     form: FormatOption = CheckFormat.TEXT,
