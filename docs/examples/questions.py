@@ -1,8 +1,8 @@
-"""Five questions from a design review: `clusckpt prove --invariant questions.py`."""
+"""Six questions from a design review: `clusckpt prove --invariant questions.py`."""
 
 from z3 import And, Implies, Not
 
-from clusckpt_proofs.queries import DELETED, ONLINE, invariant, reachable
+from clusckpt_proofs.queries import DELETED, ONLINE, invariant, reachable, step_property
 
 
 @invariant(r="resource", p="key")
@@ -36,3 +36,9 @@ def runs_with_foreign_data(s, r, other, p):
     return And(
         r != other, s.status(r) == ONLINE, s.checkpoint(r, p), s.origin(s.owner(r), p, other)
     )
+
+
+@step_property(r="resource")
+def only_a_stopped_resource_moves(s, t, r):
+    """Can the owner change under an online resource? Proved: it cannot."""
+    return Implies(t.owner(r) != s.owner(r), s.status(r) != ONLINE)

@@ -35,15 +35,19 @@ def element_name(sort: str, number: Table, rigid: Mapping[str, Table]) -> str:
     return f"{_PREFIXES[sort]}{number + 1}"
 
 
-def instance_name(program: Program, instance: Instance) -> str:
-    """Format an action with its arguments, such as `move(R1, N2)`."""
+def argument_names(program: Program, instance: Instance) -> dict[str, str]:
+    """Return the display name of each argument of an action, by parameter."""
     name, arguments = instance
     action = next(entry for entry in program.specification.actions if entry.name == name)
-    names = [
-        element_name(sort, number, program.rigid)
-        for (_, sort), number in zip(action.parameters, arguments, strict=True)
-    ]
-    return f"{name}({', '.join(names)})"
+    return {
+        parameter: element_name(sort, number, program.rigid)
+        for (parameter, sort), number in zip(action.parameters, arguments, strict=True)
+    }
+
+
+def instance_name(program: Program, instance: Instance) -> str:
+    """Format an action with its arguments, such as `move(R1, N2)`."""
+    return f"{instance[0]}({', '.join(argument_names(program, instance).values())})"
 
 
 def differences(program: Program, before: Concrete, after: Concrete) -> Iterator[str]:

@@ -48,13 +48,13 @@ def test_shipped_questions(name, reading, verdict, steps):
 
 def test_the_lemma_of_the_manual():
     """The counterexample to induction names the symbol that needs it."""
-    query, names = QUESTIONS["copy_stays_inside_its_root"], {**vars(z3), "invariant": invariant}
+    query, names = QUESTIONS["copy_stays_inside_its_root"], {}
     exec(  # noqa: S102
         re.findall(
-            r"```python\n(.*?)```",
+            r"## Adding a lemma.*?```python\n(.*?)```",
             (DOCS / "how-to/query-invariants.md").read_text("utf-8"),
             re.DOTALL,
-        )[1],
+        )[0],
         names,
     )
     alone = check_invariant(query, bounds=SHORT)

@@ -139,6 +139,13 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
         )
         raise UnusableInput(source, None, problem, ", ".join(READINGS), "use a built-in reading")
     first, *others = map(as_query, (query, *lemmas))
+    if first.undecorated_at:
+        summary = (
+            f"Not checked: the function at {first.undecorated_at} is neither decorated nor used. "
+            "Add @invariant, @reachable or @step_property, or remove it."
+        )
+        return QueryResult(first.name, chosen.name, QueryVerdict.UNKNOWN, summary)
+    others = [lemma for lemma in others if not lemma.undecorated_at]
     if design is None and resources:
         _reject_option("--resource", "needs --design")
     if design is not None and bounds:

@@ -11,18 +11,20 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle.api import checked_header
 from clusckpt_proofs.agreement.scope import VALUE_NAME, Carrier
 from clusckpt_proofs.agreement.traces import replay_on_model
-from clusckpt_proofs.decode import differences, instance_name
+from clusckpt_proofs.decode import argument_names, differences, instance_name
 from clusckpt_proofs.explanation import facts
 from clusckpt_proofs.mutation.evaluation import Reader
 from clusckpt_proofs.mutation.finite import Case, rows, sizes
 from clusckpt_proofs.queries.bounded import FiniteRun
-from clusckpt_proofs.queries.query import NEXT
+from clusckpt_proofs.queries.narration import SENTENCES
+from clusckpt_proofs.queries.query import NEXT, SYMBOLS
 from clusckpt_proofs.witness_run import run as execute
 from clusckpt_spec.formats.cluster import Group
 from clusckpt_spec.formats.events import AnyEvent, RegSetKeySecurity
 from clusckpt_spec.formats.trace import Header, Trace
 from clusckpt_spec.formats.values import WrittenTree
 from clusckpt_spec.system.compiler import Table
+from clusckpt_spec.system.symbols import Role
 from clusckpt_spec.system.terms import Term
 
 
@@ -40,15 +42,20 @@ def violates(run: FiniteRun, formula: Term, *, is_step: bool = False) -> bool:
 
 
 def describe(run: FiniteRun, symbols: frozenset[str]) -> Iterator[str]:
-    """Yield the first state and each step with its changes, for some symbols only."""
+    """Yield the first state, and each step in words with all its effects.
+
+    `symbols` selects the facts of the first state, and the history variables that are shown.
+    """
+    hidden = {name for name, symbol in SYMBOLS.items() if symbol.role is Role.HISTORY} - symbols
     states = execute(run.program, run.start, run.steps)
     yield "state (false and absent entries are omitted):"
     yield from (f"     {fact}" for fact in facts(run.program, run.start, symbols))
     for number, instance in enumerate(run.steps, 1):
-        yield f"{number}. {instance_name(run.program, instance)}"
-        for change in differences(run.program, states[number - 1], states[number]):
-            if change.partition("(")[0] in symbols:
-                yield f"     {change}"
+        sentence = SENTENCES[instance[0]].format_map(argument_names(run.program, instance))
+        yield f"{number}. {instance_name(run.program, instance)}: {sentence}"
+        changes = differences(run.program, states[number - 1], states[number])
+        shown = [change for change in changes if change.partition("(")[0] not in hidden]
+        yield from (f"     {change}" for change in shown or ["no change"])
 
 
 def trace_of(run: FiniteRun, formula: Term, title: str, *, is_step: bool = False) -> Trace | None:

@@ -1,0 +1,111 @@
+"""Users' step properties, and the description of each step of a counterexample."""
+
+import re
+from pathlib import Path
+
+from z3 import And, Implies, Not
+
+from clusckpt_proofs.decode import argument_names, differences
+from clusckpt_proofs.queries import (
+    DELETED,
+    Bounds,
+    check_invariant,
+    invariant,
+    load_queries,
+    step_property,
+)
+from clusckpt_proofs.queries.bounded import FiniteRun
+from clusckpt_proofs.queries.narration import SENTENCES
+from clusckpt_proofs.queries.query import SYMBOLS
+from clusckpt_proofs.queries.replay import describe
+from clusckpt_proofs.witness_run import checkpoint_program, checkpoint_witness_run, run
+from clusckpt_spec.readings import READINGS
+from clusckpt_spec.system.checkpoints import CHECKPOINTS
+from clusckpt_spec.system.symbols import Role
+
+SMALL = Bounds(1, 1, 1, 3)
+HOW_TO = Path(__file__).parents[2] / "docs/how-to/query-invariants.md"
+
+
+def test_a_violation_ends_in_the_violating_step():
+    """A step property is not assumed in its own proof, even if it is given as a lemma."""
+    query = step_property(lambda s, t, n: Implies(t.up(n), s.up(n)), n="node")
+    result = check_invariant(query, lemmas=[query, lambda s: s.backed_up()], bounds=SMALL)
+
+    assert (result.verdict, result.steps) == ("violated", ("crash", "join"))
+    assert result.trace
+
+
+def test_a_step_property_needs_a_step():
+    """A formula that is false in the first state is violated by the first step."""
+    result = check_invariant(step_property(lambda s, _: s.backed_up()), bounds=SMALL)
+
+    assert (result.verdict, len(result.steps)) == ("violated", 1)
+
+
+def test_a_step_property_with_a_lemma():
+    """Without the lemma, induction fails from an unreachable state."""
+
+    def inside(s, r, p, k):
+        tables = (s.copy, s.backup_copy, s.snapshot)
+        return Implies(Not(s.under(p, k)), And([table(r, p, k) == s.absent() for table in tables]))
+
+    @step_property(r="resource", p="key", k="key")
+    def unchanged_outside(s, t, r, p, k):
+        return Implies(Not(s.under(p, k)), t.backup_copy(r, p, k) == s.backup_copy(r, p, k))
+
+    lemma = invariant(inside, r="resource", p="key", k="key")
+    alone = check_invariant(unchanged_outside, bounds=Bounds(1, 1, 2, 1))
+
+    assert (alone.verdict, alone.steps) == ("not inductive", ("backup",))
+    assert check_invariant(unchanged_outside, lemmas=[lemma], bounds=SMALL).verdict == "proved"
+
+
+def test_a_step_that_never_happens():
+    """The proof comes with a warning."""
+
+    @step_property(r="resource")
+    def vacuous(s, t, r):
+        return Implies(And(s.backed_up(), Not(t.backed_up())), t.status(r) == DELETED)
+
+    assert "never met" in check_invariant(vacuous).warnings[0]
+
+
+def test_every_action_is_described_with_all_its_effects():
+    """The sentence names every argument. Only history variables are left out."""
+    actions = {action.name for action in CHECKPOINTS.actions}
+    history = {name for name, symbol in SYMBOLS.items() if symbol.role is Role.HISTORY}
+    missing = set(actions)
+    for reading in READINGS.values():
+        schedule = checkpoint_witness_run(reading)
+        if missing.isdisjoint(name for name, _ in schedule):
+            continue
+        program, start = checkpoint_program(reading)
+        states = run(program, start, schedule)
+        for step, before, after in zip(schedule, states, states[1:], strict=False):
+            _, sentence, *effects = describe(FiniteRun(program, before, (step,)), frozenset())
+            changes = differences(program, before, after)
+            expected = [change for change in changes if change.split("(")[0] not in history]
+            words = sentence.partition(": ")[2]
+            assert all(name in words for name in argument_names(program, step).values())
+            assert [effect.strip() for effect in effects] == (expected or ["no change"])
+            missing.discard(step[0])
+
+    assert (missing, set(SENTENCES)) == (set(), actions)
+
+
+def test_the_examples_of_the_how_to(tmp_path):
+    """Each block runs alone, and the three kinds of question get the documented verdicts."""
+    queries = {}
+    for block in re.findall(r"```python\n(.*?)```", HOW_TO.read_text("utf-8"), re.DOTALL):
+        (tmp_path / "mine.py").write_text(block, "utf-8")
+        queries |= {query.name: query for query in load_queries(tmp_path / "mine.py")}
+    expected = {
+        "deletion_leaves_no_copy": "proved",
+        "checkpoint_without_a_copy": "reachable",
+        "only_a_stopped_resource_moves": "proved",
+    }
+
+    assert {
+        name: check_invariant(queries[name], bounds=SMALL).verdict for name in expected
+    } == expected
