@@ -107,5 +107,5 @@ def test_the_examples_of_the_how_to(tmp_path):
     }
 
     assert {
-        name: check_invariant(queries[name], bounds=SMALL).verdict for name in expected
+        name: check_invariant(queries[name], bounds=Bounds(2, 1, 1, 3)).verdict for name in expected
     } == expected

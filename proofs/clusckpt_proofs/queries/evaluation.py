@@ -18,6 +18,7 @@ from typing import Any, Final, NoReturn, cast
 import z3
 
 from clusckpt_proofs.queries.mistakes import QueryError, error_at, reject
+from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.terms import Term
 
 SYNTAX_TREE: Final = "__syntax_tree__"
@@ -25,6 +26,7 @@ SYNTAX_TREE: Final = "__syntax_tree__"
 
 _TRUSTED: Final = frozenset({"z3", "clusckpt_spec", "clusckpt_proofs"})
 _LOADS: Final = frozenset({"LOAD_FAST", "LOAD_FAST_BORROW", "LOAD_DEREF", "LOAD_GLOBAL"})
+_TEXT: Final = frozenset({"__str__", "__repr__", "sexpr", "decl", "get_id", "hash"})
 _Problem = tuple[str, str]
 _TRUTH: Final = (
     "a formula is used with Python's and, or, not, in, if, any or all",
@@ -127,15 +129,19 @@ def _is_symbolic(value: object) -> bool:
 def _misuse_of_z3(frame: FrameType) -> _Problem | None:
     """Check a call from the user's code into z3py, as it starts."""
     code, problem = frame.f_code, None
-    arguments = [frame.f_locals.get(name) for name in code.co_varnames[: code.co_argcount]]
+    arguments: list[Term] = [
+        frame.f_locals.get(name) for name in code.co_varnames[: code.co_argcount]
+    ]
     match code.co_name, arguments:
         case "__bool__" | "__nonzero__", [term] if _is_symbolic(term):
             if not z3.is_eq(term) or any(map(_is_symbolic, term.children())):
                 problem = _TRUTH
         case "__hash__", [term] if _is_symbolic(term):
             problem = _LOOKUP
-        case "__str__" | "__repr__", [term] if _is_symbolic(term) and _is_compared(frame.f_back):
+        case name, [term] if name in _TEXT and _is_symbolic(term) and _is_compared(frame.f_back):
             problem = ("the text of a term is compared", "use == with another term")
+        case "BoolVal", [value, _] if callable(value):
+            problem = ("the argument of BoolVal is not called", "call it, and leave out BoolVal")
         case "__eq__" | "__ne__", [left, right]:
             problem = _mismatch(left, right)
         case "eq" | "is_true" | "is_false" | "BoolVal", _ if any(map(_is_symbolic, arguments)):
@@ -199,18 +205,24 @@ def _misused_comparison(frame: FrameType) -> _Problem | None:
     span = instruction.positions or dis.Positions()
     first = span.lineno or frame.f_lineno
     for left, operator, right in _comparisons(tree, first, span.end_lineno or first):
+        tests_identity = is_identity and isinstance(operator, ast.Is | ast.IsNot)
         for operand, other in ((left, right), (right, left)):
-            constant = other.value if isinstance(other, ast.Constant) else ...
-            if isinstance(constant, bool) and callable(_value(operand, frame)):
-                name = ast.unparse(operand)
-                return f"{name} is not called", f"write {name}(...)"
-            if not is_identity or not isinstance(operator, ast.Is | ast.IsNot):
-                continue
-            if constant is None and ast.unparse(operand) in _optional_names(tree):
-                continue
-            if _is_symbolic(_value(operand, frame)):
-                return _IDENTITY
+            if problem := _misused_operand(operand, other, frame, tests_identity=tests_identity):
+                return problem
     return None
+
+
+def _misused_operand(
+    operand: ast.expr, other: ast.expr, frame: FrameType, *, tests_identity: bool
+) -> _Problem | None:
+    constant, text = other.value if isinstance(other, ast.Constant) else ..., ast.unparse(operand)
+    if isinstance(constant, bool) and callable(_value(operand, frame)):
+        return f"{text} is not called", f"write {text}(...)"
+    if isinstance(constant, str) and isinstance(_value(operand, frame), Reading):
+        return "a reading is compared with a string", "compare s.reading.name"
+    if not tests_identity or (constant is None and text in _optional_names(_syntax_tree(frame))):
+        return None
+    return _IDENTITY if _is_symbolic(_value(operand, frame)) else None
 
 
 def _syntax_tree(frame: FrameType) -> ast.Module:
