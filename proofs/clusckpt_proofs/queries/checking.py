@@ -34,6 +34,7 @@ from clusckpt_proofs.stratification import sort_cycle
 from clusckpt_proofs.unbounded import after_action
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
+from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.step_property import StepProperty
@@ -41,7 +42,6 @@ from clusckpt_spec.system.symbols import Scope, unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term, mentioned
 
-DEFAULT_BOUNDS: Final = Bounds()
 DEFAULT_TIMEOUT: Final = 60.0
 MAX_REPLAYS: Final = 20
 
@@ -178,7 +178,7 @@ def _reject_option(option: str, problem: str) -> None:
 
 @cache
 def _system(reading: Reading, excluded: tuple[str, ...], design: Design | None) -> TransitionSystem:
-    specification = specification_without(excluded)
+    specification = specification_without(excluded) if excluded or design else CHECKPOINTS
     if design:
         specification = with_design(specification, design)
     return TransitionSystem(specification, reading, unbounded())

@@ -49,7 +49,8 @@ class Design:
                 f"resources {names}."
             ),
             (
-                "Each checkpoint starts with a copy of its owner's tree. A resource moves only to "
+                "Each checkpoint starts with a copy of its owner's tree. Resources move one at a "
+                "time, to "
                 "nodes that can host its whole group. Dependencies are ignored."
             ),
         ]
@@ -73,6 +74,10 @@ def load_design(path: str | Path, resources: str | Iterable[str] = ()) -> Design
     _require_known(source, cluster, selected)
     spellings: dict[str, str] = {}
     members = tuple(_member(cluster, resource, spellings) for resource in selected)
+    for member in members:
+        if member.owner is None and not member.hosts:
+            problem = f"no node can host the whole group {quoted(member.group)}"
+            _refuse(source, problem, "correct its possible owners, or give it an owner")
     nodes, is_selection = cluster.nodes, len(selected) < len(cluster.resources)
     if is_selection and len(nodes) > MAX_SIZE:
         used = {node for member in members for node in (member.owner, *member.hosts)}

@@ -112,9 +112,11 @@ def _initial(s: State, design: Design) -> Mapping[str, Term]:
     first_copy = And(s.copy(r, p, k) == tree, s.seen(r, p, k) == tree, s.mine(r, p, k) == tree)
     placement = [
         *(
-            s.owner(term) == nodes[member.owner]
+            _one_of(
+                s.owner(term),
+                map(nodes.__getitem__, [member.owner] if member.owner else member.hosts),
+            )
             for member, term in resources.items()
-            if member.owner
         ),
         *(s.owner(first) == s.owner(second) for first, second in _mates(resources)),
     ]
@@ -122,7 +124,7 @@ def _initial(s: State, design: Design) -> Mapping[str, Term]:
         **initial(without_checkpoints),
         "roots exist": ForAll([r, p], Implies(listed, exists(s, s.owner(r), p))),
         "first copies": ForAll([r, p, k], Implies(copied, first_copy)),
-        "placement": And(z3.BoolVal(val=True), *placement),
+        "placement": And(*placement),
     }
 
 

@@ -1,0 +1,111 @@
+"""Queries with `--without`, and the lemmas that they assume."""
+
+import json
+from pathlib import Path
+
+import pytest
+import z3
+from z3 import And, Implies
+
+from clusckpt_proofs import check_invariant
+from clusckpt_proofs.queries import ONLINE, ONLINE_PENDING, Bounds, load_queries, step_property
+from clusckpt_proofs.queries.without import (
+    LEMMAS,
+    only_nested_copies_disagree,
+    specification_without,
+)
+from clusckpt_proofs.unbounded import check_unsat
+from clusckpt_spec.readings import READINGS
+from clusckpt_spec.system.checkpoints import CHECKPOINTS
+from clusckpt_spec.system.symbols import unbounded
+from clusckpt_spec.system.system import TransitionSystem
+from tests.commands import run
+
+EXAMPLE = Path(__file__).parents[2] / "docs/examples/without_faults.py"
+HAS_COPY, RULE_3 = load_queries(EXAMPLE)
+
+
+def assert_inductive(system, lemma, known):
+    """Prove a lemma, given formulas that hold in every reachable step."""
+    before, after = lemma.formula(system.before), lemma.formula(system.after)
+    axioms = list(system.axioms.values())
+
+    assert check_unsat([*axioms, system.initial, z3.Not(before)]).result == "holds"
+    for name, relation in system.relations.items():
+        terms = [*axioms, *known, before, relation, z3.Not(after)]
+        assert check_unsat(terms).result == "holds", (lemma.name, name)
+
+
+@pytest.mark.parametrize("reading", READINGS)
+@pytest.mark.parametrize("excluded", LEMMAS)
+def test_lemmas_are_inductive(reading, excluded):
+    """Queries assume these lemmas without proving them again."""
+    system = TransitionSystem(specification_without((excluded,)), READINGS[reading], unbounded())
+
+    for lemma in LEMMAS[excluded]:
+        if lemma.when(system.reading):
+            assert_inductive(system, lemma, [system.invariant])
+
+
+@pytest.mark.parametrize("reading", READINGS)
+def test_only_nested_copies_disagree(reading):
+    """It follows from two shipped invariants. With all of them, Z3 times out."""
+    system = TransitionSystem(CHECKPOINTS, READINGS[reading], unbounded())
+    known = [
+        system.invariants_after[name] for name in ("stored_means_listed", "listed_means_claimed")
+    ]
+
+    assert_inductive(system, only_nested_copies_disagree, known)
+
+
+def test_example_is_proved_with_its_assumption():
+    """The command of the manual repeats the assumption in each verdict."""
+    options = ("--without", "lose_copy", "--without", "fail_restore", "--format", "json")
+    done = run("prove", "--invariant", EXAMPLE, *options)
+    assumption = "Assuming that these actions never happen: fail_restore, lose_copy."
+
+    assert done.returncode == 0
+    assert [
+        (result["verdict"], result["assumptions"], result["warnings"])
+        for result in json.loads(done.stdout)
+    ] == [("proved", [assumption], [])] * 2
+
+
+@pytest.mark.parametrize(
+    ("query", "without", "cause"),
+    [(HAS_COPY, "fail_restore", "lose_copy"), (RULE_3, "lose_copy", "fail_restore")],
+    ids=["has_copy", "rule_3"],
+)
+def test_other_faults_still_happen(query, without, cause):
+    """Removing one action neither removes another nor adds its lemma."""
+    result = check_invariant(query, without=without)
+
+    assert result.verdict == "violated"
+    assert cause in result.steps
+    assert without not in result.steps
+
+
+def test_rule_3_needs_a_premise_without_faults():
+    """A write between the restore and the end of Online is not a fault."""
+
+    @step_property(r="resource", p="key")
+    def unconditional(s, t, r, p):
+        comes_online = And(s.status(r) == ONLINE_PENDING, t.status(r) == ONLINE, s.stored(r, p))
+        return Implies(comes_online, t.registry(t.owner(r), p) == t.copy(r, p, p))
+
+    assert check_invariant(unconditional, without="faults", bounds=Bounds(1, 1, 1)).status == 1
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (("--invariant", EXAMPLE, "--without", "lose_cpy"), 'did you mean "lose_copy"'),
+        (("--without", "faults"), "needs --invariant"),
+    ],
+)
+def test_invalid_option(arguments, message):
+    """The command exits with status 2 and names the cause."""
+    done = run("prove", *arguments)
+
+    assert done.returncode == 2
+    assert message in done.stderr
