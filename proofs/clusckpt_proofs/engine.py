@@ -10,6 +10,7 @@ from clusckpt_proofs.counterexamples import counterexample_obligations
 from clusckpt_proofs.liveness import progress_obligations
 from clusckpt_proofs.obligation import Obligation, Verdict
 from clusckpt_proofs.premises import needed_obligations
+from clusckpt_proofs.rule_checks import rule_checks
 from clusckpt_proofs.schedules import schedule_obligations
 from clusckpt_proofs.unbounded import step_theorem_obligations, unbounded_obligations
 from clusckpt_proofs.witnesses import witness_obligations
@@ -71,6 +72,16 @@ def prove(
         WorkerCrashed: if a worker process exits unexpectedly.
     """
     yield from map_batches(_verdicts, readings, only, jobs=jobs, done=done)
+
+
+def check_rule_formulas(
+    readings: Sequence[Reading] = PROVED_READINGS, only: RuleID | None = None
+) -> Iterator[Verdict]:
+    """Execute the runs that must violate the seven formulas. They have no certificates."""
+    for reading in readings:
+        yield from (
+            check.verdict() for check in rule_checks(reading) if only in {None, *check.rules}
+        )
 
 
 def map_batches(

@@ -27,9 +27,11 @@ from clusckpt_spec.prose.markdown import anchor, render_template
 from clusckpt_spec.prose.notation import clause_of_terms, clause_of_usual_history, predicate_rows
 from clusckpt_spec.prose.predicates import PRIME
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
-from clusckpt_spec.register import RULES, Grade, Origin, Rule, RuleID
+from clusckpt_spec.register import RULES, Grade, Origin, Rule
 from clusckpt_spec.register.checkpointing_page import PAGE_SOURCE
 from clusckpt_spec.system.clause import Action
+from clusckpt_spec.system.departures import COUNTEREXAMPLES, departure
+from clusckpt_spec.system.rule_theorems import PUBLISHED
 from clusckpt_spec.system.symbols import (
     Declaration,
     Role,
@@ -42,19 +44,6 @@ from clusckpt_spec.system.system import Specification
 
 OVERVIEW: Final = "README.md"
 """The introductory page. All other pages are for reference."""
-
-FORMULAS: Final[Mapping[RuleID, str]] = MappingProxyType(
-    {
-        RuleID.CAPTURE_ONLINE: "captured_while_online",
-        RuleID.OFFLINE_OVERWRITTEN: "restore_brings_the_copy",
-        RuleID.RESTORE_BEFORE_ONLINE: "restored_before_online",
-        RuleID.DELETED_WITH_RESOURCE: "deleted_leaves_no_checkpoint",
-        RuleID.IN_BACKUP: "backup_holds_the_checkpoint",
-        RuleID.INSTANCES: "tree_is_nobody_elses",
-        RuleID.NOT_PASSED_TO_DLL: "checkpoint_code_is_answerable",
-    }
-)
-"""The claim that best expresses each rule of the "Checkpointing" page."""
 
 SHOWN: Final = ("write", "restore", "complete_online", "begin_offline", "delete")
 """The actions that the overview shows."""
@@ -150,6 +139,7 @@ def files() -> Mapping[str, str]:
     pages = {
         OVERVIEW: _render("README.md.j2", **content, **_overview(systems)),
         "reference/README.md": _render("reference.md.j2", **content),
+        "reference/model.md": _render("model.md.j2", **content, **_overview(systems)),
         "reference/rules.md": _render("rules.md.j2", **content, source=_source),
         "reference/state.md": _render(
             "state.md.j2", **content, usual_history=clause_of_usual_history()
@@ -202,11 +192,9 @@ def _resolve_links(pages: Mapping[str, str]) -> Mapping[str, str]:
 
 
 def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
-    """Return the overview's formulas under `windows-observed`, and the symbols that they use."""
+    """Return the overview's formulas and departures, and the symbols that they use."""
     clauses = {item.name: item for system in SPECIFICATIONS for item in every_clause(system)}
-    formulas = {
-        rule: clause_under(clauses[name], WINDOWS_OBSERVED) for rule, name in FORMULAS.items()
-    }
+    formulas = {rule.id: clause_under(clauses[rule.formula.name], MSCS_PAGE) for rule in PUBLISHED}
     actions = [
         (clauses[name], clause_under(clauses[name], WINDOWS_OBSERVED, history=False))
         for name in SHOWN
@@ -217,6 +205,20 @@ def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
         words.setdefault(word[0], word)  # shared predicates mean the same in each system
     return {
         "formulas": formulas,
+        "published": PUBLISHED,
+        "departures": [
+            (number, rule, names, COUNTEREXAMPLES[cause])
+            for number, rule in enumerate(PUBLISHED, 1)
+            for cause in COUNTEREXAMPLES
+            if (
+                names := [
+                    name
+                    for name, reading in READINGS.items()
+                    if not rule.holds_under(reading) and departure(rule, reading) == cause
+                ]
+            )
+        ],
+        "heading": lambda name: _heading(clauses[name]),
         "actions": actions,
         "symbols": [
             item for system in systems for item in system.symbols if _mentions(shown, item.head)

@@ -8,37 +8,16 @@ service. A cycle in the wait-for graph therefore requires a forwarded code.
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 
-from z3 import And, BoolVal, ForAll, Implies, Not, Or
+from z3 import And, BoolVal, ForAll, Not, Or
 
 from clusckpt_spec.register.record import RuleID
+from clusckpt_spec.system.call_state import CallState, answerable
 from clusckpt_spec.system.clause import Claim, Transition, action, invariant
-from clusckpt_spec.system.symbols import Role, Symbol, Symbols, bound, symbol
+from clusckpt_spec.system.rule_theorems import CALL_RULE
+from clusckpt_spec.system.symbols import bound
 from clusckpt_spec.system.system import Specification
 from clusckpt_spec.system.terms import Term
-
-
-@dataclass(frozen=True)
-class CallState(Symbols):
-    """The calls in progress between the Cluster service and resource DLLs."""
-
-    runs: Symbol = symbol(
-        Role.PROPER, "resource -> bool", "runs(r): the DLL of r is inside one of its entry points"
-    )
-    request: Symbol = symbol(
-        Role.PROPER,
-        "resource resource -> bool",
-        "request(r, x): the DLL of r has issued a control code for x and waits for the result",
-    )
-    checkpoint_code: Symbol = symbol(
-        Role.PROPER, "resource -> bool", "checkpoint_code(r): r last issued a checkpoint code"
-    )
-    passed: Symbol = symbol(
-        Role.PROPER,
-        "resource resource -> bool",
-        "passed(r, x): the code issued by r was forwarded to the DLL of x and has not returned",
-    )
 
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource")
@@ -91,12 +70,6 @@ def return_from_entry_point(s: CallState, resource: Term) -> Transition:
     return Transition(
         guard=And(s.runs(resource), ForAll([x], Not(s.request(resource, x)))), after=after
     )
-
-
-def answerable(s: CallState, resource: Term, target: Term) -> Term:
-    """The control code that `resource` issued for `target` can return now."""
-    free = Implies(s.passed(resource, target), Not(s.runs(target)))
-    return And(s.request(resource, target), free)
 
 
 def _issue_code(
@@ -167,4 +140,5 @@ CALLS = Specification(
         one_code_at_a_time,
         passed_means_issued,
     ),
+    step_theorems=(CALL_RULE,),
 )

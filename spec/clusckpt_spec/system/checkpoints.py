@@ -6,6 +6,7 @@ from z3 import And, ForAll, Implies, Not, Or
 
 from clusckpt_spec.system.actions import ACTIONS
 from clusckpt_spec.system.invariants import INVARIANTS
+from clusckpt_spec.system.rule_theorems import CHECKPOINT_RULES, only_nested_roots_disagree
 from clusckpt_spec.system.state import State, exists, overlap
 from clusckpt_spec.system.step_theorems import STEP_THEOREMS
 from clusckpt_spec.system.symbols import OFFLINE, bound
@@ -99,7 +100,7 @@ CHECKPOINTS = Specification(
     axioms=axioms,
     initial=initial,
     actions=ACTIONS,
-    invariants=INVARIANTS,
+    invariants=(*INVARIANTS, only_nested_roots_disagree),
     theorems=THEOREMS,
-    step_theorems=STEP_THEOREMS,
+    step_theorems=(*STEP_THEOREMS, *CHECKPOINT_RULES),
 )

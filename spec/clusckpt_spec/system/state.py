@@ -75,7 +75,7 @@ class State(Symbols):
     restored: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "restored(r, p): the copy of root p has reached the owner since r began to come online",
+        "restored(r, p): the restore of root p is over for this online, or failed and was survived",
     )
     saved: Symbol = symbol(
         Role.PROPER,
@@ -115,7 +115,7 @@ class State(Symbols):
     inconsistent: Symbol = symbol(
         Role.HISTORY,
         "resource -> bool",
-        "inconsistent(r): two copies of r have at some time differed on a shared key (A22)",
+        "inconsistent(r): two copies of r once differed on a key, even if since deleted (A22)",
     )
     seen: Symbol = symbol(
         Role.HISTORY,

@@ -1,4 +1,4 @@
-"""Step properties: formulas over a state and its successor. The seven rules and users share them."""
+"""Step properties: formulas over a state and its successor, for the seven rules and for users."""
 
 from collections.abc import Callable, Mapping
 from contextvars import ContextVar

@@ -1,4 +1,6 @@
-"""The rules of Microsoft's "Checkpointing" page as invariants, in the order of that page.
+"""Invariants that support the rules of Microsoft's "Checkpointing" page, in the order of that page.
+
+They use history variables, and do not state the rules by themselves; `seven_rules` does.
 
 The "copy" of a root is the stored copy on the quorum resource. The "tree" is the owner's registry
 at and below the root. The premise `consistent` states that no two copies of the resource have ever
@@ -108,7 +110,7 @@ def offline_change_overwritten(s: State, r: Term, p: Term, k: Term) -> Claim:
     p="key",
 )
 def restored_before_online(s: State, r: Term, p: Term) -> Claim:
-    """While a resource is online, every stored copy has been restored on its owner."""
+    """While a resource is online, each restore is over. It may have failed, if that is survived."""
     return Claim({"online": online(s, r), "stored": s.stored(r, p)}, s.restored(r, p))
 
 
