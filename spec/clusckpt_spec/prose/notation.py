@@ -23,6 +23,7 @@ from clusckpt_spec.prose.predicates import (
     predicate_definitions,
 )
 from clusckpt_spec.readings import MSCS_PAGE, Reading
+from clusckpt_spec.system.actions import ACTIONS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Claim, Invariant, StepTheorem
 from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State
@@ -196,6 +197,9 @@ def _claim_entries(
 def _actions(theorem: ActionTheorem | StepTheorem) -> str:
     if isinstance(theorem, ActionTheorem):
         return _signature(theorem.action)
+    others = [action for action in ACTIONS if action not in theorem.except_for]
+    if len(others) == 1:
+        return _signature(others[0])
     names = ", ".join(action.name for action in theorem.except_for)
     return f"any action except {names}" if names else "any action"
 
