@@ -27,7 +27,7 @@ from clusckpt_spec.prose.markdown import anchor, render_template
 from clusckpt_spec.prose.notation import clause_of_terms, clause_of_usual_history, predicate_rows
 from clusckpt_spec.prose.predicates import PRIME
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
-from clusckpt_spec.register import RULES, Grade, Origin, Rule
+from clusckpt_spec.register import RULES, Grade, Origin, Rule, RuleID
 from clusckpt_spec.register.checkpointing_page import PAGE_SOURCE
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.departures import COUNTEREXAMPLES, departure
@@ -44,6 +44,11 @@ from clusckpt_spec.system.system import Specification
 
 OVERVIEW: Final = "README.md"
 """The introductory page. All other pages are for reference."""
+
+FORMULAS: Final[Mapping[RuleID, str]] = MappingProxyType(
+    {rule.id: rule.formula.name for rule in PUBLISHED}
+)
+"""The name of the formula of each rule of the "Checkpointing" page."""
 
 SHOWN: Final = ("write", "restore", "complete_online", "begin_offline", "delete")
 """The actions that the overview shows."""
@@ -194,7 +199,7 @@ def _resolve_links(pages: Mapping[str, str]) -> Mapping[str, str]:
 def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
     """Return the overview's formulas and departures, and the symbols that they use."""
     clauses = {item.name: item for system in SPECIFICATIONS for item in every_clause(system)}
-    formulas = {rule.id: clause_under(clauses[rule.formula.name], MSCS_PAGE) for rule in PUBLISHED}
+    formulas = {rule: clause_under(clauses[name], MSCS_PAGE) for rule, name in FORMULAS.items()}
     actions = [
         (clauses[name], clause_under(clauses[name], WINDOWS_OBSERVED, history=False))
         for name in SHOWN

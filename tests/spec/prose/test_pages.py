@@ -84,20 +84,20 @@ def test_overview_is_short() -> None:
 
 
 def test_overview_has_the_rules_of_the_page() -> None:
-    """Each of the seven sentences stands there with what it means, an example and a formula."""
+    """The overview quotes each rule with its formula. The reference has its example."""
     rules = [rule for rule in RULES.values() if rule.origin is Origin.PAGE]
     texts = {rule.id: section(OVERVIEW, f"{at}. {rule.title}") for at, rule in enumerate(rules, 1)}
 
     assert set(texts) == set(FORMULAS)
     for rule in rules:
         assert f"\n> {escaped(rule.sentence)}\n" in texts[rule.id]
-        assert escaped(rule.example.ending) in texts[rule.id]
+        assert escaped(rule.example.ending) in section("reference/rules.md", rule.id)
         assert texts[rule.id].count("```text\n") == 1
 
 
-def test_overview_has_the_choices_that_differ() -> None:
+def test_model_page_has_the_choices_that_differ() -> None:
     """Every ambiguity leads to its section; the choices stand beside those that differ."""
-    text = section(OVERVIEW, "Where the documents differ")
+    text = section("reference/model.md", "Where the documents differ")
     for one in AMBIGUITIES.values():
         choices = [reading[one.id] for reading in READINGS.values()]
         (row,) = [line for line in text.splitlines() if f"#{anchor(one.id)})" in line]
