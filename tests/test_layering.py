@@ -70,6 +70,7 @@ PROOFS_LAYERS = (
     "schedules",
     "agreement",
     "counterexamples",
+    "rule_checks",
     "smtlib",
     "batches",
     "engine",

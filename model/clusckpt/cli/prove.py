@@ -266,6 +266,7 @@ def run_proofs(
     from clusckpt_proofs import prove
     from clusckpt_proofs.certificates import certify
     from clusckpt_proofs.engine import check_rule_formulas
+    from clusckpt_proofs.obligation import Result
     from clusckpt_spec.system.workers import WorkerCrashed
 
     _require_covered(readings)
@@ -286,7 +287,10 @@ def run_proofs(
                 if certifying.failed:
                     verdicts = prove(readings, None, jobs=processes, done=done)
                     yield from (verdict for verdict in verdicts if verdict.name not in reported)
-            yield from check_rule_formulas(readings, only)
+            # These runs have no certificate, and the report must list what the manifest lists.
+            for verdict in check_rule_formulas(readings, only):
+                if certificates is None or verdict.result is not Result.HOLDS:
+                    yield verdict
     except WorkerCrashed as error:
         raise ProofsUnfinished(str(error)) from error
     except OSError as error:
