@@ -19,20 +19,22 @@ from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import mentioned
 from tests.commands import run
 
 EXAMPLE = Path(__file__).parents[2] / "docs/examples/without_faults.py"
 HAS_COPY, RULE_3 = load_queries(EXAMPLE)
 
 
-def assert_inductive(system, lemma, known):
-    """Prove a lemma, given formulas that hold in every reachable step."""
+def assert_inductive(system, lemma, known, updates=None):
+    """Prove a lemma, given formulas that hold in every reachable step and some of its updates."""
     before, after = lemma.formula(system.before), lemma.formula(system.after)
     axioms = list(system.axioms.values())
 
     assert check_unsat([*axioms, system.initial, z3.Not(before)]).result == "holds"
     for name, relation in system.relations.items():
-        terms = [*axioms, *known, before, relation, z3.Not(after)]
+        used = [term for term in relation.children() if not updates or updates & mentioned(term)]
+        terms = [*axioms, *known, before, *used, z3.Not(after)]
         assert check_unsat(terms).result == "holds", (lemma.name, name)
 
 
@@ -54,8 +56,9 @@ def test_only_nested_copies_disagree(reading):
     known = [
         system.invariants_after[name] for name in ("stored_means_listed", "listed_means_claimed")
     ]
+    updates = {"inconsistent_next", "backup_inconsistent_next", "stored_next"}
 
-    assert_inductive(system, only_nested_copies_disagree, known)
+    assert_inductive(system, only_nested_copies_disagree, known, updates)
 
 
 def test_example_is_proved_with_its_assumption():
