@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass
 from inspect import cleandoc
-from typing import Any, Final
+from typing import Final, overload
 
 from clusckpt_spec.system.symbols import Symbols, bound
 from clusckpt_spec.system.terms import Term
@@ -36,7 +36,16 @@ class StepProperty:
         return self.function(before, after, **free)
 
 
-def step_property(function: Callable[..., Term] | None = None, /, **variables: str) -> Any:  # noqa: ANN401 - a decorator with or without arguments
+_Decorator = Callable[[Callable[..., Term]], StepProperty]
+
+
+@overload
+def step_property(function: Callable[..., Term], /) -> StepProperty: ...
+@overload
+def step_property(**variables: str) -> _Decorator: ...
+def step_property(
+    function: Callable[..., Term] | None = None, /, **variables: str
+) -> StepProperty | _Decorator:
     """Declare that a formula holds in every step of every run, for all values of the variables.
 
     The function takes the state, its successor, and the variables. Each keyword names a variable
