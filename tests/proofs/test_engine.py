@@ -17,12 +17,12 @@ from clusckpt_spec.system.terms import Term
 from tests.undecided import undecided
 
 COUNTS = {
-    "mscs-page": (57, 1179, 206, 0, 60, 0, 144, 109),
-    "kb174070": (57, 1179, 207, 0, 60, 0, 145, 109),
-    "ms-cmrp": (52, 1189, 264, 90, 60, 6, 144, 89),
-    "windows-observed": (53, 1225, 336, 90, 60, 6, 151, 97),
-    "vcs-regrep": (50, 1141, 312, 90, 60, 6, 147, 94),
-    "live-pair": (49, 1086, 272, 87, 52, 5, 140, 87),
+    "mscs-page": (58, 1203, 333, 0, 60, 0, 152, 109),
+    "kb174070": (58, 1203, 334, 0, 60, 0, 153, 109),
+    "ms-cmrp": (52, 1189, 299, 90, 60, 6, 147, 89),
+    "windows-observed": (53, 1225, 371, 90, 60, 6, 154, 97),
+    "vcs-regrep": (50, 1141, 347, 90, 60, 6, 150, 94),
+    "live-pair": (49, 1086, 306, 87, 52, 5, 143, 87),
 }
 """How many obligations each reading has of each kind, in the order of `Kind`."""
 
