@@ -26,7 +26,15 @@ class StandInKey {
         if (-not $this.Tree.ContainsKey($below)) { $this.Tree[$below] = @{} }
         return [StandInKey] @{ Tree = $this.Tree; Path = $below }
     }
-    [void] DeleteSubKeyTree([string] $Name) { Remove-StandInKeyTree $this.Tree $this.Below($Name) }
+    [void] DeleteSubKeyTree([string] $Name) {
+        $below = $this.Below($Name)
+        Remove-StandInKeyTree $this.Tree $below
+        # A key without values is implied by its subkeys, and must outlive the last of them.
+        $parent = $below -replace '\\[^\\]*$'
+        if ($parent -ne $below -and @(Get-StandInKeysUnder $this.Tree $parent).Count -eq 0) {
+            $this.Tree[$parent] = @{}
+        }
+    }
     hidden [hashtable] Values() {
         if ($this.Tree.ContainsKey($this.Path)) { return $this.Tree[$this.Path] }
         return @{}
