@@ -116,7 +116,8 @@ def test_counterexample_keeps_a_group_together(tmp_path):
     moved = check_invariant(stays, design=design)
 
     assert moved.steps == ("move", "move")
-    assert "move(A, East)" in str(moved)
+    assert "1. move(A, East)" in str(moved)
+    assert "2. move(B, East)" in str(moved)
     assert check_invariant(split, design=design, steps=4).status == 3
 
 

@@ -66,6 +66,7 @@ class Constraints:
     constants: Mapping[str, int] = field(default_factory=dict)
     always: tuple[Term, ...] = ()
     at_end: tuple[Term, ...] = ()
+    each_step: tuple[Term, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -145,7 +146,7 @@ class Encoding:
         always = self._encode(*self._constraints.always)
         at_end = self._encode(*self._constraints.at_end)
         path = [self._encode(self._system.initial, *self._system.axioms.values()), *self._one_hot]
-        step = z3.And(step, *self._one_hot)
+        step = z3.And(step, self._encode(*self._constraints.each_step), *self._one_hot)
         for depth in range(steps + 1):
             path.append(self._at_depth(always, depth))
             start = depth - 1 if is_step else depth

@@ -217,8 +217,8 @@ class _Check:
         # An invariant may be assumed before a step. Assuming a step property would be circular.
         self._hypothesis = [] if query.is_step else [self._formula]
         self._unproved: list[str] = []
-        state = cast("State", system.before)
-        constraints = search_constraints(state, design) if design else Constraints()
+        state, after = cast("State", system.before), cast("State", system.after)
+        constraints = search_constraints(state, after, design) if design else Constraints()
         self._encoding = cache(
             lambda scope: Encoding(system, scope, state_symbols(self._written), constraints)
         )

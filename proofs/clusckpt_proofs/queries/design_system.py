@@ -34,13 +34,21 @@ def with_design(specification: Specification, design: Design) -> Specification:
     )
 
 
-def search_constraints(s: State, design: Design) -> Constraints:
+def search_constraints(s: State, t: State, design: Design) -> Constraints:
     """Return the numbers of the named elements, and conditions that keep groups together."""
     nodes, resources, roots = _elements(s, design)
     (k,) = bound(s, "key", "k")
     mates = list(_mates(resources))
     at_rest = (
         Or(s.owner(r) == s.owner(q), Not(Or(running(s, r), running(s, q)))) for r, q in mates
+    )
+    # Members move in order and each follows the last, so none can leave and return alone.
+    in_order = (
+        And(
+            Implies(t.owner(r) != s.owner(r), s.owner(r) == s.owner(q)),
+            Implies(t.owner(q) != s.owner(q), t.owner(q) == t.owner(r)),
+        )
+        for r, q in mates
     )
     # An unnamed key above a root would have no path to print.
     named_above = (
@@ -55,6 +63,7 @@ def search_constraints(s: State, design: Design) -> Constraints:
         },
         always=(*at_rest, *named_above),
         at_end=tuple(s.owner(r) == s.owner(q) for r, q in mates),
+        each_step=tuple(in_order),
     )
 
 
