@@ -345,7 +345,7 @@ def test_prove_in_json() -> None:
     verdicts = json.loads(_run("prove", *arguments).stdout)
 
     assert {verdict["result"] for verdict in verdicts} == {"holds"}
-    kinds = {"initial", "step", "witness", "needed"}
+    kinds = {"initial", "step", "theorem", "witness", "needed", "counterexample"}
     assert {verdict["kind"] for verdict in verdicts} == kinds
 
 
