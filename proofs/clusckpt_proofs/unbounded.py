@@ -60,6 +60,9 @@ def small_counterexample(
 TIMEOUT_MILLISECONDS = 20_000
 """The solver timeout for one obligation, after which the result is unknown."""
 
+RESTART_MILLISECONDS = 1_000
+"""The timeout of each attempt before the last."""
+
 
 def unbounded_obligations(
     specification: Specification, reading: Reading, sorts: Sorts | None = None
@@ -151,10 +154,17 @@ def after_action(system: TransitionSystem, action: Action, claimed: Term) -> lis
 
 def check_unsat(refutation: list[Term]) -> Answer:
     """Return `holds` if the terms are unsatisfiable, `fails` if satisfiable, or else `unknown`."""
-    solver = z3.Solver()
-    solver.set("timeout", TIMEOUT_MILLISECONDS)
-    solver.add(*refutation)
-    answer = check_interruptibly(solver)
+    # The time of quantifier instantiation is heavy-tailed: a proof that usually takes 50 ms can
+    # run out of time in one order. The order depends on the seed and on the terms that the context
+    # has seen, so each retry has a new one of both.
+    short = min(RESTART_MILLISECONDS, TIMEOUT_MILLISECONDS)
+    for seed, milliseconds in enumerate((short, short, short, TIMEOUT_MILLISECONDS)):
+        context = z3.Context() if seed else z3.main_ctx()
+        solver = z3.Solver(ctx=context)
+        solver.set("timeout", milliseconds, "random_seed", seed)
+        solver.add(*(term.translate(context) if seed else term for term in refutation))
+        if (answer := check_interruptibly(solver)) != z3.unknown:
+            break
     if answer == z3.unsat:
         return Answer(Result.HOLDS)
     if answer == z3.sat:
