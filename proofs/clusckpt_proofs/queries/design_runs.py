@@ -2,19 +2,16 @@
 
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property
 from itertools import accumulate, product
 
 import msgspec
 
 from clusckpt.core.names import fold, join_path, parse_path
-from clusckpt.files.errors import UnusableInput
-from clusckpt.oracle.api import checked_header
-from clusckpt_proofs.agreement.traces import replay_on_model
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.design import Design
-from clusckpt_proofs.queries.replay import _StartedCluster, violates
+from clusckpt_proofs.queries.replay import StartedCluster, violating_trace
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.trace import Header, Trace
 from clusckpt_spec.formats.values import WrittenTree
@@ -50,12 +47,7 @@ def design_trace(
         registry=tables["registry"],
         design=design,
     )
-    try:
-        checked_header(title, cluster.header)
-        trace, steps = replay_on_model(cluster, run.steps, title, exactly=False)
-        return trace if violates(replace(run, steps=steps), formula, is_step=is_step) else None
-    except (ValueError, UnusableInput):
-        return None
+    return violating_trace(cluster, run, formula, title, is_step=is_step)
 
 
 def _key_paths(run: FiniteRun, design: Design) -> tuple[str, ...]:
@@ -76,7 +68,7 @@ def _key_paths(run: FiniteRun, design: Design) -> tuple[str, ...]:
 
 
 @dataclass(frozen=True, kw_only=True)
-class _DesignCluster(_StartedCluster):
+class _DesignCluster(StartedCluster):
     """A small cluster with the names, groups and checkpoints of a design."""
 
     design: Design

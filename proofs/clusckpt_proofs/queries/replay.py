@@ -72,7 +72,7 @@ def trace_of(run: FiniteRun, formula: Term, title: str, *, is_step: bool = False
         for resource, node in product(range(scope.resource), range(scope.node))
         if not tables["possible"][resource][node]
     )
-    cluster = _StartedCluster(
+    cluster = StartedCluster(
         title,
         scope.node,
         scope.resource,
@@ -83,6 +83,13 @@ def trace_of(run: FiniteRun, formula: Term, title: str, *, is_step: bool = False
         owners=tables["owner"],
         registry=tables["registry"],
     )
+    return violating_trace(cluster, run, formula, title, is_step=is_step)
+
+
+def violating_trace(
+    cluster: Carrier, run: FiniteRun, formula: Term, title: str, *, is_step: bool
+) -> Trace | None:
+    """Replay a run on the reference model, and return its trace if that violates the formula."""
     try:
         checked_header(title, cluster.header)
         trace, steps = replay_on_model(cluster, run.steps, title, exactly=False)
@@ -92,7 +99,7 @@ def trace_of(run: FiniteRun, formula: Term, title: str, *, is_step: bool = False
 
 
 @dataclass(frozen=True)
-class _StartedCluster(Carrier):
+class StartedCluster(Carrier):
     """A small cluster with the owners and registries that the solver chose."""
 
     owners: Table = ()
@@ -100,6 +107,7 @@ class _StartedCluster(Carrier):
 
     @cached_property
     def header(self) -> Header:
+        """The start of the trace, with these owners and registries."""
         header = super().header
         groups = tuple(
             Group(group, self.node_names[node])
@@ -121,6 +129,7 @@ class _StartedCluster(Carrier):
 
     @cached_property
     def events(self) -> tuple[AnyEvent, ...]:
+        """The events that can stand for an action."""
         # Unlike an open handle, a denied right outlasts a crash, as `blocked` does.
         rights = product(self.node_names, self.keys, (False, True))
         return (*(RegSetKeySecurity(*right) for right in rights), *super().events)
