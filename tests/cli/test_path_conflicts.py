@@ -21,7 +21,10 @@ READING = DATA / "readings" / "example.toml"
 READ_TOO = "an input"
 ALLOWED = "a path that is neither an input nor another output"
 
-READ = {"traces", "files", "inputs", "baseline", "since", "diff", "fleet", "stand_ins", "invariant"}
+READ = {
+    *("traces", "files", "inputs", "baseline", "since", "diff", "fleet", "stand_ins"),
+    *("invariant", "design"),
+}
 """The parameters that name files or folders which are read; stand-ins are gone on with."""
 
 

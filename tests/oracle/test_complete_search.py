@@ -8,18 +8,20 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt.core.initial import initial_state
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
+from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, rulebook
 from clusckpt.core.steps import internal_events
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt.oracle.candidates import sorted_outcomes
 from clusckpt.oracle.missing import backtracking, exhaustive
+from clusckpt.oracle.missing.impossible import TraceFacts
 from clusckpt.oracle.replay import Follower
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ObserveParams
 from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource
 from clusckpt_spec.formats.trace import Observation, TraceLine
+from clusckpt_spec.readings import READINGS
 
 DATA = Path(__file__).parents[1] / "data" / "realistic"
 KEY, NODES = "Software\\Acme", ("N1", "N2")
@@ -189,6 +191,27 @@ def test_a_value_that_nobody_wrote_violates_in_a_large_group():
 
     assert violation.line == 5
     assert "99" in violation.got
+
+
+@pytest.mark.parametrize("reading", READINGS)
+def test_a_step_that_a_reading_never_takes_is_enabled_in_no_reachable_state(reading):
+    """The argument that makes such a line a violation is compared with the model."""
+    rules = rulebook(READINGS[reading])
+    steps = (events.CaptureCheckpoint("R", KEY), events.RestoreCheckpoint("R", KEY))
+    never = [step for step in steps if TraceFacts(HEADER, (), rules).is_never_enabled(step)]
+    enabled = set()
+    for seed in range(20):
+        random = Random(seed)  # noqa: S311
+        header, lines = legal_trace(random, rules, 20)
+        state = initial_state(header)
+        for line in lines:
+            for event in (line.event, *list(internal_events(state, rules))[:1]):
+                if outcomes := sorted_outcomes(state, event, rules):
+                    state = random.choice(outcomes).state
+                enabled |= {step for step in steps if sorted_outcomes(state, step, rules)}
+
+    assert enabled
+    assert enabled.isdisjoint(never)
 
 
 def test_missing_writes_do_not_explain_an_owner():

@@ -64,6 +64,23 @@ class TraceFacts:
     def _has(self, kind: type | UnionType) -> bool:
         return any(issubclass(call, kind) for call in self._calls)
 
+    def is_never_enabled(self, event: events.AnyEvent) -> bool:
+        """Return whether the reading has no state in which the Cluster service takes this step."""
+        rules, reading = self._rules, self._rules.reading
+        if isinstance(event, events.RestoreCheckpoint):
+            is_continuous = reading.product.restore_when == "continuous"
+            return is_continuous and not self._has(_CHANGES_CHECKPOINTS)
+        # A capture is a step of its own only if it can be delayed or is optional.
+        return isinstance(event, events.CaptureCheckpoint) and not (
+            not reading.captures_immediately
+            or reading.may_capture_pending_changes
+            or reading.restore_may_trigger_capture
+            or rules.may_follow_anew
+            or rules.of_product
+            or rules.captures_any_time
+            or self._has(events.QuorumEvent)
+        )
+
     def impossible_part(self, line: TraceLine) -> Observation | None:
         """Return a part of a line's observation that no missing event can explain, if any."""
         return None if line.observed is None else next(self._impossible_parts(line.observed), None)

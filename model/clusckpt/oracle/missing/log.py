@@ -55,12 +55,14 @@ class IncompleteLog:
     def impossible_observation(
         self, suspects: Sequence[TraceLine], violation_of: Callable[[TraceLine], Violation | None]
     ) -> Violation | None:
-        """Return the violation for the first observation that no missing event can explain.
+        """Return the violation for the first event or observation that nothing missing explains.
 
         It describes only that part of the line, because missing events may explain the rest.
         """
         facts = TraceFacts(self._header, self.lines, self._rules)
         for line in suspects:
+            if facts.is_never_enabled(line.event):
+                return _of_line(violation_of(TraceLine(line.number, line.event)), line)
             if (part := facts.impossible_part(line)) is not None:
                 bare = TraceLine(line.number, line.event)
                 if violation_of(bare) is not None:
