@@ -26,14 +26,16 @@ SYNTAX_TREE: Final = "__syntax_tree__"
 
 _TRUSTED: Final = frozenset({"z3", "clusckpt_spec", "clusckpt_proofs"})
 _LOADS: Final = frozenset({"LOAD_FAST", "LOAD_FAST_BORROW", "LOAD_DEREF", "LOAD_GLOBAL"})
+_KEYED: Final = frozenset({"BUILD_MAP", "MAP_ADD", "STORE_SUBSCR", "BINARY_SUBSCR"})
 _TEXT: Final = frozenset({"__str__", "__repr__", "sexpr", "decl", "get_id", "hash"})
+_IS: Final = frozenset({"is_", "is_not"})
 _Problem = tuple[str, str]
 _TRUTH: Final = (
     "a formula is used with Python's and, or, not, in, if, any or all",
     "use z3's And, Or, Not or If",
 )
 _LOOKUP: Final = (
-    "a term is used in a Python set or as a dictionary key",
+    "a term is used in a Python set, or tested as a dictionary key",
     "use a list and z3's Or or If, as in Or(s.status(r) == ONLINE, s.status(r) == FAILED)",
 )
 _IDENTITY: Final = ("a term is compared with Python's is", "use == or != with another term")
@@ -85,6 +87,7 @@ class _Tracer:
 
     def __init__(self) -> None:
         self.errors: list[QueryError] = []
+        self._has_symbolic_keys = False
 
     def on_call(self, frame: FrameType, _event: str, _argument: object) -> Any:  # noqa: ANN401 - a trace function
         if frame.f_code is reject.__code__:
@@ -94,12 +97,21 @@ class _Tracer:
             frame.f_trace_opcodes = True
             return self._on_instruction
         elif _package(frame) == "z3" and frame.f_back and _package(frame.f_back) not in _TRUSTED:
-            self._record(frame, _misuse_of_z3(frame))
+            is_hashed = frame.f_code.co_name == "__hash__"
+            self._record(frame, self._misused_key(frame) if is_hashed else _misuse_of_z3(frame))
         return None
+
+    def _misused_key(self, frame: FrameType) -> _Problem | None:
+        """Allow `table[term]`, which finds the same term or raises, but no test that can miss."""
+        is_symbolic = _is_symbolic(frame.f_locals.get("self"))
+        if _needs_no_equality(cast("FrameType", frame.f_back)):
+            self._has_symbolic_keys |= is_symbolic
+            return None
+        return _LOOKUP if is_symbolic or self._has_symbolic_keys else None
 
     def _on_instruction(self, frame: FrameType, event: str, _argument: object) -> Any:  # noqa: ANN401 - a trace function
         if event == "opcode" and not self.errors:
-            self._record(frame, _misused_comparison(frame))
+            self._record(frame, _misused_comparison(frame) or _misused_name(frame))
         return self._on_instruction
 
     def _record(self, frame: FrameType | None, problem: _Problem | None) -> None:
@@ -134,10 +146,7 @@ def _misuse_of_z3(frame: FrameType) -> _Problem | None:
     ]
     match code.co_name, arguments:
         case "__bool__" | "__nonzero__", [term] if _is_symbolic(term):
-            if not z3.is_eq(term) or any(map(_is_symbolic, term.children())):
-                problem = _TRUTH
-        case "__hash__", [term] if _is_symbolic(term):
-            problem = _LOOKUP
+            problem = None if _is_decided_equality(term) else _TRUTH
         case name, [term] if name in _TEXT and _is_symbolic(term) and _is_compared(frame.f_back):
             problem = ("the text of a term is compared", "use == with another term")
         case "BoolVal", [value, _] if callable(value):
@@ -154,12 +163,34 @@ def _misuse_of_z3(frame: FrameType) -> _Problem | None:
     return problem
 
 
+def _is_decided_equality(term: Term) -> bool:
+    """Return whether Python's truth value of a term is right in every state."""
+    if not z3.is_eq(term):
+        return False
+    left, right = term.children()
+    return left.eq(right) or not (_is_symbolic(left) or _is_symbolic(right))
+
+
+def _remaining(frame: FrameType) -> list[dis.Instruction]:
+    """Return the running instruction and those after it."""
+    instructions = _instructions(frame.f_code, frame.f_code.co_filename)
+    running = max(at for at in instructions if at <= frame.f_lasti)
+    return [instruction for at, instruction in instructions.items() if at >= running]
+
+
+def _needs_no_equality(frame: FrameType) -> bool:
+    """Return whether a key is hashed to fill or index a dictionary, or to loop over a set."""
+    running, following, *_ = _remaining(frame)
+    if running.opname == "BUILD_SET":
+        return following.opname == "GET_ITER"
+    return running.opname in _KEYED or running.argrepr == "[]"
+
+
 def _is_compared(frame: FrameType | None) -> bool:
     """Return whether the running instruction is part of an operand of a comparison."""
     if frame is None:
         return False
-    instructions = _instructions(frame.f_code, frame.f_code.co_filename)
-    span = instructions[max(at for at in instructions if at <= frame.f_lasti)].positions
+    span = _remaining(frame)[0].positions
     start = (frame.f_lineno, (span and span.col_offset) or 0)
     return any(
         (side.lineno, side.col_offset) <= start < (side.end_lineno, side.end_col_offset)
@@ -209,6 +240,23 @@ def _misused_comparison(frame: FrameType) -> _Problem | None:
         for operand, other in ((left, right), (right, left)):
             if problem := _misused_operand(operand, other, frame, tests_identity=tests_identity):
                 return problem
+    return None
+
+
+def _misused_name(frame: FrameType) -> _Problem | None:
+    """Check `not function` and `operator.is_`, which also call no method."""
+    instruction = _instructions(frame.f_code, frame.f_code.co_filename).get(frame.f_lasti)
+    if instruction is None or not instruction.opname.startswith("LOAD_"):
+        return None
+    name = instruction.argval
+    if instruction.opname in {"LOAD_ATTR", "LOAD_METHOD", "LOAD_GLOBAL"} and name in _IS:
+        return _IDENTITY
+    if instruction.opname != "LOAD_GLOBAL" or not callable(frame.f_globals.get(name)):
+        return None
+    following = _remaining(frame)[1].opname
+    is_tested = following in {"UNARY_NOT", "TO_BOOL"} or "_IF_" in following
+    if is_tested and not following.endswith("_NONE"):
+        return f"{name} is not called", f"write {name}(...)"
     return None
 
 
