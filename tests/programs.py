@@ -18,6 +18,7 @@ PACKAGES = {
     "dot": "graphviz",
     "net": "samba-common-bin",
     "node": "nodejs",
+    "pdftotext": "poppler-utils",
     "pwsh": "powershell",
 }
 """The package of each program that is not in a package of its own name."""

@@ -4,9 +4,11 @@ All input text is escaped, and unprintable characters such as bidi overrides are
 Content Security Policy allows only the report's own scripts, identified by their hashes.
 """
 
+import os
 from base64 import b64encode
 from collections.abc import Iterable
 from dataclasses import dataclass
+from datetime import UTC, date, datetime
 from functools import cache
 from hashlib import sha256
 from importlib import resources
@@ -14,7 +16,8 @@ from typing import Final
 
 import jinja2
 
-from clusckpt.files.messages import printable, shortened
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import printable, quoted, shortened
 
 SHARED: Final = "pages"
 """The subpackage of `clusckpt` whose templates, styles and scripts every report can use."""
@@ -32,6 +35,22 @@ class Script:
 
     text: str
     digest: str
+
+
+def report_date() -> date:
+    """Return today's date in UTC, or that of `SOURCE_DATE_EPOCH` for a reproducible report.
+
+    Raises:
+        UnusableInput: the variable is not a time.
+    """
+    if not (seconds := os.environ.get("SOURCE_DATE_EPOCH")):
+        return datetime.now(UTC).date()
+    try:
+        return datetime.fromtimestamp(int(seconds), UTC).date()
+    except (ValueError, OverflowError, OSError):
+        place, problem = "SOURCE_DATE_EPOCH", f"invalid time {quoted(seconds)}"
+        allowed, advice = "whole seconds since 1970-01-01", "correct or unset the variable"
+        raise UnusableInput(place, None, problem, allowed, advice) from None
 
 
 def render_template(

@@ -39,6 +39,7 @@ def test_several_findings() -> None:
     assert summary.verdict == "now"
     assert summary.sentences[0].startswith("6 resources share 3 keys or containers.")
     assert summary.sentences[1:] == (
+        "3 findings: 2 can lose data, 1 kept apart only by possible owners.",
         "Repair: rename 2 checkpoints.",
         "1 other resource is proved to have no key collision.",
     )

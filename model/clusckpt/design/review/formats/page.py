@@ -8,6 +8,7 @@ A witness includes everything in the two groups, so its diagram is reduced to th
 
 from collections import Counter
 from collections.abc import Iterator
+from importlib import metadata
 from typing import Final
 
 import msgspec
@@ -26,13 +27,13 @@ from clusckpt.design.review.descriptions import (
 )
 from clusckpt.design.review.evidence import ALERTS
 from clusckpt.design.review.formats.design_map import design_map
-from clusckpt.design.review.formats.summary import SYMBOLS, summary_of
+from clusckpt.design.review.formats.summary import SYMBOLS, summary_of, without_finding
 from clusckpt.design.review.formats.svg import STYLE as MAP_STYLE
 from clusckpt.design.review.formats.svg import picture_of
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.pages.diagram_builder import build_diagram
 from clusckpt.pages.figure import SCRIPT, STYLE, Figure, figure
-from clusckpt.pages.html_frame import PAGE_STYLES, render_template
+from clusckpt.pages.html_frame import PAGE_STYLES, render_template, report_date
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Root
 from clusckpt_spec.formats.trace import Header
@@ -117,6 +118,10 @@ def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
         scripts=[SCRIPT, LIBRARY, "map.js", "review.js"],
         review=review,
         summary=summary_of(review),
+        version=metadata.version("clusckpt"),
+        date=report_date(),
+        free=without_finding(review),
+        exposed=_in_groups_that_lose_data(review, cluster),
         findings=[(finding, witness_figure(finding, rules)) for finding in shown],
         picture=picture_of(review, cluster),
         map=msgspec.to_builtins(design_map(review, cluster, shown), str_keys=True)
@@ -135,6 +140,15 @@ def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
     )
 
 
+def _in_groups_that_lose_data(review: ReviewDocument, cluster: Cluster) -> set[str]:
+    """Return the resources whose group has a collision. They may use the key that it loses."""
+    losing = {
+        name for finding in review.findings if finding.conflicts for name in finding.resources
+    }
+    groups = {fold(resource.group) for resource in cluster.resources if resource.name in losing}
+    return {resource.name for resource in cluster.resources if fold(resource.group) in groups}
+
+
 def _contents(review: ReviewDocument) -> Iterator[tuple[str, str, int | None]]:
     """Yield the ID, title and item count of each non-empty section."""
     left_open = sum(map(len, (not_known_names(review), review.undecided, review.unreadable)))
@@ -146,6 +160,6 @@ def _contents(review: ReviewDocument) -> Iterator[tuple[str, str, int | None]]:
         ("logs", "Logs", len(review.seen)),
         ("restores", "Next restore", len(review.restores)),
         ("open", "Open questions", left_open),
-        ("free", NO_COLLISION, len(review.free)),
+        ("free", NO_COLLISION, len(without_finding(review))),
     )
     yield from (section for section in sections if section[2])

@@ -95,12 +95,31 @@ def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str
             f"{shared}. When {subject} run on the same node, the one that comes online last "
             "overwrites the other's data."
         )
+    yield from _finding_counts(review, new)
     yield from _repairs(new)
     yield from _evidence_sentences(review)
-    affected = {name for finding in new for name in finding.resources}
-    if free := sum(name not in affected for name in review.free):
-        count = counted(free, "other resource" if new else "resource")
+    if free := len(without_finding(review)):
+        count = counted(free, "other resource" if review.findings else "resource")
         yield f"{count} {'is' if free == 1 else 'are'} proved to have no key collision."
+
+
+def without_finding(review: ReviewDocument) -> tuple[str, ...]:
+    """Return the resources with no key collision that are not part of any finding either."""
+    affected = {name for finding in review.findings for name in finding.resources}
+    return tuple(name for name in review.free if name not in affected)
+
+
+def _finding_counts(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str]:
+    """Yield a sentence that accounts for every finding, if they are of more than one kind."""
+    losing = sum(bool(finding.conflicts) for finding in new)
+    kinds = {
+        "can lose data": losing,
+        "kept apart only by possible owners": len(new) - losing,
+        "accepted": len(review.findings) - len(new),
+    }
+    parts = [f"{count} {kind}" for kind, count in kinds.items() if count]
+    if len(parts) > 1:
+        yield f"{len(review.findings)} findings: {', '.join(parts)}."
 
 
 def _evidence_sentences(review: ReviewDocument) -> Iterator[str]:
@@ -168,5 +187,6 @@ def _repairs(new: tuple[Finding, ...]) -> Iterator[str]:
         changes.append(f"restrict the possible owners of {counted(len(owners), 'resource')}")
     if changes:
         needed = sum(finding.repair is not None for finding in new)
-        scope = "" if len(repairs) == needed else f" for {len(repairs)} of {needed} findings"
+        partial = f" for {len(repairs)} of the {needed} findings that can lose data"
+        scope = "" if len(repairs) == needed else partial
         yield f"Repair{scope}: {' and '.join(changes)}."

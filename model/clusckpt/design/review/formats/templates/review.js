@@ -1,6 +1,6 @@
 "use strict";
 (() => {
-  // On paper nothing opens: of what is closed there, the essentials are printed.
+  // Paper cannot be clicked, so everything is opened for printing.
   addEventListener("beforeprint", () => {
     for (const one of document.querySelectorAll("details:not([open])")) {
       one.classList.add("opened-for-print");
@@ -52,7 +52,7 @@
     const outcomeElement = section.querySelector(".outcome");
     if (!failure) return outcomeElement.replaceChildren();
     const moved = Object.entries(failure.moves).map(([at, nodes]) =>
-      `${map.resources[at].group} to ${nodes.map((node) => map.nodes[node]).join(" or ") || "no node"}`);
+      `${map.resources[at].group} ${nodes.length ? `to ${nodes.map((node) => map.nodes[node]).join(" or ")}` : "stays offline"}`);
     const groups = [...new Set(moved)];
     const more = groups.length > 3 ? ` and ${groups.length - 3} more` : "";
     const live = map.shared.filter((one) => one.id in failure.live && !one.accepted).length;

@@ -1,0 +1,77 @@
+"""The printed HTML report is complete, and its counts add up."""
+
+import base64
+import json
+import re
+import subprocess
+from importlib import metadata
+from pathlib import Path
+
+import pytest
+
+from tests.browsing import HtmlReader, chromium
+from tests.commands import run
+from tests.programs import program
+
+DESIGN = Path(__file__).parents[3] / "data/designs/thirty.yaml"
+
+
+@pytest.fixture(scope="module")
+def document():
+    """The review as JSON."""
+    return json.loads(run("review", DESIGN, "--witness", "--format", "json").stdout)
+
+
+@pytest.fixture(scope="module")
+def report():
+    """The review as HTML, with a fixed date."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("SOURCE_DATE_EPOCH", "1700000000")
+        return run("review", DESIGN, "--format", "html").stdout
+
+
+@pytest.mark.parametrize("state", ["as opened", "filtered", "without scripts"])
+def test_the_printout_has_every_witness_and_no_empty_page(tmp_path, report, document, state):
+    """Collapsed and filtered findings are printed too."""
+    html, pdf = tmp_path / "review.html", tmp_path / "review.pdf"
+    scripts = re.compile("<script>.*?</script>", re.DOTALL)
+    html.write_text(scripts.sub("", report) if state == "without scripts" else report, "utf-8")
+    with chromium() as browser:
+        browser.get(html.as_uri())
+        if state == "filtered":
+            browser.find_element("name", "text").send_keys("Fax")
+        pdf.write_bytes(base64.b64decode(browser.print_page()))
+    command = [program("pdftotext"), pdf, "-"]
+    text = subprocess.run(command, capture_output=True, encoding="utf-8", check=True).stdout  # noqa: S603
+    findings = document["findings"]
+
+    assert min(len(page.split()) for page in text.split("\f")[:-1]) > 15
+    assert text.count("A run that loses data") == sum("witness" in each for each in findings) >= 6
+    assert [text.count(finding["fingerprint"]) for finding in findings] == [2] * len(findings)
+    assert f"Reviewed on 2023-11-14 with clusckpt {metadata.version('clusckpt')}." in text
+
+
+def test_the_counts_add_up(report, document):
+    """Each resource and each finding is counted once."""
+    text = " ".join(HtmlReader(report).text)
+
+    def number(pattern):
+        return int(re.search(pattern, text)[1])
+
+    free = number(r"(\d+) other resources are proved")
+    losing = number(r"(\d+) can lose data,")
+    assert number(r"(\d+) resources share") + free == 30
+    assert number(r"No key collision (\d+)") == free
+    assert losing + number(r"(\d+) kept apart") == number(r"Findings (\d+)")
+    assert number(r"Findings (\d+)") == len(document["findings"])
+    assert number(r"of the (\d+) findings that can lose data") == losing
+
+
+@pytest.mark.parametrize("value", ["yesterday", "1e9", "9" * 30])
+def test_an_invalid_source_date_is_rejected(monkeypatch, value):
+    """The message names the variable."""
+    monkeypatch.setenv("SOURCE_DATE_EPOCH", value)
+    result = run("review", DESIGN.with_name("witness-now.yaml"), "--format", "html")
+
+    assert result.returncode == 2
+    assert "SOURCE_DATE_EPOCH" in result.stderr
