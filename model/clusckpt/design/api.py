@@ -1,6 +1,6 @@
-"""The public functions `clusckpt.review` and `clusckpt.collision_graph`.
+"""The public functions `review`, `review_html` and `collision_graph` of `clusckpt`.
 
-Both validate a `Cluster` argument in the same way as a cluster file.
+All validate a `Cluster` argument in the same way as a cluster file.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -8,8 +8,9 @@ from pathlib import Path
 
 from clusckpt.core.rules import rulebook
 from clusckpt.design import collisions
+from clusckpt.design.repairs import RepairStrategy
 from clusckpt.design.review import ReviewOptions, document_of, read_design, review_design
-from clusckpt.design.review.inputs import design_of
+from clusckpt.design.review.inputs import ReviewInput, design_of
 from clusckpt.design.review.options import FailOn
 from clusckpt.files.cluster_file import parse_cluster
 from clusckpt.files.conversion import plain, to_struct
@@ -22,14 +23,17 @@ from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE, Reading
 
+Design = Cluster | str | Path | Iterable[str | Path]
+
 
 def review(
-    design: Cluster | str | Path | Iterable[str | Path],
+    design: Design,
     *more: str | Path,
     witness: bool = False,
     fail: Sequence[str] = (),
     fail_on: str = "two-failures",
     reading: str | Reading = MSCS_PAGE,
+    repair: str = "names",
 ) -> ReviewDocument:
     """Review a cluster, or the files and folders that describe one.
 
@@ -45,30 +49,49 @@ def review(
     require_iterable("review", fail, "a list of nodes", 'use fail=["N1"]')
     terms = ReviewOptions(
         rulebook(named_reading("review", reading)),
+        means=to_struct(repair, RepairStrategy, FileLine("review")),
         fail_on=to_struct(fail_on, FailOn, FileLine("review")),
         failed=tuple(fail),
     )
-    if isinstance(design, Cluster) and not more:
-        given = design_of(
-            {design.name or "cluster": facts_of_cluster(_validated("review", design))}
-        )
-    else:
-        paths = (
-            [*design, *more]
-            if isinstance(design, Iterable) and not isinstance(design, str | Mapping)
-            else [design, *more]
-        )
-        files = [path for path in paths if isinstance(path, str | Path)]
-        if not files or files != paths:
-            source, allowed = "review", "one Cluster, or file paths"
-            raise UnusableInput(
-                source, None, format_value(design), allowed, 'use review("cluster.yaml")'
-            )
-        given = read_design(files)
+    given = _read("review", design, more)
     return document_of(review_design(given, terms), with_witnesses=witness)
 
 
-def collision_graph(cluster: Cluster) -> collisions.CollisionGraph:
+def review_html(
+    document: ReviewDocument, design: Design, *more: str | Path, reading: Reading | None = None
+) -> str:
+    """Render the result of `review` as the page that `clusckpt review --format html` writes.
+
+    Args:
+        document: the result of `review`, with `witness=True` if the page is to show witnesses.
+        design: the reviewed design, from which the map is drawn.
+        more: its other files.
+        reading: the reading of the review, if that is not one of the named readings.
+
+    Raises:
+        UnusableInput: if an argument cannot be used, or the document is about another design.
+    """
+    from clusckpt.design.review.formats.page import page  # noqa: PLC0415 - slow to import
+
+    place, advice = "review_html", "use review_html(review(design, witness=True), design)"
+    cluster = _read(place, design, more).cluster
+    if not _is_review_of(document, cluster):
+        came = "a first argument that is not a review of this design"
+        raise UnusableInput(place, None, came, "the result of review for the same design", advice)
+    return page(document, cluster, rulebook(named_reading(place, reading or document.reading)))
+
+
+def _is_review_of(document: object, cluster: Cluster) -> bool:
+    names = {resource.name for resource in cluster.resources}
+    return (
+        isinstance(document, ReviewDocument)
+        and document.nodes == cluster.nodes
+        and names.issuperset(document.free)
+        and all(names.issuperset(finding.resources) for finding in document.findings)
+    )
+
+
+def collision_graph(cluster: Design, *more: str | Path) -> collisions.CollisionGraph:
     """Return a networkx DiGraph of resources, keys and nodes (see docs/reference/library.md).
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
@@ -77,9 +100,26 @@ def collision_graph(cluster: Cluster) -> collisions.CollisionGraph:
     ['N1', 'N2']
 
     Raises:
-        UnusableInput: if the argument is not a valid cluster.
+        UnusableInput: if the arguments are neither a valid cluster nor files that describe one.
     """
-    return collisions.collision_graph(_validated("collision_graph", cluster))
+    if isinstance(cluster, Cluster) and not more:
+        return collisions.collision_graph(_validated("collision_graph", cluster))
+    return collisions.collision_graph(_read("collision_graph", cluster, more).cluster)
+
+
+def _read(place: str, design: Design, more: Sequence[str | Path]) -> ReviewInput:
+    if isinstance(design, Cluster) and not more:
+        return design_of({design.name or "cluster": facts_of_cluster(_validated(place, design))})
+    paths = (
+        [*design, *more]
+        if isinstance(design, Iterable) and not isinstance(design, str | Mapping)
+        else [design, *more]
+    )
+    files = [path for path in paths if isinstance(path, str | Path)]
+    if not files or files != paths:
+        allowed, advice = "one Cluster, or file paths", 'pass a path, such as "cluster.yaml"'
+        raise UnusableInput(place, None, format_value(design), allowed, advice)
+    return read_design(files)
 
 
 def _validated(place: str, cluster: Cluster) -> Cluster:

@@ -83,7 +83,9 @@ def test_across_nodes() -> None:
     assert witness.replaced_at == 5
     assert witness.story == (
         r"at step 5, restoring Software\X for B on N1 overwrote the data of A, which was online "
-        "there; step 5 also captured the wrong data into the stored copy of A"
+        "there; step 5 also captured the wrong data into the stored copy of A. The run starts with "
+        "GB on N2 and GA on N1, because the input gives no owner. LeftBy is an example value to "
+        "which each resource writes its own name"
     )
 
 
@@ -192,7 +194,8 @@ def test_containers_across_nodes() -> None:
     )
     assert witness.story == (
         r"at step 3, restoring 1\P\k for B on N1 overwrote the data of A, which was online "
-        "there; the stored copy of A still holds its own keys"
+        "there; the stored copy of A still holds its own keys. The run starts with GB on N2 and "
+        "GA on N1, because the input gives no owner"
     )
 
 
@@ -307,7 +310,7 @@ def test_a_timer_is_waited_for() -> None:
         "CaptureDelayPasses",
         "MoveClusterGroup",
     ]
-    assert witness.story.endswith("; the stored copy of A still holds its own data")
+    assert "; the stored copy of A still holds its own data. " in witness.story
 
 
 def test_no_loss_is_a_bug() -> None:

@@ -31,7 +31,7 @@ def test_new_name() -> None:
         "Offline during the repair: Service, and as a result Web and Mail.",
         (
             "You must configure the application of Service to use the new names. If there is no "
-            "setting for that, this repair does not work: see --repair owners."
+            "setting for that, this repair does not work."
         ),
     ]
     assert next(costs(alone, repair)) == "Offline during the repair: Service."

@@ -34,7 +34,9 @@ Instances that share a key: A, B
     Impact
       Offline during the repair: B.
       You must configure the application of B to use the new names. If there is no
-      setting for that, this repair does not work: see --repair owners.
+      setting for that, this repair does not work.
+      Changing possible owners is not an alternative: no restriction of possible owners
+      separates the resources and leaves each group 2 nodes.
   To see a run that loses data: clusckpt review --witness 'a b.yaml'
 
 Assumptions

@@ -111,9 +111,10 @@ def collision_graph(cluster: Cluster) -> CollisionGraph:
 
 def checkpoint_graph(entries: Iterable[CheckpointedRoot]) -> CollisionGraph:
     """Return the subgraph of resources and roots for some checkpoints."""
-    import networkx as nx  # noqa: PLC0415 - slow to import, and `--help` imports this module
+    # networkx is slow to import, and `--help` imports this module.
+    from clusckpt.design.collisions.writable_graph import WritableGraph  # noqa: PLC0415
 
-    graph: CollisionGraph = nx.DiGraph()
+    graph: CollisionGraph = WritableGraph()
     roots = []
     for entry in entries:
         resource = ResourceVertex(fold(entry.resource))

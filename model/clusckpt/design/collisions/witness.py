@@ -14,6 +14,7 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, Part, Rulebook
 from clusckpt.core.state import CheckpointKind, ClusterState
 from clusckpt.core.steps import step
+from clusckpt.design.collisions.hosts import hosts_of_resources
 from clusckpt.design.collisions.pairs import Conflict
 from clusckpt.design.collisions.witness_schedule import (
     Effect,
@@ -23,7 +24,13 @@ from clusckpt.design.collisions.witness_schedule import (
     schedule,
     snapshot,
 )
-from clusckpt.design.collisions.witness_setup import Roles, assign_roles, initial_header, marker_of
+from clusckpt.design.collisions.witness_setup import (
+    MARKER_VALUE,
+    Roles,
+    assign_roles,
+    initial_header,
+    marker_of,
+)
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Cluster
@@ -54,7 +61,7 @@ class Witness:
     """An executed schedule that ends in data loss.
 
     In step `replaced_at`, a restore for `replacing` overwrites `key` on `node` while `replaced` is
-    online there. `story` describes this in one sentence.
+    online there. `story` describes this, and explains why a group does not start on its owner.
     """
 
     header: Header
@@ -104,6 +111,7 @@ def find_witness(
             steps.append(WitnessStep(len(steps) + 1, event, Status.ERROR_SUCCESS, changed, watched))
     recaptured = _restore_is_recaptured(roles, rules)
     _check_loss(history, replaced_at, roles, recaptured=recaptured)
+    loss = _describe_loss(roles, replaced_at, stored_at=len(steps) if recaptured else None)
     return Witness(
         header=header,
         steps=tuple(steps),
@@ -112,7 +120,7 @@ def find_witness(
         replacing=roles.replacing.resource,
         node=roles.node,
         key=roles.key.text,
-        story=_describe_loss(roles, replaced_at, stored_at=len(steps) if recaptured else None),
+        story=". ".join((loss, *_describe_setup(cluster, roles))),
     )
 
 
@@ -185,6 +193,32 @@ def _check_loss(history: list[Snapshot], loss_step: int, roles: Roles, *, recapt
                 f"{roles.key.text} on {roles.node} does not end in data loss: {fault}"
             )
             raise ModelBug(message)
+
+
+def _describe_setup(cluster: Cluster, roles: Roles) -> Iterator[str]:
+    """Yield a sentence for each part of the run that does not come from the design."""
+    owners = {fold(group.name): group.owner for group in cluster.groups}
+    starts = {fold(entry.group): (entry, node) for entry, node in roles.starts}
+    hosts = hosts_of_resources(cluster)
+    if assumed := [
+        f"{entry.group} on {node}" for group, (entry, node) in starts.items() if not owners[group]
+    ]:
+        yield f"The run starts with {' and '.join(assumed)}, because the input gives no owner"
+    for group, (entry, node) in starts.items():
+        if (owner := owners[group]) and fold(owner) != fold(node):
+            # `assign_roles` leaves a group on its owner if that node can host both resources.
+            absent = next(
+                name
+                for name in (entry.resource, roles.replaced.resource, roles.replacing.resource)
+                if fold(owner) not in hosts[fold(name)].at_least
+            )
+            unknown = hosts[fold(absent)].may_include(fold(owner))
+            yield (
+                f"The run starts with {entry.group} on {node}, not on its owner {owner}, because "
+                f"{absent} {'is not known to' if unknown else 'cannot'} run on {owner}"
+            )
+    if roles.key.root.kind is CheckpointKind.REGISTRY:
+        yield f"{MARKER_VALUE} is an example value to which each resource writes its own name"
 
 
 def _describe_loss(roles: Roles, loss_step: int, stored_at: int | None) -> str:

@@ -47,22 +47,37 @@ class Roles:
         """The nodes involved."""
         return (self.node,) if self.elsewhere is None else (self.node, self.elsewhere)
 
+    @property
+    def starts(self) -> tuple[tuple[CheckpointedRoot, str], ...]:
+        """Each of the two resources with the node on which its group starts."""
+        return (self.replacing, self.elsewhere or self.node), (self.replaced, self.node)
+
 
 def assign_roles(cluster: Cluster, conflict: Conflict) -> Roles:
-    """Assign roles, across two nodes if the design allows it and otherwise on one shared node.
+    """Assign the roles that leave most groups on their current owners, preferably on two nodes."""
+    across = _across_nodes(cluster, conflict) if conflict.cross_node else ()
+    owners = owners_of_groups(cluster)
+    return min(
+        (*across, _on_one_node(cluster, conflict)),
+        key=lambda roles: sum(
+            owners.get(fold(entry.group), fold(node)) != fold(node) for entry, node in roles.starts
+        ),
+    )
+
+
+def _on_one_node(cluster: Cluster, conflict: Conflict) -> Roles:
+    """Assign roles on one shared node.
 
     A resource comes online after its dependencies (MsCS/resource-dependencies), so the overwriting
     resource is never a dependency of the overwritten one.
     """
-    across = next(_across_nodes(cluster, conflict), None) if conflict.cross_node else None
-    if across is not None:
-        return across
     replaced, replacing = conflict.first, conflict.second
     needs = dependency_closures(cluster)
     if fold(replacing.resource) in needs[fold(replaced.resource)]:
         replaced, replacing = replacing, replaced
     replaced_first = fold(replaced.resource) in needs[fold(replacing.resource)]
-    node = _owner_or_first(cluster, replaced, conflict.nodes)
+    fallback = _owner_or_first(cluster, replacing, conflict.nodes)
+    node = _owner_or_first(cluster, replaced, (fallback, *conflict.nodes))
     return Roles(replaced, replacing, conflict.key, node, None, replaced_first)
 
 
@@ -165,10 +180,7 @@ def _contested_containers(roles: Roles) -> dict[str, dict[str, str]]:
 
 
 def _initial_cluster(cluster: Cluster, roles: Roles) -> Cluster:
-    owners = {
-        fold(roles.replacing.group): roles.elsewhere or roles.node,
-        fold(roles.replaced.group): roles.node,
-    }
+    owners = {fold(entry.group): node for entry, node in roles.starts}
     entries = {fold(entry.resource): entry for entry in (roles.replaced, roles.replacing)}
     return msgspec.structs.replace(
         cluster,

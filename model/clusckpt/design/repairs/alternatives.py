@@ -9,6 +9,11 @@ from clusckpt.design.repairs.changes import MIN_NODES
 MAX_NAMES: Final = 4
 """The maximum number of names in a sentence; a longer list is shown as a count."""
 
+ACCEPTANCE: Final = (
+    "Acceptance: if losing this data is harmless, accept the finding in a baseline (--baseline), "
+    "with a reason and an expiry date."
+)
+
 
 def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
     """Yield the options for resources that continue to share a key, safest first.
@@ -46,10 +51,7 @@ def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
         "Apply every change to each resource while it is online; a resource that misses a change "
         "restores the old contents."
     )
-    yield (
-        "Acceptance: if losing this data is harmless, accept the finding in a baseline "
-        "(--baseline), with a reason and an expiry date."
-    )
+    yield ACCEPTANCE
 
 
 def names_or_count(names: Iterable[str], kind: str) -> str:

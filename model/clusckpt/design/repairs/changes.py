@@ -16,7 +16,7 @@ import msgspec
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions import Conflict
-from clusckpt.design.collisions.hosts import hosts_of_groups, owners_of_groups
+from clusckpt.design.collisions.hosts import Hosts, hosts_of_groups, owners_of_groups
 from clusckpt_spec.formats.cluster import Cluster, Resource, View
 
 
@@ -164,6 +164,8 @@ def narrower_owners(
         hosts[group].known for group in groups
     ):
         return None
+    if any(too_few_nodes(hosts, conflict) for conflict in conflicts):
+        return None
     demands = [
         [{(fold(entry.group), fold(node))} for entry in (conflict.first, conflict.second)]
         for conflict in conflicts
@@ -178,6 +180,12 @@ def narrower_owners(
         demands, costs, list(_removal_limits(cluster, conflicts, candidates))
     )
     return None if removed is None else tuple(_narrowed(cluster, conflicts, removed))
+
+
+def too_few_nodes(hosts: Mapping[Folded, Hosts], conflict: Conflict) -> bool:
+    """Return whether two groups share more nodes than they can spare. This needs no solver."""
+    first, second = (hosts[fold(e.group)].at_least for e in (conflict.first, conflict.second))
+    return len(first & second) > sum(max(len(nodes) - MIN_NODES, 0) for nodes in (first, second))
 
 
 def _removal_limits(

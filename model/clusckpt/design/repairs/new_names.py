@@ -88,7 +88,7 @@ FIXED_KEYS: Final = (
     FixedKey(
         r"SOFTWARE\Microsoft",
         "Windows or another Microsoft product",
-        "Azure Site Recovery, clean-up script on a VMM server; KB310327",
+        r"assumed for every key under SOFTWARE\Microsoft",
     ),
     *(
         FixedKey(rf"SOFTWARE\{name}", "Windows", "win32 WinProg64/shared-registry-keys")

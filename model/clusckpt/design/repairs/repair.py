@@ -1,6 +1,6 @@
 """Repair each cause of a design, check the result by a second analysis, and describe the impact."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
@@ -11,7 +11,12 @@ from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions import Analysis, Cause, ModelBug, find_conflicts
-from clusckpt.design.collisions.hosts import dependency_closures, hosts_of_groups, owners_of_groups
+from clusckpt.design.collisions.hosts import (
+    Hosts,
+    dependency_closures,
+    hosts_of_groups,
+    owners_of_groups,
+)
 from clusckpt.design.plans import Plan
 from clusckpt.design.repairs.alternatives import choices, names_or_count
 from clusckpt.design.repairs.changes import (
@@ -20,6 +25,7 @@ from clusckpt.design.repairs.changes import (
     RenamedRoot,
     changed_cluster,
     narrower_owners,
+    too_few_nodes,
 )
 from clusckpt.design.repairs.new_names import CannotRename, NameAllocator, renames
 from clusckpt.design.repairs.planning import DesignIndex, narrowing_plan, renaming_plan
@@ -31,6 +37,15 @@ NO_OWNERS = (
     f"{MIN_NODES} nodes"
 )
 OWNERS_NOT_KNOWN = "the possible owners cannot be restricted, because they are unknown"
+NOT_WITH_OTHERS = (
+    "no restriction of possible owners was found that also fits the other findings of these groups"
+)
+
+MAX_REMOVALS_TRIED = 200
+"""Limit on the (conflict, node) pairs for which owners are tried as an alternative to new names.
+
+The search needs the solver, which would slow down the review of a large design.
+"""
 
 MAX_CAUSES_TRIED = 50
 """Limit on the causes tried one at a time when no choice of owners repairs all of them."""
@@ -51,6 +66,7 @@ class Repair:
 
     `fewest` is true if the changes are proved minimal for their kind. `choices` lists alternatives
     when a key cannot be renamed. `plan` carries out the changes and is verified by replay.
+    Beside new names, `by_owners` is the result of the other strategy, if that was tried.
     """
 
     renamed: tuple[RenamedRoot, ...] = ()
@@ -59,6 +75,7 @@ class Repair:
     fewest: bool = True
     choices: tuple[str, ...] = ()
     plan: Plan = field(default=(), compare=False)
+    by_owners: "Repair | None" = field(default=None, compare=False)
 
 
 def repair_design(
@@ -78,6 +95,11 @@ def repair_design(
     if not analysis.causes:
         return ()
     repairs = _with_plans(cluster, analysis.causes, first(cluster, analysis.causes))
+    by_owners = (
+        list(repairs)
+        if means is RepairStrategy.OWNERS
+        else _owners_as_alternative(cluster, analysis, repairs)
+    )
     refused = [index for index, repair in enumerate(repairs) if repair.refusal]
     causes = [analysis.causes[index] for index in refused]
     others = _with_plans(cluster, causes, second(cluster, causes)) if causes else []
@@ -86,7 +108,20 @@ def repair_design(
         instead = () if other.renamed else choices(analysis.causes[index], parted=not refusal)
         repairs[index] = replace(other, refusal=refusal, choices=tuple(instead))
     _check_repaired(cluster, analysis.causes, repairs)
-    return tuple(repairs)
+    return tuple(
+        replace(repair, by_owners=other) if repair.renamed else repair
+        for repair, other in zip(repairs, by_owners, strict=True)
+    )
+
+
+def _owners_as_alternative(
+    cluster: Cluster, analysis: Analysis, repairs: Iterable[Repair]
+) -> Sequence[Repair | None]:
+    """Return what the strategy `OWNERS` gives for each cause, or None if it is not tried."""
+    removals = sum(len(conflict.nodes) for conflict in analysis.conflicts)
+    if removals > MAX_REMOVALS_TRIED or not any(repair.renamed for repair in repairs):
+        return [None] * len(analysis.causes)
+    return _with_plans(cluster, analysis.causes, _by_owners(cluster, analysis.causes))
 
 
 def repaired_cluster(cluster: Cluster, repairs: Iterable[Repair]) -> Cluster:
@@ -175,8 +210,19 @@ def _separate(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
             own = tuple(change for change in narrowed if change.resource in cause.resources)
             yield Repair(narrowed=own)
         else:
-            known = all(hosts[group].known for group in _groups(cause))
-            yield Repair(refusal=NO_OWNERS if known else OWNERS_NOT_KNOWN)
+            yield Repair(refusal=_why_inseparable(cause, hosts, alone=len(causes) == 1))
+
+
+def _why_inseparable(cause: Cause, hosts: Mapping[Folded, Hosts], *, alone: bool) -> str:
+    for conflict in cause.conflicts:
+        if not conflict.cross_node:
+            names = " and ".join(conflict.resources)
+            return f"{names} are in the same group, so possible owners cannot separate them"
+    if not all(hosts[group].known for group in _groups(cause)):
+        return OWNERS_NOT_KNOWN
+    if alone or any(too_few_nodes(hosts, conflict) for conflict in cause.conflicts):
+        return NO_OWNERS
+    return NOT_WITH_OTHERS
 
 
 def _narrowed(cluster: Cluster, causes: Iterable[Cause]) -> tuple[NarrowedOwners, ...] | None:
@@ -199,7 +245,7 @@ def _check_repaired(cluster: Cluster, causes: Iterable[Cause], repairs: Iterable
 _MANUAL_WORK: Final = {
     CheckpointKind.REGISTRY: (
         "You must configure {} to use the new names. If there is no setting for that, this repair "
-        "does not work: see --repair owners."
+        "does not work."
     ),
     CheckpointKind.CRYPTO: (
         "You must configure {} to create new containers with exportable keys, and re-encrypt the "
@@ -219,6 +265,13 @@ def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
         if changed:
             what = "application" if len(changed) == 1 else "applications"
             yield template.format(f"the {what} of {names_or_count(changed, 'resources')}")
+    if repair.by_owners is not None:
+        refusal = repair.by_owners.refusal
+        yield (
+            f"Changing possible owners is not an alternative: {refusal}."
+            if refusal
+            else "To restrict possible owners instead, use --repair owners."
+        )
     owners = owners_of_groups(cluster) if repair.narrowed else {}
     for group, remaining in {change.group: change.after for change in repair.narrowed}.items():
         if (owner := owners.get(fold(group))) and owner not in map(fold, remaining):

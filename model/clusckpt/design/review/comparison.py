@@ -2,10 +2,11 @@
 
 Findings are matched by fingerprint. A missing finding counts as resolved only if the new files are
 complete enough to show that: an absent resource or checkpoint list proves nothing. Likewise, a
-finding counts as new only if the earlier review could have detected it.
+finding counts as new only if the earlier review could have detected it. An `owner-change` finding
+that remains of earlier findings, as after a repair, is not new either.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from clusckpt.core.names import Folded, fold
@@ -18,7 +19,14 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed
 from clusckpt.files.source_text import contains_text, decoded_text, read_source
 from clusckpt_spec.formats.cluster import Cluster, Resource
-from clusckpt_spec.formats.review import REVIEW_FORMAT, Earlier, Finding, ReviewDocument, Since
+from clusckpt_spec.formats.review import (
+    REVIEW_FORMAT,
+    Earlier,
+    Finding,
+    PairOfRoots,
+    ReviewDocument,
+    Since,
+)
 
 
 def compare_with_earlier(path: Path, review: Review, document: ReviewDocument) -> Since:
@@ -40,12 +48,15 @@ def compare_with_earlier(path: Path, review: Review, document: ReviewDocument) -
             str(path), None, came, allowed, "pass an earlier review of this cluster"
         )
     known = {finding.fingerprint for finding in before.findings}
+    shown = list(map(_names_and_roots, before.findings))
     return Since(
         str(path),
         tuple(
             finding.fingerprint
             for finding in document.findings
-            if finding.fingerprint not in known and not _was_undecided(finding, before)
+            if finding.fingerprint not in known
+            and not _was_undecided(finding, before)
+            and not _is_remainder(finding, shown)
         ),
         tuple(_outcomes(before.findings, review.given.cluster, document)),
     )
@@ -69,6 +80,38 @@ def _was_undecided(finding: Finding, before: ReviewDocument) -> bool:
     )
 
 
+def _is_remainder(finding: Finding, before: Sequence[tuple[set[Folded], set[Folded]]]) -> bool:
+    """Return whether a finding has only separated pairs that earlier findings had on these keys.
+
+    One common root is enough, because a repair can rename the other. The resources are compared
+    as well, because a finding does not list all its pairs if there are many.
+    """
+    if finding.conflicts:
+        return False
+    resources = _folded(finding.resources)
+    earlier = [(names, roots) for names, roots in before if names & resources]
+    return resources <= {name for names, _ in earlier for name in names} and all(
+        any(
+            _resources_of(pair) <= names and roots & _folded(root.root for root in pair.roots)
+            for names, roots in earlier
+        )
+        for pair in finding.apart
+    )
+
+
+def _names_and_roots(finding: Finding) -> tuple[set[Folded], set[Folded]]:
+    """Return the resources and roots of a finding, with those of its separated pairs."""
+    entries = [root for pair in finding.apart for root in pair.roots]
+    return (
+        _folded((*finding.resources, *(entry.resource for entry in entries))),
+        _folded((*finding.roots, *(entry.root for entry in entries))),
+    )
+
+
+def _resources_of(pair: PairOfRoots) -> frozenset[Folded]:
+    return frozenset(fold(root.resource) for root in pair.roots)
+
+
 def _outcomes(
     before: Iterable[Finding], cluster: Cluster, document: ReviewDocument
 ) -> Iterator[Earlier]:
@@ -89,12 +132,22 @@ def _outcomes(
 
 
 def _successor(finding: Finding, findings: Iterable[Finding]) -> str:
-    """Return the fingerprint of a new finding with two of the same resources and a common root."""
+    """Return the fingerprint of a new finding with two of the same resources and a common root.
+
+    A collision and an `owner-change` finding can both qualify, so one with a common pair is
+    preferred.
+    """
     resources, roots = _folded(finding.resources), _folded(finding.roots)
-    for candidate in findings:
-        if len(resources & _folded(candidate.resources)) > 1 and roots & _folded(candidate.roots):
-            return candidate.fingerprint
-    return ""
+    pairs = set(map(_resources_of, finding.conflicts or finding.apart))
+    candidates = [
+        candidate
+        for candidate in findings
+        if len(resources & _folded(candidate.resources)) > 1 and roots & _folded(candidate.roots)
+    ]
+    candidates.sort(
+        key=lambda new: pairs.isdisjoint(map(_resources_of, new.conflicts or new.apart))
+    )
+    return candidates[0].fingerprint if candidates else ""
 
 
 def _missing_reason(

@@ -8,6 +8,7 @@ from clusckpt.design.collisions.failures import Failure
 from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.plans import render
 from clusckpt.design.repairs import RenamedRoot, Repair
+from clusckpt.design.repairs.alternatives import ACCEPTANCE
 from clusckpt.design.repairs.repair import costs
 from clusckpt.design.review.descriptions import event_text, loss_condition, natural_key
 from clusckpt.design.review.findings import Finding, FoundAdvice
@@ -35,7 +36,7 @@ MAX_CONFLICTS = 100
 """Limit on the conflicts listed for one finding, most severe first. The rest are counted."""
 
 MAX_WITNESSES = 100
-"""Limit on the findings that get a witness, most severe first."""
+"""Limit on the findings that get a witness: most severe first, and accepted ones last."""
 
 
 def document_of(review: Review, *, with_witnesses: bool = False) -> written.ReviewDocument:
@@ -47,8 +48,6 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
     """
     # Without a restore there is no run in which one replaces the data of another.
     with_witnesses &= review.terms.rules.reading.product.restore_when != "continuous"
-    executed = MAX_WITNESSES if with_witnesses else 0
-    findings = [_finding(finding, review, None) for finding in review.findings[executed:]]
     fingerprints = {
         conflict: finding.fingerprint
         for finding in review.findings
@@ -61,7 +60,7 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         reading=review.terms.rules.reading.name,
         status=review.status,
         nodes=review.given.cluster.nodes,
-        findings=(*_with_witnesses(review, executed), *findings),
+        findings=tuple(_findings(review, MAX_WITNESSES if with_witnesses else 0)),
         advice=tuple(map(_advice, review.advice)),
         failures=tuple(_failure(failure, fingerprints) for failure in review.failures),
         seen=tuple(seen_in_logs(review.given)),
@@ -75,9 +74,12 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
     )
 
 
-def _with_witnesses(review: Review, limit: int) -> Iterator[written.Finding]:
-    for finding in review.findings[:limit]:
-        nearest = next((conflict for _, conflict in finding.conflicts), None)
+def _findings(review: Review, witnesses: int) -> Iterator[written.Finding]:
+    live = [finding for finding in review.findings if finding.conflicts]
+    live.sort(key=lambda finding: finding.accepted is not None)
+    witnessed = {finding.fingerprint: finding.conflicts[0][1] for finding in live[:witnesses]}
+    for finding in review.findings:
+        nearest = witnessed.get(finding.fingerprint)
         yield _finding(finding, review, None if nearest is None else _witness(review, nearest))
 
 
@@ -101,7 +103,7 @@ def _finding(finding: Finding, review: Review, witness: written.Witness | None) 
         conflict_count=len(finding.conflicts),
         apart=tuple(_pair(pair) for pair in finding.cause.apart[:MAX_CONFLICTS]),
         witness=witness,
-        repair=None if finding.repair is None else _repair(finding.repair, review),
+        repair=None if finding.repair is None else _repair(finding.repair, finding, review),
         accepted=finding.accepted,
         hosted=tuple(_hosted(finding, review.given.cluster.nodes)),
     )
@@ -168,7 +170,7 @@ def _change(effect: Effect) -> written.Change:
     return written.Change(str(effect.part), effect.subject, effect.before, effect.after)
 
 
-def _repair(repair: Repair, review: Review) -> written.Repair:
+def _repair(repair: Repair, finding: Finding, review: Review) -> written.Repair:
     renamed = sorted(repair.renamed, key=lambda change: natural_key(change.resource))
     return written.Repair(
         tuple(map(_new_name, renamed)),
@@ -177,7 +179,7 @@ def _repair(repair: Repair, review: Review) -> written.Repair:
         repair.refusal,
         repair.fewest and not repair.refusal,
         tuple(costs(review.given.cluster, repair)),
-        repair.choices,
+        tuple(text for text in repair.choices if finding.accepted is None or text != ACCEPTANCE),
     )
 
 

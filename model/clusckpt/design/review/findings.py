@@ -5,14 +5,15 @@ A key shared by five instances is a single finding, because it is repaired as a 
 
 import hashlib
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal
 
+from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.advice import ALL_ADVICE, places_of_advice
 from clusckpt.design.advice.definitions import AdviceText
-from clusckpt.design.collisions import Analysis, Cause, Conflict
+from clusckpt.design.collisions import Analysis, Cause, Conflict, Separated
 from clusckpt.design.collisions.conflicts import incompletely_known
 from clusckpt.design.collisions.failures import failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
@@ -85,7 +86,24 @@ def find_findings(
         for cause, repair in zip(analysis.causes, repairs, strict=True)
     ]
     findings += [_finding(cause, None, owners, terms) for cause in analysis.latent]
+    # A fingerprint that is taken belongs to a finding that shows the same resources and roots.
+    taken = {finding.fingerprint for finding in findings}
+    beside = (_finding(cause, None, owners, terms) for cause in _separated_causes(analysis))
+    findings += [finding for finding in beside if finding.fingerprint not in taken]
     return tuple(sorted(findings, key=_sort_key))
+
+
+def _separated_causes(analysis: Analysis) -> Iterator[Cause]:
+    """Group the separated pairs that share a root with a conflict. They can outlast its repair."""
+    pairs = [pair for cause in analysis.causes for pair in cause.apart]
+    components = connected_components((pair.first.root, pair.second.root) for pair in pairs)
+    component_of = {root: index for index, roots in enumerate(components) for root in roots}
+    grouped: dict[int, list[Separated]] = {}
+    for pair in pairs:
+        grouped.setdefault(component_of[pair.first.root], []).append(pair)
+    for apart in grouped.values():
+        names = {name for pair in apart for name in pair.resources}
+        yield Cause(tuple(sorted(names, key=fold)), (), tuple(apart))
 
 
 def _sort_key(finding: Finding) -> tuple[int, list[tuple[int, str]]]:
