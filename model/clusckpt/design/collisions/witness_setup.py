@@ -57,8 +57,9 @@ def assign_roles(cluster: Cluster, conflict: Conflict) -> Roles:
     """Assign the roles that leave most groups on their current owners, preferably on two nodes."""
     across = _across_nodes(cluster, conflict) if conflict.cross_node else ()
     owners = owners_of_groups(cluster)
+    candidates: list[Roles] = [*across, _on_one_node(cluster, conflict)]
     return min(
-        (*across, _on_one_node(cluster, conflict)),
+        candidates,
         key=lambda roles: sum(
             owners.get(fold(entry.group), fold(node)) != fold(node) for entry, node in roles.starts
         ),

@@ -56,7 +56,9 @@ COSTS = r"""# 8501a22e91cb: Billing service [1], Billing service [2] share Softw
 # - Offline during the repair: Billing service [2], and as a result Billing queue reader and Billing
 #   web.
 # - You must configure the application of Billing service [2] to use the new names. If there is no
-#   setting for that, this repair does not work: see --repair owners.
+#   setting for that, this repair does not work.
+# - Changing possible owners is not an alternative: no restriction of possible owners separates the
+#   resources and leaves each group 2 nodes.
 #
 """  # noqa: E501 - as it is written
 
