@@ -1,10 +1,48 @@
-"""Convert a registry key as a person or a tool writes it to the key below HKEY_LOCAL_MACHINE."""
+r"""Convert a registry key as a person or a tool writes it to the key below HKEY_LOCAL_MACHINE.
 
-from typing import NamedTuple
+`read_key` removes every prefix that can only mean that hive, and rejects what cannot be a key of
+it. A key that is valid but probably not what its author meant is returned as written; the review
+finds it in the merged design with `doubtful_keys`. Traces use the stricter `hive_prefixes`.
+"""
 
-from clusckpt.files.hive_prefixes import without_hive
+import re
+from collections.abc import Iterable
+from typing import Final, NamedTuple
+
+from clusckpt.core.names import SEPARATOR, fold
 from clusckpt.files.key_checks import key_fault
 from clusckpt.files.locations import Fault
+from clusckpt.files.messages import quoted
+from clusckpt_spec.formats.cluster import RegistryCheckpoint
+
+TOP_LEVEL_KEYS: Final = frozenset(
+    {"SOFTWARE", "SYSTEM", "CLUSTER", "0.CLUSTER", "HARDWARE", "SAM", "SECURITY"}
+    | {"BCD00000000", "COMPONENTS", "DRIVERS", "SCHEMA"}
+)
+"""The subkeys of HKEY_LOCAL_MACHINE on a cluster node, including hives that load on demand."""
+
+_BEFORE_HIVE: Final = r"""
+    (?: (?:Microsoft\.PowerShell\.Core\\)? Registry:: \\?  # a PowerShell provider path
+      | (?:\\\\)? [^\\]+ \\                                # regedit in any language, or \\NODE
+    )??
+"""
+_LOCAL_MACHINE: Final = re.compile(
+    rf"""(?: {_BEFORE_HIVE} (?:HKLM|HKEY_LOCAL_MACHINE) (?: :[\\/]? | \\ | \Z )
+           | \\REGISTRY\\MACHINE (?:\\|\Z) )""",
+    re.IGNORECASE | re.VERBOSE,
+)
+_OTHER_HIVE: Final = re.compile(
+    rf"""(?: {_BEFORE_HIVE} (?: HK(?:CU|CR|CC|U|PD)(?:32|64)? | HKEY_(?:USERS|CURRENT_USER
+             |CLASSES_ROOT|CURRENT_CONFIG|PERFORMANCE_DATA) ) | \\REGISTRY\\USER ) (?:[:\\/]|\Z)""",
+    re.IGNORECASE | re.VERBOSE,
+)
+_ESCAPED: Final = re.compile("[\x00-\x1f\x7f-\x9f\u2028\u2029]")
+_YAML_ESCAPES: Final = dict(
+    zip("\0\a\b\t\n\v\f\r\x1b\x85\u2028\u2029", "0abtnvfreNLP", strict=True)
+)
+
+_PLAIN_COMPONENT: Final = r"\\[A-Za-z0-9_{(][A-Za-z0-9_{}(). -]*+(?<![ .])"
+_PLAIN_KEYS: Final = re.compile(rf"(?:(?ai:SOFTWARE|SYSTEM)(?:{_PLAIN_COMPONENT})*+\n)*+")
 
 
 class WrittenKey(NamedTuple):
@@ -15,6 +53,59 @@ class WrittenKey(NamedTuple):
 
 
 def read_key(text: str) -> WrittenKey:
-    """Return the key that the text names."""
-    key = without_hive(text)
-    return WrittenKey(key, key_fault(key))
+    r"""Return the key that the text names.
+
+    >>> print(read_key(r"Computer\HKEY_LOCAL_MACHINE\Software\Acme").key)
+    Software\Acme
+    >>> print(read_key(r"HKCU:\Software\Acme").fault.came)
+    key "HKCU:\Software\Acme" in another hive
+    """
+    if escape := _ESCAPED.search(text):
+        return WrittenKey(text, _escape_fault(text, escape.group()))
+    # A .reg file puts each key in square brackets.
+    bare = text[1:-1] if text[:3].upper() == "[HK" and text.endswith("]") else text
+    if prefix := _hive_at_start(_LOCAL_MACHINE, bare):
+        key = bare[prefix.end() :]
+        return WrittenKey(key, key_fault(key)) if key else WrittenKey(text, _hive_alone(text))
+    if _hive_at_start(_OTHER_HIVE, bare):
+        fault = Fault(
+            f"key {quoted(text)} in another hive",
+            r"a key in HKEY_LOCAL_MACHINE, such as Software\Example (CKPT-ADD-REGISTRY)",
+            "only keys in HKEY_LOCAL_MACHINE can be checkpointed; check where the key is",
+        )
+        return WrittenKey(text, fault)
+    return WrittenKey(text, key_fault(text))
+
+
+def are_plain(entries: Iterable[RegistryCheckpoint]) -> bool:
+    """Return true only if no key has a prefix or is doubtful. This is the fast path of both checks.
+
+    A line feed inside a key can pass, so this does not replace validation.
+    """
+    return bool(_PLAIN_KEYS.fullmatch("\n".join([*[entry.key for entry in entries], ""])))
+
+
+def _hive_at_start(hive: re.Pattern[str], text: str) -> re.Match[str] | None:
+    r"""Match a hive, except in a key such as `Software\HKLM`, where it is an ordinary name."""
+    is_relative = fold(text.partition(SEPARATOR)[0]) in TOP_LEVEL_KEYS
+    return None if is_relative else hive.match(text)
+
+
+def _hive_alone(text: str) -> Fault:
+    return Fault(
+        f"hive without a key {quoted(text)}",
+        r"a key below HKEY_LOCAL_MACHINE, such as Software\Example",
+        "add the path of the key",
+    )
+
+
+def _escape_fault(text: str, character: str) -> Fault:
+    cause = ""
+    if letter := _YAML_ESCAPES.get(character):
+        cause = f"in double quotes, \\{letter} is an escape for U+{ord(character):04X}: "
+    return Fault(
+        f"control character in key {quoted(text)}",
+        r"a key with printable characters only, such as Software\Example",
+        f"{cause}double each backslash in JSON and in double-quoted strings; use single "
+        "backslashes elsewhere",
+    )
