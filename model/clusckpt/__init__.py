@@ -46,7 +46,7 @@ if TYPE_CHECKING:
     )
     from clusckpt.core.state import ClusterState
     from clusckpt.core.steps import Outcome
-    from clusckpt.design.api import collision_graph, review
+    from clusckpt.design.api import collision_graph, review, review_html
     from clusckpt.files.cluster_file import load_cluster
     from clusckpt.files.trace_file import load_trace
     from clusckpt.oracle import Report, VerdictKind
@@ -71,6 +71,7 @@ __all__ = [
     "load_trace",
     "replay",
     "review",
+    "review_html",
     "rulebook",
     "step",
 ]
@@ -79,7 +80,7 @@ _MODULE_EXPORTS = {
     "checking.api": ("check",),
     "core.state": ("ClusterState",),
     "core.steps": ("Outcome",),
-    "design.api": ("collision_graph", "review"),
+    "design.api": ("collision_graph", "review", "review_html"),
     "testkit.api": ("conform",),
     "files.cluster_file": ("load_cluster",),
     "files.trace_file": ("load_trace",),

@@ -14,7 +14,6 @@ import pytest
 from msgspec.structs import replace
 
 import clusckpt
-from clusckpt.design.api import review_html
 from clusckpt.design.collisions import Relation, find_conflicts, find_witness, roots_of
 from clusckpt.design.repairs import repair_design, repaired_cluster
 from clusckpt.design.review import document
@@ -209,6 +208,43 @@ def test_accepted_finding_gets_no_baseline_advice_and_the_last_witness(tmp_path,
     assert [found.witness is not None for found in findings] == [False, True]
 
 
+def test_witness_is_not_advised_under_a_reading_without_one():
+    """The option would print the same report."""
+    text = run("review", NOW, "--witness", "--reading", "live-pair").stdout
+
+    assert "--witness" not in text
+    assert "No run is shown" in text
+
+
+def test_advised_command_names_no_missing_file(tmp_path):
+    """A review with pseudonyms has no file names."""
+    text = run("review", NOW, "--stand-ins", tmp_path / "names.json").stdout
+
+    assert "the same command with --witness" in text
+
+
+def test_markdown_describes_the_witness():
+    """Markdown has the same description as the other formats."""
+    story = clusckpt.review(NOW, witness=True).findings[0].witness.story
+
+    assert story in run("review", NOW, "--witness", "--format", "markdown").stdout
+
+
+def test_witness_has_no_lone_parenthesis():
+    """A call that is one character too long widens its column."""
+    text = run("review", ROOT / "docs/examples/cluster.yaml", "--witness").stdout
+
+    assert 'OnlineClusterResource(resource="Billing")' in text
+
+
+def test_key_of_two_findings_is_drawn_with_the_worse():
+    """The `owner-change` finding does not hide the collision."""
+    graph = nx.parse_graphml(run("review", HIDDEN, "--format", "graphml").stdout)
+    severity = {data["name"]: data.get("severity") for _, data in graph.nodes(data=True)}
+
+    assert severity[r"Software\Contoso"] == "one-failure"
+
+
 def test_sibling_keys_do_not_collide():
     """Both reach the parent key, but neither checkpoints it."""
     assert list(documented_collisions(clusckpt.collision_graph(SIBLINGS))) == []
@@ -262,7 +298,7 @@ def test_graph_is_writable_and_keeps_its_objects(derive, write, read):
 def test_review_html_is_the_page_of_the_command(monkeypatch):
     """The library renders the same page."""
     monkeypatch.setenv("SOURCE_DATE_EPOCH", "0")
-    page = review_html(clusckpt.review(NOW, witness=True), NOW)
+    page = clusckpt.review_html(clusckpt.review(NOW, witness=True), NOW)
 
     assert page.strip() == run("review", NOW, "--format", "html").stdout.strip()
 
@@ -273,4 +309,4 @@ def test_unusable_arguments():
         clusckpt.review(NOW, repair="nodes")
     for wrong in (clusckpt.review(HIDDEN), NOW):
         with pytest.raises(UnusableInput, match="not a review of this design"):
-            review_html(wrong, NOW)
+            clusckpt.review_html(wrong, NOW)

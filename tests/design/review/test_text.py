@@ -28,7 +28,7 @@ Instances that share a key: A, B
   Data is lost
     when A or B comes online on N1 or N2 while the other is online there, for example
     after a move or failover of GA or GB
-  Repair (fewest changes, verified by a second analysis):
+  Repair (fewest changes, checked by reviewing the changed design):
   resource  before        after
   B         Software\X\Y  Software\X (B)\Y
     Impact
@@ -52,17 +52,19 @@ WITNESS = r"""  Witness: B overwrites the data of A in Software\X
   step  call                                 status         what changed
   1     OnlineClusterResource(resource="A")  ERROR_SUCCESS  A: Offline -> Online
   2     OnlineClusterResource(resource="B")  ERROR_SUCCESS  B: Offline -> Online
-  3     RegSetValueEx(node="N1",             ERROR_SUCCESS  key on N1: nothing -> A
-        key="Software\X", name="LeftBy",                    stored copy of A: nothing ->
-        value="A")                                          A
-  4     RegSetValueEx(node="N2",             ERROR_SUCCESS  key on N2: nothing -> B
-        key="Software\X", name="LeftBy",                    stored copy of B: nothing ->
-        value="B")                                          B
+  3     RegSetValueEx(node="N1",             ERROR_SUCCESS  key on N1: (not set) -> A
+        key="Software\X", name="LeftBy",                    stored copy of A: (not set)
+        value="A")                                          -> A
+  4     RegSetValueEx(node="N2",             ERROR_SUCCESS  key on N2: (not set) -> B
+        key="Software\X", name="LeftBy",                    stored copy of B: (not set)
+        value="B")                                          -> B
   5     MoveClusterGroup(group="GB",         ERROR_SUCCESS  owner of GB: N2 -> N1
         node="N1")                                          key on N1: A -> B
                                                             stored copy of A: A -> B
   At step 5, restoring Software\X for B on N1 overwrote the data of A, which was online
-  there; step 5 also captured the wrong data into the stored copy of A."""
+  there; step 5 also captured the wrong data into the stored copy of A. The run starts
+  with GB on N2 and GA on N1, because the input gives no owner. LeftBy is an example
+  value to which each resource writes its own name."""
 
 OPEN = r"""Review of Example: 1 pair undecided, 1 part unreadable
 

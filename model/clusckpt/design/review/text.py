@@ -57,6 +57,7 @@ from clusckpt_spec.formats.review import (
     Severity,
     Witness,
 )
+from clusckpt_spec.readings import READINGS
 
 MAX_CALL_WIDTH = 40
 
@@ -74,8 +75,12 @@ def witness_text(witness: Witness) -> RenderableType:
     """Render a witness as a table, and highlight the last step as the data loss."""
     grid = table("step", "call", "status", "what changed")
     # A fixed width keeps the table from breaking a call in the middle of a word.
-    words = (word for step in witness.steps for word in step.call.split())
-    grid.columns[1].width = min(max(map(len, words), default=0), MAX_CALL_WIDTH) or None
+    lengths = [len(word) for step in witness.steps for word in step.call.split()]
+    width = min(max(lengths, default=0), MAX_CALL_WIDTH)
+    # A longer word must break, but not just before its closing quote and parenthesis.
+    while any(length > width and length % width in {1, 2} for length in lengths):
+        width += 1
+    grid.columns[1].width = width or None
     for number, step in enumerate(witness.steps, 1):
         changed = plain("\n".join(map(change_text, step.changed)), lines=True)
         style = "bold red" if number == len(witness.steps) else ""
@@ -92,10 +97,10 @@ def change_text(change: Change) -> str:
     """Describe one change made by a witness step.
 
     >>> change_text(Change("registry", "N1", None, "A"))
-    'key on N1: nothing -> A'
+    'key on N1: (not set) -> A'
     """
     what = _PARTS[change.part].format(change.of)
-    return f"{what}: {change.before or 'nothing'} -> {change.after or 'nothing'}"
+    return f"{what}: {change.before or '(not set)'} -> {change.after or '(not set)'}"
 
 
 MAX_SENTENCE_NAMES = 4
@@ -193,9 +198,14 @@ def _finding(finding: Finding, number: int, review: ReviewDocument) -> Iterator[
     if finding.witness is not None:
         yield indented(witness_text(finding.witness))
     elif finding.conflicts:
-        yield indented(
-            plain(f"To see a run that loses data: {review_command(review, '--witness')}")
-        )
+        yield indented(plain(_witness_advice(review)))
+
+
+def _witness_advice(review: ReviewDocument) -> str:
+    reading = READINGS.get(review.reading)
+    if reading and reading.product.restore_when == "continuous":
+        return f"No run is shown: under {reading.name}, coming online does not restore a key."
+    return f"To see a run that loses data: {review_command(review, '--witness')}"
 
 
 def _small_finding(finding: Finding) -> Iterator[RenderableType]:
@@ -265,7 +275,7 @@ def _repair(repair: Repair) -> Iterator[RenderableType]:
         yield from section("Alternatives", repair.choices, indent=2)
         return
     fewest = "fewest changes" if repair.fewest else "not proved minimal"
-    yield plain(f"Repair ({fewest}, verified by a second analysis):")
+    yield plain(f"Repair ({fewest}, checked by reviewing the changed design):")
     changes = table("resource", "before", "after")
     for change in visible_items(repair.names, MAX_NAMES):
         view = _in_view(change.view)
@@ -326,8 +336,8 @@ def _moves(failure: Failure, limit: int) -> Iterator[str]:
     for move in failure.moves:
         groups.setdefault(move.nodes, []).append(move.group)
     for nodes, names in groups.items():
-        where = _names_or_count(nodes, "node", "or", limit) if nodes else "no node"
-        yield f"{_names_or_count(names, 'group', limit=limit)} to {where}"
+        where = f"to {_names_or_count(nodes, 'node', 'or', limit)}" if nodes else "cannot fail over"
+        yield f"{_names_or_count(names, 'group', limit=limit)} {where}"
 
 
 def _collisions(failure: Failure, limit: int) -> Iterator[str]:

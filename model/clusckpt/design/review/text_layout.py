@@ -9,6 +9,7 @@ from rich.table import Table
 from rich.text import Text
 
 from clusckpt.design.review.descriptions import MAX_NAMES
+from clusckpt.design.review.inputs import WITHOUT_FILE
 from clusckpt.files.messages import escaped, shell_command
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 
@@ -54,6 +55,8 @@ def is_long(review: ReviewDocument) -> bool:
 
 def review_command(review: ReviewDocument, options: str) -> str:
     """Return the shell command that reviews the same files with other options."""
+    if review.files == (WITHOUT_FILE,):
+        return f"the same command with {options}"
     return f"clusckpt review {options} {shell_command(review.files)}"
 
 

@@ -15,6 +15,7 @@ WHOLE = r"""# Checkpoint review of `SQL Server with key management`
 
 - ▲ `SQL Server (A)`, `SQL Server (B)` share `SOFTWARE\Microsoft\SQL Server Cryptographic Provider`: can lose data after one node fails.
   Rule CKPT-INSTANCES, fingerprint `5decdab214d7`.
+  Witness: `at step 5, restoring SOFTWARE\Microsoft\SQL Server Cryptographic Provider for SQL Server (B) on N1 overwrote the data of SQL Server (A), which was online there; step 5 also captured the wrong data into the stored copy of SQL Server (A). LeftBy is an example value to which each resource writes its own name`
   No repair: `SOFTWARE\Microsoft\SQL Server Cryptographic Provider of SQL Server (B) cannot be renamed: every instance of SQL Server on a node expects this name (SQL Server documentation, set-up of extensible key management with Azure Key Vault); no restriction of possible owners separates the resources and leaves each group 2 nodes`
   - `Possible owners: give SQL Server (A) and SQL Server (B) separate nodes, so that no node can host two of them. A group with fewer than 2 possible owners cannot fail over.`
   - `Anti-affinity: give SQL Server (A) and SQL Server (B) a common name in AntiAffinityClassNames, so that the cluster prefers different nodes for them. This is not a guarantee: two of them can still share a node after a manual move, or when no other node is available.`
@@ -41,6 +42,7 @@ CROWD = r"""# Checkpoint review of `Example`
   Rule CKPT-INSTANCES, fingerprint `54094f731723`.
   - `N1`: `I0`, `I2`, `I4`, `I6`, `I8`, `I10`
   - `N2`: `I1`, `I3`, `I5`, `I7`, `I9`, `I11`
+  Witness: `at step 6, restoring Software\X for I10 on N1 overwrote the data of I0, which was online there; step 6 also captured the wrong data into the stored copy of I0. LeftBy is an example value to which each resource writes its own name`
 
   ```diff
     I1
@@ -55,7 +57,7 @@ CROWD = r"""# Checkpoint review of `Example`
   ```
 
   and 8 more; use --format json to list all
-"""
+"""  # noqa: E501 - Markdown as it is written
 
 
 def test_whole_text() -> None:

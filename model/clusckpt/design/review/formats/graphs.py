@@ -122,10 +122,10 @@ def _entries(graph: CollisionGraph) -> Iterator[tuple[Vertex, CheckpointedRoot]]
 
 
 def _findings_by_root(review: ReviewDocument, graph: CollisionGraph) -> Mapping[Vertex, Finding]:
-    """Map each root that is part of a finding to that finding."""
+    """Map each root that is part of a finding to its most severe finding."""
     by_key: dict[tuple[str, Folded], Finding] = {
         (kind_of(finding), fold(text)): finding
-        for finding in review.findings
+        for finding in reversed(review.findings)
         for text in finding.roots
     }
     return {

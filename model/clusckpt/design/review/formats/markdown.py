@@ -130,6 +130,8 @@ def _finding(finding: Finding) -> Iterator[str]:
             f"  - {code(host.node or 'unknown node')}: {_names(host.resources)}"
             for host in finding.hosted[:MAX_LISTED]
         )
+    if finding.witness is not None:
+        yield f"  Witness: {code(finding.witness.story)}"
     if finding.repair is not None:
         yield from _repair(finding.repair)
     yield ""
