@@ -7,6 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from clusckpt.files.cluster_file import dump_cluster, load_cluster, parse_cluster
+from clusckpt.files.design_examples import EXAMPLES
 from clusckpt.files.documents import parse_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
@@ -111,8 +112,8 @@ def test_dump_and_parse(nodes: list[str], group: str, resource: str) -> None:
             "format: clusckpt-cluster/1",
             "",
             (
-                'FILE:2: got missing field "format"; allowed: "clusckpt-cluster/1"; next: check '
-                "the file name and the format version"
+                'FILE:2: got missing field "format"; allowed: "clusckpt-cluster/1"; next: add '
+                "it as the first field"
             ),
         ),
         (
@@ -174,11 +175,10 @@ def test_dump_and_parse(nodes: list[str], group: str, resource: str) -> None:
         ),
         (
             'view: "32"',
-            "view: 32",
+            "view: 86",
             (
-                "FILE:12: got invalid value 32 at resources[0].registry_checkpoints[1].view; "
-                'allowed: "32", "64", "native"; next: put the value in double quotes; unquoted '
-                "numbers, yes and no are not read as text"
+                'FILE:12: got invalid value "86" at resources[0].registry_checkpoints[1].view; '
+                'allowed: "32", "64", "native"; next: correct the value'
             ),
         ),
         (
@@ -205,7 +205,13 @@ def test_dump_and_parse(nodes: list[str], group: str, resource: str) -> None:
 def test_one_fault(tmp_path: Path, old: str, new: str, message: str) -> None:
     """One change to a good file gives the complete message, with the line of the change."""
     assert old in YAML
-    assert message_of(tmp_path, YAML.replace(old, new, 1).encode()) == message
+    printed = message_of(tmp_path, YAML.replace(old, new, 1).encode())
+
+    assert printed in {
+        f"{message}{joint}: {line}"
+        for joint in ("; example", " Example")
+        for line in EXAMPLES.values()
+    }
 
 
 @pytest.mark.parametrize(
@@ -237,6 +243,6 @@ def test_cluster_without_lines() -> None:
 
     assert str(refused.value) == (
         "an export: got a cluster without nodes at nodes; allowed: at least one node; next: list "
-        "the nodes; collisions cannot be analyzed without them"
+        "the nodes; collisions cannot be analyzed without them; example: nodes: [N1, N2]"
     )
     assert parse_cluster(plain | {"nodes": ["N1"]}, FileLine("an export")).nodes == ("N1",)

@@ -65,7 +65,7 @@ def test_a_part_of_a_key(tmp_path: Path, place: str) -> None:
 
         assert said in refusal.value.came
         assert refusal.value.allowed == ALLOWED
-        assert refusal.value.advice == "use the key name as it appears in the registry"
+        assert refusal.value.advice.startswith("use the key name as it appears in the registry")
 
 
 def test_a_key_in_an_option() -> None:

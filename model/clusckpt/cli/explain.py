@@ -26,14 +26,14 @@ from clusckpt.explain.output import format_answer
 from clusckpt.explain.topology import locate
 from clusckpt.explain.traces import incident_in_trace
 from clusckpt.files.atomic_write import write_file
+from clusckpt.files.doubtful_keys import doubt_about
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.hive_prefixes import without_hive
-from clusckpt.files.key_checks import key_fault
 from clusckpt.files.messages import quoted
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.source_text import contains_text
 from clusckpt.files.source_text import opened as opened_source
 from clusckpt.files.trace_file import trace_file
+from clusckpt.files.written_keys import read_key
 from clusckpt.importers.reader import describe_fault
 from clusckpt.oracle.resource_failures import WithImpliedFailures
 from clusckpt_spec.formats.trace import TRACE_FORMAT
@@ -185,10 +185,16 @@ def parse_key_option(text: str) -> str:
     Raises:
         typer.BadParameter: It is not a valid key under that hive.
     """
-    key = without_hive(text.strip("\\"))
-    if key and (fault := key_fault(key)):
-        raise typer.BadParameter(describe_fault(fault), param_hint="--key")
-    return key
+    if not text.strip("\\"):
+        return ""
+    read = read_key(text.rstrip("\\"))
+    if read.fault:
+        read = read_key(text.strip("\\"))
+    if read.fault:
+        raise typer.BadParameter(describe_fault(read.fault), param_hint="--key")
+    if doubt := doubt_about(read.key):
+        typer.echo(f"warning: --key {quoted(read.key)} {doubt.description}", err=True)
+    return read.key
 
 
 def read_incident(

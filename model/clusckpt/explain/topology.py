@@ -4,6 +4,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from clusckpt.core.names import fold, lies_under
+from clusckpt.design.collisions.links import as_listed
 from clusckpt.design.plans import Placeholder, key_path, physical_key
 from clusckpt.explain.facts import Names
 from clusckpt_spec.formats.cluster import Cluster, Platform, RegistryCheckpoint, Resource
@@ -68,6 +69,8 @@ def locate(names: Names, cluster: Cluster | None = None, hint: str = "") -> Topo
         cluster: the design, if files give one.
         hint: a key that files are about; the setting is taken to be in or below it.
     """
+    if cluster is not None and names.key:
+        names = replace(names, key=as_listed(names.key, cluster))
     key = names.key or hint
     unknown = _without_design(names, hint)
     if cluster is None:

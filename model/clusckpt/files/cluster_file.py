@@ -1,16 +1,22 @@
 """Read and write `clusckpt-cluster/1` files: a cluster design in JSON or YAML."""
 
+from collections.abc import Sequence
+from copy import deepcopy
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
 from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt.files.conversion import to_struct
+from clusckpt.files.design_examples import WithExamples
 from clusckpt.files.documents import load_document
-from clusckpt.files.hive_prefixes import cluster_without_hives
-from clusckpt.files.locations import Fault, Source
+from clusckpt.files.locations import Fault, Location, Source, value_at
 from clusckpt.files.messages import format_value, quoted
-from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
+from clusckpt.files.written_keys import are_plain, read_key
+from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, RegistryCheckpoint, Resource
+
+_KEY_LISTS = ("registry_checkpoints", "required_keys")
 
 
 def load_cluster(path: str | Path) -> Cluster:
@@ -43,11 +49,51 @@ def parse_cluster(content: object, source: Source) -> Cluster:
     >>> parse_cluster(plain, FileLine("a.json")).nodes
     ('N1',)
     """
+    source = WithExamples(source)
     check_format(content, CLUSTER_FORMAT, source)
-    cluster = cluster_without_hives(to_struct(content, Cluster, source))
+    try:
+        cluster = msgspec.convert(content, Cluster)
+    except msgspec.ValidationError:
+        cluster = to_struct(_with_views_as_text(content), Cluster, source)
+    resources = tuple(
+        _with_keys_read(resource, ("resources", index), source)
+        for index, resource in enumerate(cluster.resources)
+    )
+    cluster = replace(cluster, resources=resources)
     if located := next(cluster_faults(cluster), None):
         raise source.refusal(*located)
     return cluster
+
+
+def _with_views_as_text(content: object) -> object:
+    """Return a copy in which `view: 32`, which YAML reads as a number, is text."""
+    content = deepcopy(content)
+    for resource in _items(content, "resources"):
+        for entry in (entry for field in _KEY_LISTS for entry in _items(resource, field)):
+            if isinstance(entry, dict) and type(entry.get("view")) is int:
+                entry["view"] = str(entry["view"])
+    return content
+
+
+def _items(parent: object, field: str) -> Sequence[object]:
+    items = value_at(parent, (field,))
+    return items if isinstance(items, list | tuple) else ()
+
+
+def _with_keys_read(resource: Resource, parent: Location, source: Source) -> Resource:
+    """Replace each written key of a resource with the key that it names."""
+    for field in _KEY_LISTS:
+        written: tuple[RegistryCheckpoint, ...] = getattr(resource, field)
+        if are_plain(written):
+            continue
+        entries = []
+        for index, entry in enumerate(written):
+            read = read_key(entry.key)
+            if read.fault:
+                raise source.refusal((*parent, field, index, "key"), read.fault)
+            entries.append(replace(entry, key=read.key))
+        resource = replace(resource, **{field: tuple(entries)})
+    return resource
 
 
 def dump_cluster(cluster: Cluster) -> str:
@@ -67,5 +113,5 @@ def check_format(content: object, expected: str, source: Source) -> None:
     if "format" in content:
         problem = f"unexpected format {format_value(content['format'])}"
         raise source.refusal(("format",), Fault(problem, quoted(expected), advice))
-    fault = Fault('missing field "format"', quoted(expected), advice)
+    fault = Fault('missing field "format"', quoted(expected), "add it as the first field")
     raise source.refusal((), fault)

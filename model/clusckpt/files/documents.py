@@ -6,11 +6,13 @@ The content determines the syntax, not the file name: text that starts with `{` 
 from dataclasses import dataclass
 from pathlib import Path
 
+from clusckpt.files.design_examples import syntax_error_with_example
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_tokens, parse_json
 from clusckpt.files.locations import Fault, Location, error_at, line_at
 from clusckpt.files.source_text import read_source_text
 from clusckpt.files.yaml_text import parse_yaml, yaml_tokens
+from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,5 +57,10 @@ def parse_document(text: str, path: str) -> Document:
     Raises:
         UnusableInput: The text is invalid.
     """
-    content = parse_json(text, path) if is_json(text) else parse_yaml(text, path)
+    try:
+        content = parse_json(text, path) if is_json(text) else parse_yaml(text, path)
+    except UnusableInput as error:
+        if CLUSTER_FORMAT not in text or is_json(text):
+            raise
+        raise syntax_error_with_example(error, text) from error
     return Document(path, text, content)

@@ -1,4 +1,4 @@
-r"""Remove the HKEY_LOCAL_MACHINE prefix from the keys in designs and traces.
+r"""Remove the HKEY_LOCAL_MACHINE prefix from the keys in traces. For designs, see `written_keys`.
 
 PowerShell writes `HKLM:\`, `reg` writes `HKLM\` and the registry editor `HKEY_LOCAL_MACHINE\`. The
 prefix is removed right after parsing, so that other code sees only relative keys. The input of a
@@ -32,7 +32,7 @@ def without_hive(key: str) -> str:
     return key[prefix.end() :] or key if prefix else key
 
 
-def cluster_without_hives(cluster: Cluster) -> Cluster:
+def _cluster_without_hives(cluster: Cluster) -> Cluster:
     """Remove the prefix from the checkpointed and required keys of a cluster."""
     if not any(map(_has_hive_prefix, cluster.resources)):
         return cluster
@@ -55,7 +55,7 @@ def _resource_without_hives(resource: Resource) -> Resource:
 def header_without_hives(header: Header) -> Header:
     """Remove the prefix from the keys in a trace header's cluster and registries."""
     registry = {node: _keys_without_hives(tree) for node, tree in header.registry.items()}
-    return replace(header, cluster=cluster_without_hives(header.cluster), registry=registry)
+    return replace(header, cluster=_cluster_without_hives(header.cluster), registry=registry)
 
 
 def event_without_hive(event: AnyEvent) -> AnyEvent:

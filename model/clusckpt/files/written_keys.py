@@ -7,6 +7,7 @@ finds it in the merged design with `doubtful_keys`. Traces use the stricter `hiv
 
 import re
 from collections.abc import Iterable
+from string import ascii_letters, digits
 from typing import Final, NamedTuple
 
 from clusckpt.core.names import SEPARATOR, fold
@@ -41,8 +42,13 @@ _YAML_ESCAPES: Final = dict(
     zip("\0\a\b\t\n\v\f\r\x1b\x85\u2028\u2029", "0abtnvfreNLP", strict=True)
 )
 
-_PLAIN_COMPONENT: Final = r"\\[A-Za-z0-9_{(][A-Za-z0-9_{}(). -]*+(?<![ .])"
-_PLAIN_KEYS: Final = re.compile(rf"(?:(?ai:SOFTWARE|SYSTEM)(?:{_PLAIN_COMPONENT})*+\n)*+")
+_PLAIN: Final = (ascii_letters + digits + "_-(){}").encode()
+_SHAPE: Final = bytes(
+    ord(" " if byte in b"\\\n ." else "a" if byte in _PLAIN else "!") for byte in range(256)
+)
+"""Maps each byte to its class, so that a few substring searches can check many keys at once."""
+
+_ODD_SHAPE: Final = re.compile(r"\{(?:\{|\d\})|BIT(?: VIEW)?\)")
 
 
 class WrittenKey(NamedTuple):
@@ -82,7 +88,21 @@ def are_plain(entries: Iterable[RegistryCheckpoint]) -> bool:
 
     A line feed inside a key can pass, so this does not replace validation.
     """
-    return bool(_PLAIN_KEYS.fullmatch("\n".join([*[entry.key for entry in entries], ""])))
+    keys = [entry.key for entry in entries]
+    if not keys:
+        return True
+    text = "\n".join(["", *keys, ""])
+    if not text.isascii():
+        return False
+    text = text.upper()
+    shape = text.encode().translate(_SHAPE)
+    rooted = text.count("\nSOFTWARE\\")
+    return (
+        (rooted == len(keys) or rooted + text.count("\nSYSTEM\\") == len(keys))
+        and b"!" not in shape
+        and b"  " not in shape
+        and not (("{" in text or ")" in text) and _ODD_SHAPE.search(text))
+    )
 
 
 def _hive_at_start(hive: re.Pattern[str], text: str) -> re.Match[str] | None:

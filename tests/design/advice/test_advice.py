@@ -22,6 +22,7 @@ BOTH = ("SQL Server (A)", "SQL Server (B)")
 EXAMPLES = {
     "checkpoint-in-other-group": set(),
     "cluster-database-key": set(),
+    "doubtful-key": set(),
     "edited-while-offline": set(),
     "installed-programs": set(),
     "long-path": set(),
@@ -30,6 +31,7 @@ EXAMPLES = {
     "mixed-versions": set(),
     "node-specific-key": set(),
     "non-exportable-key": set(),
+    "owner-not-possible": set(),
     "read-on-other-nodes": set(),
     "service-root-key": {"uncovered-key"},  # Exchange, which also needs its record of backups
     "shared-branch": set(),
@@ -216,8 +218,8 @@ def test_instances_on_different_nodes() -> None:
 
     assert [found(one) - {"missing-checkpoint"} for one in (together, apart, unknown)] == [
         {"machine-wide-key"},
-        set(),
-        {"machine-wide-key"},
+        {"owner-not-possible"},  # both groups of the example are on N1
+        {"machine-wide-key", "owner-not-possible"},
     ]
 
 

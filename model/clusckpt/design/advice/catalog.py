@@ -7,7 +7,7 @@ from itertools import accumulate
 from typing import Final
 
 from clusckpt.core.names import SEPARATOR, fold
-from clusckpt.design.advice import coverage
+from clusckpt.design.advice import coverage, mistakes
 from clusckpt.design.advice.definitions import Advice, Place, example_design
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.repairs.new_names import INSTANCES, KEY_PROVIDERS
@@ -353,6 +353,7 @@ UNCOVERED_KEY = Advice(
 ALL_ADVICE: Final = (
     coverage.CHECKPOINT_IN_OTHER_GROUP,
     CLUSTER_DATABASE_KEY,
+    mistakes.DOUBTFUL_KEY,
     EDITED_WHILE_OFFLINE,
     INSTALLED_PROGRAMS,
     LONG_PATH,
@@ -361,6 +362,7 @@ ALL_ADVICE: Final = (
     coverage.MIXED_VERSIONS,
     NODE_SPECIFIC_KEY,
     NON_EXPORTABLE_KEY,
+    mistakes.OWNER_NOT_POSSIBLE,
     READ_ON_OTHER_NODES,
     SERVICE_ROOT_KEY,
     SHARED_BRANCH,

@@ -13,11 +13,13 @@ class Place:
     """A checkpoint of a resource to which some advice applies.
 
     `root` is the canonical root in upper case: a key path, or a backslash and a container name.
+    `detail` says what is wrong here. If the advice is about a node, `entry` is its name.
     """
 
     resource: Resource
     entry: Entry
     root: str
+    detail: str = ""
 
     @property
     def checkpoint(self) -> str:
@@ -27,7 +29,7 @@ class Place:
     def __str__(self) -> str:
         view = "native" if isinstance(self.entry, str) else self.entry.view
         named = "" if view == "native" else f" ({view}-bit view)"
-        return f"{self.resource.name}: {self.checkpoint}{named}"
+        return f"{self.resource.name}: {self.checkpoint}{named} {self.detail}".removesuffix(" ")
 
 
 def _keep_all(_cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
@@ -56,7 +58,7 @@ class Advice(AdviceText):
     `roots` is a regular expression that must match a whole canonical root in upper case, such as
     `SYSTEM\\CURRENTCONTROLSET\\SERVICES\\[^\\]++`. It runs on up to a million checkpoints, so it
     must be fast. `among` filters the matches when the rest of the design matters. Advice about
-    coverage has no `roots`.
+    coverage has no `roots`, nor has advice that searches the design itself with `find`.
 
     A `warning` marks a weakness. A `note` marks a risk in a design that may be correct. Advice with
     `on_absence` is about a missing checkpoint, and applies only if the whole design was read.
@@ -66,6 +68,7 @@ class Advice(AdviceText):
     roots: str = "(?!)"
     among: Callable[[Cluster, Sequence[Place]], Iterable[Place]] = _keep_all
     on_absence: bool = False
+    find: Callable[[Cluster], Iterable[Place]] | None = None
 
 
 def example_design(

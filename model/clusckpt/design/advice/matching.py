@@ -49,6 +49,8 @@ def places_of_advice(
 
 
 def _matches(advice: Advice, cluster: Cluster, candidates: Iterable[Place]) -> Iterable[Place]:
+    if advice.find is not None:
+        return advice.find(cluster)
     roots = re.compile(advice.roots)
     matches = [place for place in candidates if roots.fullmatch(place.root)]
     return advice.among(cluster, matches) if matches else ()

@@ -6,7 +6,7 @@ data in every reachable state (the collision theorem).
 """
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import reduce
 from itertools import islice
 from operator import attrgetter
@@ -113,6 +113,23 @@ class Analysis:
     def conflicts(self) -> tuple[Conflict, ...]:
         """The conflicts of all causes."""
         return tuple(conflict for cause in self.causes for conflict in cause.conflicts)
+
+    def without_separated(self, pairs: Iterable[Pair]) -> "Analysis":
+        """Return the analysis without the claim that possible owners keep these pairs apart."""
+        doubted = {pair.sort_key for pair in pairs}
+        if not doubted:
+            return self
+        causes = [
+            _cause(
+                [*cause.conflicts], [pair for pair in cause.apart if pair.sort_key not in doubted]
+            )
+            for cause in (*self.causes, *self.latent)
+        ]
+        return replace(
+            self,
+            causes=tuple(cause for cause in causes if cause.conflicts),
+            latent=tuple(cause for cause in causes if cause.apart and not cause.conflicts),
+        )
 
 
 def find_conflicts(cluster: Cluster) -> Analysis:

@@ -9,9 +9,11 @@ result. A group without a known owner is assumed to be on a node that it could m
 no such node, its location is unknown.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import reduce
+
+from msgspec.structs import replace
 
 from clusckpt.core.names import Folded, fold
 from clusckpt_spec.formats import cluster as written
@@ -130,3 +132,23 @@ def owners_of_groups(cluster: written.Cluster) -> Mapping[Folded, Folded]:
     return {
         fold(group.name): fold(group.owner) for group in cluster.groups if group.owner is not None
     }
+
+
+def stranded_resources(cluster: Cluster) -> Iterator[tuple[written.Resource, str]]:
+    """Yield each resource whose group is on a node that it cannot run on, with that node."""
+    owners = {fold(group.name): group.owner for group in cluster.groups}
+    for resource in cluster.resources:
+        owner = owners.get(fold(resource.group))
+        if owner is not None and not possible_owners(resource).may_include(fold(owner)):
+            yield resource, owner
+
+
+def with_current_owners(cluster: Cluster) -> Cluster:
+    """Return the design in which every resource can also run where its group is now."""
+    widened = {
+        resource.name: replace(resource, possible_owners=(*(resource.possible_owners or ()), owner))
+        for resource, owner in stranded_resources(cluster)
+    }
+    if not widened:
+        return cluster
+    return replace(cluster, resources=tuple(widened.get(r.name, r) for r in cluster.resources))

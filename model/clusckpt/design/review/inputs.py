@@ -10,6 +10,8 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from clusckpt.core.names import Folded, fold
+from clusckpt.design.collisions.corrections import PossibleCollision, possible_collisions
+from clusckpt.design.collisions.links import with_links_resolved
 from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed, quoted
@@ -34,6 +36,8 @@ class ReviewInput:
 
     `registries` are the registry contents per node, and `node_of_file` maps export files to nodes.
     `restores` compare stored copies with exports. `unused` lists the files that nothing used.
+    `doubts` are the collisions that appear if a doubtful key is corrected. `hand_written` is
+    true if no tool exported the resources.
     """
 
     cluster: Cluster
@@ -46,6 +50,8 @@ class ReviewInput:
     node_of_file: Mapping[str, str] = field(default_factory=dict)
     restores: tuple[Restore, ...] = ()
     unused: tuple[Unreadable, ...] = ()
+    doubts: tuple[PossibleCollision, ...] = ()
+    hand_written: bool = False
 
     def exported(self) -> Cluster:
         """Return the cluster with `not_known` extended to cover unreadable parts of the files."""
@@ -105,7 +111,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         raise ValueError(message)
     _check_same_cluster(files)
     merging = DesignMerger(files)
-    cluster = merging.design()
+    cluster = with_links_resolved(merging.design())
     keys = [key for facts in files.values() for key in facts.keys]
     exports = dict(exported_registries(keys, cluster.nodes))
     saved = predict_restores(files.values())
@@ -130,6 +136,19 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
             for restore in saved.compared
         ),
         unused=tuple(_unused(saved.uncompared, keys, exports, cluster.nodes)),
+        doubts=possible_collisions(cluster),
+        hand_written={_is_hand_written(facts) for facts in files.values() if facts.resources}
+        == {True},
+    )
+
+
+def _is_hand_written(facts: Facts) -> bool:
+    """Only a design gives nodes, groups and complete lists at once, and the collector adds IDs."""
+    return (
+        facts.platform is not None
+        and bool(facts.nodes)
+        and all(entry.group and entry.whole and entry.views_known for entry in facts.resources)
+        and not all(entry.id for entry in facts.resources)
     )
 
 

@@ -1,13 +1,14 @@
 """Report what the input lacks: complete checkpoint lists, and the registry view of keys (A12).
 
 Each missing item comes with a command that collects it. The cmdlets exist since Windows Server 2008
-R2; an older cluster can export its database.
+R2; an older cluster can export its database. For a hand-written design, it names the field instead.
 
 A key of unknown view is assumed to be in the native view, where Add-ClusterCheckpoint adds it.
 Roots that would overlap only if that key were in the 32-bit view are reported as undecided.
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
 import msgspec
@@ -16,9 +17,11 @@ from clusckpt.core.names import SEPARATOR, Folded, fold, fold_path
 from clusckpt.core.registry import ALTERNATE
 from clusckpt.design.collisions import Analysis, Undecided, find_conflicts
 from clusckpt.design.collisions.conflicts import has_complete_lists
+from clusckpt.design.collisions.hosts import stranded_resources, with_current_owners
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.design.collisions.pairs import PROVIDER_LEFT_OUT
 from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import NotKnown
@@ -48,6 +51,28 @@ def view_dependent_pairs(given: ReviewInput, analysis: Analysis) -> tuple[Undeci
         if _names(pair.resources) not in known
     }
     return tuple(pairs[names] for names in sorted(pairs))
+
+
+def owner_dependent_pairs(cluster: Cluster, analysis: Analysis) -> tuple[Undecided, ...]:
+    """Return the pairs that are apart only if a resource cannot run where its group is now."""
+    stranded = {
+        fold(resource.group): (resource, node) for resource, node in stranded_resources(cluster)
+    }
+    if not stranded:
+        return ()
+    known = {pair.sort_key for pair in (*analysis.conflicts, *analysis.undecided)}
+    other = find_conflicts(with_current_owners(cluster))
+    pairs = []
+    for pair in (*other.conflicts, *other.undecided):
+        group = stranded.get(fold(pair.first.group)) or stranded.get(fold(pair.second.group))
+        if group and pair.sort_key not in known:
+            resource, node = group
+            reason = (
+                f"the group {quoted(resource.group)} is on {quoted(node)}, which is not a possible "
+                f"owner of {quoted(resource.name)}; if it does run there, data can be lost"
+            )
+            pairs.append(Undecided(pair.first, pair.second, reason))
+    return tuple(pairs)
 
 
 def has_32bit_keys(cluster: Cluster) -> bool:
@@ -85,25 +110,63 @@ def _resource_in_32bit_view(resource: Resource, given: ReviewInput) -> Resource:
 
 
 EXPORT_DATABASE: Final = r"reg.exe export HKLM\Cluster cluster.reg"
+_ADD_CHECKPOINTS: Final = (
+    r"; list them, for example registry_checkpoints: [{key: Software\Acme}], and remove not_known"
+)
 
 
 def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
     """Yield each missing item, with the resources that cannot be proved safe without it."""
     cluster, command = given.cluster, _supported_command(given, LIST_CHECKPOINTS)
+    hint = ""
+    if given.hand_written:
+        command, hint = "", _ADD_CHECKPOINTS
     if not cluster.resources and "resources" in cluster.not_known:
         yield NotKnown((), "the resources of the cluster, with their checkpoints", command)
     complete = {resource.name for resource in cluster.resources if has_complete_lists(resource)}
     if unlisted := tuple(name for name in analysis.not_known if name not in complete):
-        yield NotKnown(unlisted, "the whole list of their checkpoints", command)
-    if listed := tuple(name for name in analysis.not_known if name in complete):
-        missing = "the checkpoints of all other resources that may run on the same node"
-        yield NotKnown(listed, missing, command)
+        yield NotKnown(unlisted, f"the whole list of their checkpoints{hint}", command)
+    if others := tuple(name for name in analysis.not_known if name in complete):
+        missing = f"the checkpoints of all other resources that may run on the same node{hint}"
+        yield NotKnown(others, missing, command)
+    unaffected = {*analysis.free, *analysis.not_known}
+    for doubt in given.doubts:
+        missing = (
+            f"the intended key of {listed(doubt.resources)}: if {quoted(doubt.key)} means "
+            f"{quoted(doubt.correction)}, it can collide with a key of {listed(doubt.others)}"
+        )
+        names = dict.fromkeys((*doubt.resources, *doubt.others))
+        yield NotKnown(tuple(name for name in names if name in unaffected), missing, "")
+
+
+def with_hints(given: ReviewInput, pairs: tuple[Undecided, ...]) -> tuple[Undecided, ...]:
+    """Add the line that a hand-written design lacks to the reason of each undecided pair."""
+    if not pairs or not given.hand_written:
+        return pairs
+    nodes = ", ".join(given.cluster.nodes[:2])
+    owners = (
+        "; add the field to every resource of the group, disks and IP addresses too, for example "
+        f"possible_owners: [{nodes}]"
+    )
+    hints = {
+        "the possible owners": owners,
+        "no node": f"; add the field to the group, for example owner: {given.cluster.nodes[0]}",
+        PROVIDER_LEFT_OUT: r"; name the provider, for example 1\Acme Provider\Payroll",
+    }
+    return tuple(
+        replace(
+            pair,
+            reason=pair.reason
+            + "".join(hint for start, hint in hints.items() if pair.reason.startswith(start)),
+        )
+        for pair in pairs
+    )
 
 
 def deciding_command(given: ReviewInput, pair: Undecided) -> str:
     """Return the command that collects what an undecided pair lacks, or an empty string."""
     unpublished = pair.reason in {PROVIDER_LEFT_OUT, VIEW_NOT_KNOWN}
-    return "" if unpublished else _supported_command(given, LIST_OWNERS)
+    return "" if unpublished or given.hand_written else _supported_command(given, LIST_OWNERS)
 
 
 def _supported_command(given: ReviewInput, cmdlet: str) -> str:

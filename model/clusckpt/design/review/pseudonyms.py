@@ -8,10 +8,11 @@ from msgspec import structs
 from clusckpt.core.names import SEPARATOR, Path, fold, fold_path, join_path, parse_path
 from clusckpt.core.registry import ALTERNATE, RegistryKey, Value, canonical
 from clusckpt.core.registry.views import CURRENT_CONTROL_SET
+from clusckpt.design.collisions.corrections import PossibleCollision
 from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_key
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput, design_of
 from clusckpt.files.pseudonyms import Pseudonyms
-from clusckpt.importers.facts import NodeRegistry, Sighting
+from clusckpt.importers.facts import EarlyEdit, NodeRegistry, Sighting
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.native_formats import facts_of_cluster
 from clusckpt_spec.formats.cluster import Cluster
@@ -25,10 +26,13 @@ def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
     facts = facts_of_cluster(stand_ins.cluster(given.exported()))
     hide = _Pseudonyms(stand_ins, given.cluster)
     sightings = tuple(hide.sighting(seen) for each in given.facts for seen in each.sightings)
+    edits = tuple(hide.early_edit(edit) for each in given.facts for edit in each.early_edits)
     return replace(
-        design_of({WITHOUT_FILE: replace(facts, sightings=sightings)}),
+        design_of({WITHOUT_FILE: replace(facts, sightings=sightings, early_edits=edits)}),
         registries=tuple(map(hide.registry, given.registries)),
         restores=tuple(map(hide.restore, given.restores)),
+        doubts=tuple(map(hide.doubt, given.doubts)),
+        hand_written=given.hand_written,
         node_of_file={
             hide.file(restore.live): stand_ins.node(given.node_of_file[restore.live])
             for restore in given.restores
@@ -56,6 +60,14 @@ class _Pseudonyms:
     def file(self, path: str) -> str:
         return self.files.setdefault(path, f"export {len(self.files) + 1}")
 
+    def doubt(self, doubt: PossibleCollision) -> PossibleCollision:
+        resources, others = (
+            tuple(self.stand_ins.of("resources", name) for name in names)
+            for names in (doubt.resources, doubt.others)
+        )
+        key, correction = map(self.stand_ins.key, (doubt.key, doubt.correction))
+        return PossibleCollision(resources, key, correction, others)
+
     def sighting(self, seen: Sighting) -> Sighting:
         return replace(
             seen,
@@ -63,6 +75,13 @@ class _Pseudonyms:
             node=self.stand_ins.node(seen.node),
             resource=self.stand_ins.of("resources", seen.resource),
             about=self.stand_ins.checkpoint(seen.about),
+        )
+
+    def early_edit(self, edit: EarlyEdit) -> EarlyEdit:
+        return EarlyEdit(
+            self.stand_ins.key(edit.key),
+            self.stand_ins.of("resources", edit.resource),
+            self.stand_ins.of("groups", edit.group),
         )
 
     def restore(self, restore: Restore) -> Restore:

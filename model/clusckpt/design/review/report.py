@@ -25,7 +25,13 @@ from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.design.review.findings import Finding, FoundAdvice, find_advice, find_findings
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
-from clusckpt.design.review.missing_input import ASSUMPTION, find_missing, view_dependent_pairs
+from clusckpt.design.review.missing_input import (
+    ASSUMPTION,
+    find_missing,
+    owner_dependent_pairs,
+    view_dependent_pairs,
+    with_hints,
+)
 from clusckpt.design.review.options import ReviewOptions
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames
@@ -149,11 +155,15 @@ def review_design(given: ReviewInput, terms: ReviewOptions | None = None) -> Rev
     _check_failed_nodes(given, terms)
     try:
         analysis = find_conflicts(cluster)
-        unclear = view_dependent_pairs(given, analysis)
+        stranded = owner_dependent_pairs(cluster, analysis)
+        unclear = (*view_dependent_pairs(given, analysis), *stranded)
     except TooManyOverlaps as error:
         advice = "split the resources that share a root across several smaller reviews"
         raise UnusableInput(given.files[0], None, str(error), "fewer pairs", advice) from error
-    undecided = (*analysis.undecided, *unclear)
+    analysis = analysis.without_separated(stranded)
+    undecided = with_hints(given, (*analysis.undecided, *unclear))
+    not_known = tuple(find_missing(given, analysis))
+    not_proved = {name for entry in not_known for name in entry.resources}
     affected = dict.fromkeys(name for pair in undecided for name in pair.resources)
     failovers, assumed = simulate_failovers(given.exported(), given.registries, terms.rules)
     return Review(
@@ -163,9 +173,11 @@ def review_design(given: ReviewInput, terms: ReviewOptions | None = None) -> Rev
         advice=find_advice(given, terms, failovers),
         failures=find_failures(cluster, analysis, terms.failed),
         undecided=undecided,
-        free=tuple(name for name in analysis.free if name not in affected),
+        free=tuple(
+            name for name in analysis.free if name not in affected and name not in not_proved
+        ),
         assumptions=(*_assumptions(given, analysis), *assumed),
-        not_known=tuple(find_missing(given, analysis)),
+        not_known=not_known,
         failovers=failovers,
     )
 

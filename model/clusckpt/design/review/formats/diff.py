@@ -14,12 +14,12 @@ from typing import Final, NamedTuple
 from clusckpt.core.names import fold
 from clusckpt.design.review.formats.summary import open_findings
 from clusckpt.files.documents import is_json
-from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.json_text import json_tokens
 from clusckpt.files.locations import scalars
 from clusckpt.files.messages import escaped
 from clusckpt.files.source_text import encoding_of, read_source
 from clusckpt.files.syntax import Token
+from clusckpt.files.written_keys import read_key
 from clusckpt.files.yaml_text import yaml_tokens
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 from clusckpt_spec.formats.review import Repair, ReviewDocument
@@ -115,7 +115,7 @@ def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
                 place,
                 "crypto_checkpoints",
                 _,
-            ) if new := renamed.get((names[place], without_hive(str(step.value)))):
+            ) if new := renamed.get((names[place], read_key(str(step.value)).key)):
                 yield _replace_value(text, step, new)
             case "resources", place, "possible_owners", _ if names[place] in kept:
                 owners.setdefault(names[place], []).append(step)

@@ -1,0 +1,178 @@
+r"""Recognize a valid key that is probably not what its author meant, and suggest corrections.
+
+Windows allows slashes, quotes and spaces in key names, so such a key cannot be rejected or changed.
+A correction is never applied: the review only checks whether it would collide.
+"""
+
+import re
+import unicodedata
+from collections.abc import Iterator
+from difflib import get_close_matches
+from functools import lru_cache
+from typing import Final, NamedTuple
+
+from clusckpt.core.names import SEPARATOR, fold
+from clusckpt.files.messages import quoted
+from clusckpt.files.written_keys import TOP_LEVEL_KEYS
+
+ANY: Final = "*"
+"""Ends a correction that stands for every key that starts with the text before it."""
+
+_SEPARATORS: Final = re.compile(r"[/\u00a5\u20a9\u2044\u2215\u2216\u29f5]| [>\u2192] ")
+_QUOTES: Final = re.compile(r"[\"`\u00ab\u00bb\u2018-\u201f]|(?<!\w)'|'(?!\w)")
+_DASHES: Final = re.compile("[\u2010-\u2015\u2212]")
+_INVISIBLE: Final = re.compile("[\u034f\u115f\u1160\u2800\u3164\ufe00-\ufe0f]")
+_LATIN: Final = str.maketrans(
+    "\u0410\u0412\u0415\u041a\u041c\u041d\u041e\u0420\u0421\u0422\u0425"
+    "\u0430\u0435\u043e\u0440\u0441\u0443\u0445\u0456\u0455\u0391\u039f\u03bf",
+    "ABEKMHOPCTXaeopcyxisAOo",
+)
+"""Maps Cyrillic and Greek letters to the Latin letters that look the same."""
+
+_MIXED_WORD: Final = re.compile(r"\b(?=\w*[A-Za-z])\w+")
+_AROUND: Final = re.compile(
+    r"""\A(?: -\ | \w+:\ | \w+= | HKLM\ )                      # a list marker or a label
+      | \ \((?:32|64)[ -]?bit(?:\ view)?\)\Z                  # a note about the view
+      | (?: [,;:] | (?<!\bINC|\bLTD|ORP)(?<!\bCO|\.\w|.\.)\. )\Z  # the end of a sentence
+      | (?<![^\\])\.(?=\\) | (?<![^\\])[^\\]+\\\.\.(?![^\\])  # . and .. as in a file path
+    """,
+    re.IGNORECASE | re.VERBOSE,
+)
+_BRACKETED: Final = re.compile(r"\A[(\[](.+)[)\]]\Z")
+_OPEN: Final = re.compile(
+    r"[*?<\u2026]|\.\.\.|%[^%\\]+%|![^!\\]+!|\{\{|\{\d\}|\$[({]|(?<![^\\])\$|\["
+)
+_DOLLAR: Final = re.compile(r"\$\w")
+_INSTANCE_NAME: Final = re.compile(
+    r"(?i:SQL\w*|MSOLAP|REPORTSERVER)\$|\A(?i:SYSTEM)\\.*\w\$[A-Z]{2}"
+)
+"""Matches a key in which a dollar sign is usual: services of named instances have one."""
+
+_FILE_TYPES: Final = re.compile(r"SOFTWARE\\CLASSES\\\*(?:\\|\Z)", re.IGNORECASE)
+"""Matches the real key whose name is an asterisk."""
+
+_SHORT_NAME: Final = re.compile(r"\w{1,2}(?:\\|\Z)")
+_TOP_LEVEL: Final = re.compile(r"(SOFTWARE|SYSTEM)(?:\Z|[\W_]*+(.+))", re.IGNORECASE)
+_UNKNOWN_HIVE: Final = re.compile(
+    r"\A(?:(?:HK[^\\]*|\w*MACHINE|REGISTRY|COMPUTER)\\)+", re.IGNORECASE
+)
+_CONTROL_SET: Final = r"System\CurrentControlSet"
+_PARENTS: Final = ("Software", "System", _CONTROL_SET, rf"{_CONTROL_SET}\Services")
+"""The keys that authors leave out at the start of a path."""
+
+_PARENT_OF: Final[dict[str, str]] = {
+    "CURRENTCONTROLSET": "System",
+    "CONTROLSET001": "System",
+    "SERVICES": _CONTROL_SET,
+}
+
+
+class Doubt(NamedTuple):
+    """What is unusual about a key, and the keys that may have been meant, most likely first."""
+
+    causes: tuple[str, ...]
+    corrections: tuple[str, ...]
+
+    @property
+    def description(self) -> str:
+        """The causes and the most likely correction, as the rest of a sentence about the key."""
+        meant = self.corrections[0]
+        suggestion = "" if meant.endswith(ANY) else f"; did you mean {quoted(meant)}?"
+        return f"has {' and '.join(self.causes)}{suggestion}"
+
+
+@lru_cache(maxsize=1024)
+def doubt_about(key: str) -> Doubt | None:
+    r"""Return the doubt about a valid key, or None if it is ordinary.
+
+    >>> doubt_about("Software/Acme")
+    Doubt(causes=('a forward slash or another separator',), corrections=('Software\\Acme',))
+    >>> doubt_about(r"Software\Acme"), doubt_about("A")
+    (None, None)
+    """
+    causes, cleaned = _cleaned(key)
+    if (start := _open_part(cleaned)) is not None:
+        causes.append("a wildcard or a variable")
+        cleaned = cleaned[:start] + ANY
+    first = cleaned.partition(SEPARATOR)[0]
+    corrections = [cleaned]
+    if fold(first) not in TOP_LEVEL_KEYS and not _is_short_key(cleaned):
+        if not first.endswith(ANY):
+            causes.append(f"a first component {quoted(first)} that HKLM does not have")
+        corrections = [*_with_top_level_key(cleaned), cleaned]
+    if "\u00a0" in key:  # In double quotes, YAML reads \_ as a no-break space.
+        escaped = doubt_about(meant := key.replace("\u00a0", "\\_"))
+        corrections += escaped.corrections if escaped else (meant,)
+    distinct = tuple(correction for correction in dict.fromkeys(corrections) if correction != key)
+    if cleaned == key and key.endswith(ANY):
+        distinct = (*distinct, key)
+    return Doubt(tuple(causes), distinct) if causes else None
+
+
+def _cleaned(key: str) -> tuple[list[str], str]:
+    """Remove the characters that copying adds, and return the causes with the result."""
+    steps = (
+        ("an invisible or look-alike character", _plain_characters),
+        ("a forward slash or another separator", lambda text: _SEPARATORS.sub(r"\\", text)),
+        ("quotes", lambda text: _QUOTES.sub("", text.replace("\u2019", "'"))),
+        ("a stray space", _trimmed),
+        ("stray punctuation or text", lambda text: _AROUND.sub("", _BRACKETED.sub(r"\1", text))),
+    )
+    causes = []
+    for cause, step in steps:
+        if (changed := step(key)) != key:
+            causes.append(cause)
+            key = changed
+    return causes, SEPARATOR.join(filter(None, _trimmed(key).split(SEPARATOR))) or ANY
+
+
+def _plain_characters(key: str) -> str:
+    if key.isascii():
+        return key
+    visible = "".join(letter for letter in key if unicodedata.category(letter) != "Cf")
+    plain = unicodedata.normalize("NFKC", _DASHES.sub("-", _INVISIBLE.sub("", visible)))
+    return _MIXED_WORD.sub(lambda word: word[0].translate(_LATIN), plain)
+
+
+def _trimmed(key: str) -> str:
+    return SEPARATOR.join(" ".join(component.split()) for component in key.split(SEPARATOR))
+
+
+def _open_part(key: str) -> int | None:
+    """Return the position of the first wildcard or variable, if any."""
+    literal = _FILE_TYPES.match(key)
+    matches = [_OPEN.search(key, literal.end() if literal else 0)]
+    if not _INSTANCE_NAME.search(key):
+        matches.append(_DOLLAR.search(key))
+    return min((match.start() for match in matches if match), default=None)
+
+
+def _is_short_key(key: str) -> bool:
+    r"""Return whether a key is a stand-alone example name, such as `A` or `A\B`."""
+    return bool(_SHORT_NAME.match(key)) and not _TOP_LEVEL.search(key)
+
+
+def _with_top_level_key(key: str) -> Iterator[str]:
+    """Yield the key with an unknown prefix removed, a misspelling corrected or a parent added."""
+    components = key.split(SEPARATOR)
+    for index, component in enumerate(components):
+        if meant := _similar_top_level_key(component):
+            yield from _in_views(components[:index], (meant, *components[index + 1 :]))
+    if match := _TOP_LEVEL.search(key):
+        yield SEPARATOR.join(filter(None, match.groups()))
+    rest = _UNKNOWN_HIVE.sub("", key)
+    known = _PARENT_OF.get(fold(rest.partition(SEPARATOR)[0]))
+    yield from (SEPARATOR.join((parent, rest)) for parent in ((known,) if known else _PARENTS))
+
+
+@lru_cache(maxsize=1024)
+def _similar_top_level_key(component: str) -> str:
+    name = fold(component.rpartition(":")[2])
+    return "".join(get_close_matches(name, TOP_LEVEL_KEYS, n=1, cutoff=0.7)).title()
+
+
+def _in_views(prefix: list[str], path: tuple[str, ...]) -> Iterator[str]:
+    """Yield a path, and first its 32-bit form if the prefix is an installer's HKLM32."""
+    if path[0] == "Software" and any(component.endswith("32") for component in prefix):
+        yield SEPARATOR.join((path[0], "Wow6432Node", *path[1:]))
+    yield SEPARATOR.join(path)
