@@ -98,7 +98,10 @@ def test_a_click_sorts_and_unfolds(browser: webdriver.Chrome, tmp_path: Path) ->
 
     assert (ascending, clusters()) == (["a", "b", "c"], ["c", "b", "a"])
 
+    name = first.text
     first.click()
 
-    assert browser.find_element(By.CSS_SELECTOR, "details[open] summary").text.startswith("a ")
+    assert browser.find_element(By.CSS_SELECTOR, "details[open] summary").text.startswith(
+        f"{name} "
+    )
     assert logged(browser) == []
