@@ -5,7 +5,8 @@ from dataclasses import dataclass, field
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
-from clusckpt.files.key_checks import crypto_fault, key_fault
+from clusckpt.files.key_checks import crypto_fault
+from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import NO_KINDS, Kinds, ResourceFacts
 from clusckpt.importers.reader import reject_fault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
@@ -26,8 +27,9 @@ def parse_checkpoint(written: str, kind: CheckpointKind) -> Checkpoint:
     if kind is CheckpointKind.CRYPTO:
         reject_fault(crypto_fault(written))
         return written
-    reject_fault(key_fault(written))
-    return RegistryCheckpoint(written)
+    key, fault = read_key(written)
+    reject_fault(fault)
+    return RegistryCheckpoint(key)
 
 
 @dataclass(slots=True)

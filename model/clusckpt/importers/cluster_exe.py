@@ -6,7 +6,8 @@ The options `/removecheck[points]`, `/addcryptocheck[points]:Type\Name\Key` and
 `/removecryptocheck[points]` work the same way. Source: the "Cluster resource" help of Windows
 Server 2003.
 
-The result is the state after the last command, plus any tables in the same file. The output of
+The result is the state after the last command, plus any tables in the same file. In a batch file
+with branches, a removal may be skipped and does not count. The output of
 `/check[points]` is undocumented, so that command is reported unless the file has a table of
 resources and checkpoints. All other commands are ignored.
 """
@@ -22,8 +23,9 @@ from clusckpt.files.key_checks import CONTROL_CHARACTER
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import CheckpointList, parse_checkpoint
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.pasted_text import normalize_command
+from clusckpt.importers.pasted_text import PROMPT, normalize_command
 from clusckpt.importers.powershell.console_text import PRINTED
+from clusckpt.importers.powershell.edits import CheckpointEdit
 from clusckpt.importers.reader import FileContents, NoUsableData, Reader, UnclearInput, reject_if
 
 _PROMPT = re.compile(r"\s*+(?:PS\b[^>]*+>|[A-Za-z]:\\[^>]*+>|@)?+\s*+")
@@ -37,6 +39,10 @@ _CHECKPOINT_OPTION = re.compile("/(?:add|remove)?(?:crypto)?check", re.IGNORECAS
 _ONE_ARGUMENT = '(?:"[^",]++"|[^",]++)'
 _ARGUMENT_LIST = re.compile(f"{_ONE_ARGUMENT}(?:,{_ONE_ARGUMENT})*+")
 _NEXT_COMMAND = re.compile("[0-9]?[<>&|]")
+_BRANCHES = re.compile(
+    r"^[ \t@]*+(?:(?:if|for|goto|call|exit|return|function)\b|:\w|#)|[({]\s*?$|<#|\|\||&&",
+    re.MULTILINE | re.IGNORECASE,
+)
 _EXPORT_ADVICE = r"export the cluster database instead: reg.exe export HKLM\Cluster cluster.reg"
 
 
@@ -101,6 +107,7 @@ def _read(contents: FileContents) -> Facts:
         resource.registry_checkpoints or resource.crypto_checkpoints
         for resource in printed.resources
     )
+    has_branches = _BRANCHES.search(contents.text) is not None
     for command in _commands(contents.text):
         if len(_CHECKPOINT_OPTION.findall(command.text)) == 1:
             contents.understood.add(command.line)
@@ -112,27 +119,41 @@ def _read(contents: FileContents) -> Facts:
         try:
             another = command.cluster and fold(command.cluster) != fold(cluster)
             reject_if(another, f"the command targets a cluster other than {quoted(cluster)}")
-            _apply(command, resources)
+            may_be_skipped = has_branches and not PROMPT.match(command.text)
+            for edit in _edits(command):
+                listed = resources.setdefault(fold(edit.resource), CheckpointList(edit.resource))
+                if edit.checkpoint and edit.adds:
+                    listed.add(edit.checkpoint)
+                elif edit.checkpoint and not may_be_skipped:
+                    listed.remove(edit.checkpoint)
         except UnclearInput as unclear:
             unread.append(Unread(command.line, command.text, str(unclear)))
-    if not resources and not printed.resources:
+    edits = any(command.option["change"] for command in _commands(contents.text))
+    if not edits and not printed.resources:
         first = unread[0] if unread else Unread(None, "", "no checkpoint command found")
         problem = f"no usable data: {first.reason}"
         allowed = "cluster.exe commands that add checkpoints"
         error = NoUsableData(contents.path, first.line, problem, allowed, _EXPORT_ADVICE)
         error.unread = (*printed.unread, *unread)
         raise error
-    listed = tuple(resource.facts() for resource in resources.values())
     return replace(
         printed,
         cluster=cluster or printed.cluster,
-        resources=(*printed.resources, *listed),
+        resources=(*printed.resources, *(resource.facts() for resource in resources.values())),
         unread=(*printed.unread, *unread),
     )
 
 
-def _apply(command: _Command, resources: dict[Folded, CheckpointList]) -> None:
-    """Apply an add or remove command to the checkpoint lists.
+def cluster_exe_edits(line: str) -> list[CheckpointEdit]:
+    """Return the edits of one command line, or raise `UnclearInput`."""
+    commands = [*_commands(line)]
+    is_single = len(commands) == len(_CHECKPOINT_OPTION.findall(line)) == 1
+    reject_if(not is_single, "the command does not have one resource and one checkpoint option")
+    return _edits(commands[0])
+
+
+def _edits(command: _Command) -> list[CheckpointEdit]:
+    """Return the edits of an add or remove command.
 
     Raises:
         UnclearInput: The command only lists, or its effect cannot be determined from its text.
@@ -155,10 +176,8 @@ def _apply(command: _Command, resources: dict[Folded, CheckpointList]) -> None:
     )
     kind = CheckpointKind.CRYPTO if command.option["crypto"] else CheckpointKind.REGISTRY
     checkpoints = [parse_checkpoint(_unquoted(entry), kind) for entry in words[0].split(",")]
-    listed = resources.setdefault(fold(name), CheckpointList(name))
-    change = listed.add if command.option["change"].lower() == "add" else listed.remove
-    for entry in checkpoints:
-        change(entry)
+    adds = command.option["change"].lower() == "add"
+    return [CheckpointEdit(adds, name, entry, command.cluster) for entry in checkpoints]
 
 
 CLUSTER_EXE = Reader("cluster.exe commands", _recognises, _read, by_line=True)

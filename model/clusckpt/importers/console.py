@@ -6,6 +6,8 @@ line numbers. The rest is read as PowerShell output and commands.
 
 from dataclasses import replace
 
+from clusckpt.core.names import join_path
+from clusckpt.files.messages import escaped, listed
 from clusckpt.importers.cluster_exe import CLUSTER_EXE
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.hives import registry_facts
@@ -28,6 +30,10 @@ def _read(contents: FileContents) -> Facts:
     logged, used = read_log_lines(lines)
     queried = read_reg_query(_blank_lines(lines, used))
     parts = [logged, registry_facts(queried.export, contents.path, queried.complete)]
+    if queried.assumed:
+        keys = listed(map(join_path, queried.assumed))
+        message = f"no command is shown, so these keys are assumed to be complete: {keys}"
+        parts.append(Facts(assumed=(f"{escaped(contents.path)}: {message}",)))
     used |= queried.output
     contents.understood.update(used, queried.commands)
     text = "\n".join(_blank_lines(lines, used))

@@ -9,18 +9,21 @@ from clusckpt.files.conversion import SEE_FORMAT_DOCS
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.source_text import opened, read_source
 from clusckpt.importers import hives, logs, powershell
-from clusckpt.importers.backstop import with_overlooked_lines
+from clusckpt.importers.backstop import names_checkpoint_subject, with_overlooked_lines
 from clusckpt.importers.cluster_exe import CLUSTER_EXE
 from clusckpt.importers.console import CONSOLE
-from clusckpt.importers.facts import Facts
+from clusckpt.importers.facts import NO_KINDS, Facts, Unread
 from clusckpt.importers.native_formats import CLUSTER
-from clusckpt.importers.reader import FileContents, Reader
+from clusckpt.importers.pasted_text import is_structured
+from clusckpt.importers.reader import FileContents, NoUsableData, Reader
+from clusckpt.importers.scripts import SCRIPT
 
 ALL_READERS: Final[tuple[Reader, ...]] = (
     CLUSTER,
     *hives.READERS,
     *logs.READERS,
     powershell.JSON,
+    SCRIPT,
     CONSOLE,
     CLUSTER_EXE,
     powershell.CLIXML,
@@ -63,7 +66,14 @@ def read_contents(contents: FileContents, readers: Iterable[Reader] = ALL_READER
     reader = reader or _detect(contents, readers)
     if reader is None:
         return _report_mentions(contents, readers)
-    facts = reader.read(contents)
+    try:
+        facts = reader.read(contents)
+    except NoUsableData as refusal:
+        if reader is not powershell.PRINTED or not names_checkpoint_subject(contents.text):
+            raise
+        # A damaged paste must not end the review of the other files.
+        unread = refusal.unread or (Unread(refusal.line, "", refusal.description),)
+        facts = Facts(unread=tuple(replace(part, decides=True, kinds=NO_KINDS) for part in unread))
     if reader.by_line:
         return with_overlooked_lines(facts, contents.text, contents.understood)
     return facts
@@ -74,7 +84,7 @@ def _report_mentions(contents: FileContents, readers: Iterable[Reader]) -> Facts
 
     Each mention blocks a clean verdict, because the user supplied information that was not read.
     """
-    structured = contents.text.lstrip().startswith(("{", "<"))
+    structured = is_structured(contents.text)
     unread = () if structured else with_overlooked_lines(Facts(), contents.text, ()).unread
     if not unread:
         raise UnusableInput(

@@ -175,6 +175,15 @@ class Sighting:
 
 
 @dataclass(frozen=True, slots=True)
+class EarlyEdit:
+    """A key that a script edits before it starts a `resource` or a `group`; the other is empty."""
+
+    key: str
+    resource: str = ""
+    group: str = ""
+
+
+@dataclass(frozen=True, slots=True)
 class Facts:
     """Everything that was read from one file, and the parts that could not be read.
 
@@ -201,3 +210,4 @@ class Facts:
     whole: Kinds = NO_KINDS
     assumed: tuple[str, ...] = ()
     registries: tuple[NodeRegistry, ...] = ()
+    early_edits: tuple[EarlyEdit, ...] = ()

@@ -25,8 +25,10 @@ PROMPT = re.compile(
 """A PowerShell or cmd.exe prompt and the command after it."""
 
 _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
-_STRUCTURED = ("{", "[", "<")
-"""The first characters of JSON and XML, from which no markup is stripped."""
+_STRUCTURED = re.compile(
+    r"""\s*+(?:\{\s*+(?:["'}]|\Z)|<(?:[?!]|[A-Za-z][\w:]*+(?:\s++[\w:]++=|>\s*+<)))"""
+)
+"""The start of a JSON object or an XML document."""
 _PROMPT = re.compile(r"(?:\[[^\]]*\]: ?)?PS\b[^>]*>")
 _QUOTED = re.compile("^ {0,3}> ?", re.MULTILINE)
 """The quote marker at the start of a line in email and Markdown."""
@@ -34,8 +36,19 @@ _MAX_QUOTE_DEPTH = 5
 """The number of nested quoting levels that are removed."""
 _FENCE = re.compile(r"^ {0,3}(?:```|~~~).*$", re.MULTILINE)
 _READABLE = re.compile(
-    r"^[ |:]*+--|^\w++ ++:|/(?:add|remove)(?:crypto)?check", re.MULTILINE | re.IGNORECASE
+    r"^[ |:]*+--|^\w++ ++:|/(?:add|remove)(?:crypto)?check|(?:add|remove|start)-cluster"
+    r"|\b(?:software|system|hkey_local_machine)\\",
+    re.MULTILINE | re.IGNORECASE,
 )
+
+
+def is_structured(text: str) -> bool:
+    """Return whether a text starts as a JSON object or an XML document does.
+
+    >>> is_structured('{"Name": 1}'), is_structured("<snip>")
+    (True, False)
+    """
+    return _STRUCTURED.match(text) is not None
 
 
 def normalize_text(text: str) -> str:
@@ -71,7 +84,7 @@ def strip_markup(text: str) -> str:
     >>> strip_markup("He wrote:\n> ```\n> Name  State\n> ```\n")
     '\n\nName  State\n\n'
     """
-    if text.lstrip().startswith(_STRUCTURED):
+    if text.lstrip().startswith(("{", "[", "<")):
         return text
     if "\r" in text and "\n" not in text:
         text = text.replace("\r", "\n")
@@ -108,11 +121,17 @@ def _strip_fences(text: str) -> str:
     if not rest:
         return text
     after = "".join(rest[1:])
-    if _FENCE.search(after) or _has_readable_content(before) or _has_readable_content(after):
+    is_stray = len(rest) == 1 and before.strip()
+    if (
+        is_stray
+        or _FENCE.search(after)
+        or _has_readable_content(before)
+        or _has_readable_content(after)
+    ):
         return _FENCE.sub("", text)
     return "\n" * before.count("\n") + rest[0] + "\n" * after.count("\n")
 
 
 def _has_readable_content(around: str) -> bool:
-    """Return whether the text outside a quote or fence contains a table, list or command."""
+    """Return whether the text outside a quote or fence has a table, list, command or key."""
     return _READABLE.search(around) is not None

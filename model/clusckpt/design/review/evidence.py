@@ -8,6 +8,7 @@ from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.coverage.gaps import Gap
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.importers.facts import Sighting, SightingKind
+from clusckpt.importers.scripts.early_edits import is_under
 from clusckpt_spec.formats.review import Failover, ReviewDocument
 
 FAILED_RESTORE = AdviceText(
@@ -45,12 +46,23 @@ FAILOVER_CHANGE = AdviceText(
     advice="Export the key on every node, and decide which values are correct before a move.",
     source='MsCS "Checkpointing"; field report, CSS SQL Server engineers',
 )
+EDIT_BEFORE_START = AdviceText(
+    id="edit-before-start",
+    title="A script edits a checkpointed key before it starts the resource",
+    reason=(
+        "A change is not captured while the resource is offline. The start restores the stored "
+        "copy, which overwrites the edit."
+    ),
+    advice="Edit the key before adding the checkpoint, or while the resource is online.",
+    source='MsCS "Checkpointing"; KB174070',
+)
 
 ALERTS: Final[dict[str, str]] = {
     FAILED_RESTORE.id: "a restore failed",
     FAILED_SAVE.id: "a checkpoint could not be saved",
     PENDING_OVERWRITE.id: "the next online overwrites settings",
     FAILOVER_CHANGE.id: "the next failover changes settings",
+    EDIT_BEFORE_START.id: "a start overwrites an edit",
     Gap.MISSING: "a checkpoint is missing",
     Gap.SIBLING: "a checkpoint is missing",
     "uncovered-key": "a checkpoint is missing",
@@ -75,6 +87,7 @@ def evidence_warnings(
         FAILED_RESTORE: [_place(s) for s in sightings if s.kind is SightingKind.NOT_RESTORED],
         FAILED_SAVE: [_place(s) for s in sightings if s.kind is SightingKind.NOT_SAVED],
         PENDING_OVERWRITE: [*_pending_overwrites(given)],
+        EDIT_BEFORE_START: [*_overwritten_edits(given)],
         FAILOVER_CHANGE: [
             f"{change.resource}: {change.key}{change.value and ', value '}{change.value}"
             for move in failovers
@@ -89,6 +102,17 @@ def evidence_warnings(
 def _place(sighting: Sighting) -> str:
     node = f" on {sighting.node}" if sighting.node else ""
     return f"{sighting.resource or 'a resource'}: {sighting.about or 'a checkpoint'}{node}"
+
+
+def _overwritten_edits(given: ReviewInput) -> Iterator[str]:
+    """Yield the checkpoints that a script restores over its own edits."""
+    for edit in (edit for facts in given.facts for edit in facts.early_edits):
+        for resource in given.cluster.resources:
+            if fold(resource.name) == fold(edit.resource) or fold(resource.group) == fold(
+                edit.group
+            ):
+                roots = (entry.key for entry in resource.registry_checkpoints)
+                yield from (f"{resource.name}: {key}" for key in roots if is_under(edit.key, key))
 
 
 def _pending_overwrites(given: ReviewInput) -> Iterator[str]:

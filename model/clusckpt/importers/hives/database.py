@@ -17,9 +17,9 @@ from dataclasses import dataclass, field
 from clusckpt.core.names import Folded, Path, fold, join_path
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, find
 from clusckpt.core.state import CheckpointKind
-from clusckpt.files.key_checks import crypto_fault, key_fault
-from clusckpt.files.locations import Fault
+from clusckpt.files.key_checks import crypto_fault
 from clusckpt.files.messages import cut, quoted
+from clusckpt.files.written_keys import WrittenKey, read_key
 from clusckpt.importers.backstop import (
     mentions_checkpoint,
     names_checkpoint_subject,
@@ -155,8 +155,8 @@ class _DatabaseParser:
     def resource(self, identifier: str, key: RegistryKey) -> ResourceFacts:
         """Return the facts about one resource, including its checkpoints."""
         place = (_RESOURCES, identifier)
-        registry, every_key = self._checkpoints((*place, "RegSync"), key, key_fault)
-        crypto, every_container = self._checkpoints((*place, "CryptoSync"), key, crypto_fault)
+        registry, every_key = self._checkpoints((*place, "RegSync"), key, read_key)
+        crypto, every_container = self._checkpoints((*place, "CryptoSync"), key, _read_container)
         whole = {CheckpointKind.REGISTRY: every_key, CheckpointKind.CRYPTO: every_container}
         return ResourceFacts(
             name=self._text(place, key, "Name"),
@@ -172,7 +172,7 @@ class _DatabaseParser:
         )
 
     def _checkpoints(
-        self, place: Path, key: RegistryKey, fault_of: Callable[[str], Fault | None]
+        self, place: Path, key: RegistryKey, read: Callable[[str], WrittenKey]
     ) -> tuple[list[tuple[str, str]], bool]:
         """Return the valid (number, checkpoint) pairs of a list, and whether all were valid."""
         checkpoints = []
@@ -183,10 +183,10 @@ class _DatabaseParser:
                 self._report(
                     (*place, number), "the entry is not a string value with an eight-digit name"
                 )
-            elif fault := fault_of(text):
+            elif fault := (written := read(text)).fault:
                 self._report((*place, number), f"invalid checkpoint: {describe_fault(fault)}")
             else:
-                checkpoints.append((number, text))
+                checkpoints.append((number, written.key))
         return checkpoints, len(checkpoints) == len(values)
 
     def _possible_owners(self, place: Path, key: RegistryKey) -> tuple[str, ...] | None:
@@ -221,3 +221,7 @@ class _DatabaseParser:
 
     def _report(self, place: Path, reason: str) -> None:
         self.unread.append(Unread(None, cut(join_path(place)), reason))
+
+
+def _read_container(text: str) -> WrittenKey:
+    return WrittenKey(text, crypto_fault(text))

@@ -2,7 +2,8 @@
 
 Each key is on its own line, followed by its values. The name, type and data of a value are each
 preceded by four spaces (a tab in older versions). The output counts as complete only if its command
-is shown with `/s` and no filter. Source: Microsoft Learn, `reg query`.
+is shown with `/s` and no filter. If no command is shown, a tree is assumed to be complete unless it
+has the signs of a search or of subkeys that were not opened. Source: Microsoft Learn, `reg query`.
 """
 
 import re
@@ -37,6 +38,7 @@ _RECURSIVE = re.compile(
     re.IGNORECASE,
 )
 _END = re.compile(r"End of search: .*|! REG\.EXE VERSION .*")
+_SETTINGS = frozenset(map(fold, ("SOFTWARE", "SYSTEM")))
 _PRINTED_TWICE = "this value appears earlier with different data; save each query in its own file"
 _TRANSCRIPT_END = re.compile(r"\*{10,}\s*")
 
@@ -76,13 +78,14 @@ class RegQueryResult:
     """The keys found in a text. `complete` lists those whose whole tree was printed.
 
     `output` holds the numbers of the lines that `reg query` printed, and `commands` the numbers of
-    the lines that ran it.
+    the lines that ran it. `assumed` lists the complete keys whose command is not shown.
     """
 
     export: RegExport
     complete: tuple[Path, ...]
     output: set[int]
     commands: set[int]
+    assumed: tuple[Path, ...] = ()
 
 
 def has_reg_query(text: str) -> bool:
@@ -98,10 +101,16 @@ def read_reg_query(lines: list[str]) -> RegQueryResult:
     (('HKEY_LOCAL_MACHINE', 'Software', 'A'),)
     """
     parser = _QueryParser()
-    for number, (line, below) in enumerate(zip(lines, [*lines[1:], ""], strict=True), 1):
-        parser.feed(number, line, below)
+    for number, line in enumerate(lines, 1):
+        parser.feed(number, line, lines[number : number + 2])
     export = RegExport(build_tree(parser.top), parser.top.topmost(parser.listed), (*parser.unread,))
-    return RegQueryResult(export, (*parser.complete,), parser.output, parser.commands)
+    is_partial = parser.commands or parser.unread or any(map(_END.match, lines))
+    is_partial = is_partial or any(not key.values and not key.subkeys for key in parser.listed)
+    # An assumption must not make the lists of the cluster database complete.
+    settings = (path for path in export.exported if fold("".join(path[1:2])) in _SETTINGS)
+    assumed = () if is_partial else tuple(settings)
+    complete = (*parser.complete, *assumed)
+    return RegQueryResult(export, complete, parser.output, parser.commands, assumed)
 
 
 def _value_line(line: str) -> re.Match[str] | None:
@@ -124,7 +133,7 @@ class _QueryParser:
     _key: KeyBuilder | None = None
     _above: Value | None = None
 
-    def feed(self, number: int, line: str, below: str) -> None:
+    def feed(self, number: int, line: str, below: list[str]) -> None:
         prompt = PROMPT.match(line)
         command = _COMMAND.fullmatch(prompt["command"] if prompt else line)
         above, self._above = self._above, None
@@ -132,7 +141,9 @@ class _QueryParser:
             self._begin_command(number, command)
         elif not line.strip():
             return
-        elif (key := _KEY.fullmatch(line)) and (self._in_query or self._key or _value_line(below)):
+        elif (key := _KEY.fullmatch(line)) and (
+            self._in_query or self._key or any(map(_value_line, below))
+        ):
             self._open_key(number, key[1].rstrip())
             self._padded = line.endswith(" ")  # text copied from a console window is padded
         elif self._key is not None and (value := _value_line(line)):

@@ -30,7 +30,10 @@ WMI_LIST_PROPERTIES: Final = {
 }
 """The properties of the WMI class MSCluster_Resource that list checkpoints, by kind."""
 _PREFIXES = {
-    CheckpointKind.REGISTRY: re.compile(r"(?:SOFTWARE|SYSTEM)\\", re.IGNORECASE),
+    CheckpointKind.REGISTRY: re.compile(
+        r"(?:SOFTWARE|SYSTEM)\\|(?:[\w.]++\\)?(?:Registry::)?(?:HKLM|HKEY_LOCAL_MACHINE)[:\\]",
+        re.IGNORECASE,
+    ),
     CheckpointKind.CRYPTO: re.compile(r"[0-9]+\\"),
 }
 """How a checkpoint starts. Any other text after a comma may be part of the previous name."""

@@ -14,7 +14,7 @@ from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Kinds
 from clusckpt.importers.pasted_text import normalize_command
-from clusckpt.importers.powershell.edits import ADD, REMOVE, CheckpointEdit, parse_edit
+from clusckpt.importers.powershell.edits import ADD, EDIT_CMDLET, CheckpointEdit, edits_in_line
 from clusckpt.importers.powershell.objects import ObjectKind
 
 _PART = re.compile(
@@ -34,11 +34,6 @@ _GETS: dict[str, ObjectKind | None] = {
     "get-clustercheckpoint": "checkpoint",
 }
 _CHANGES = re.compile(r"(?!get-|test-)[a-z]+-cluster\w*")
-_EDITS = re.compile(f"{ADD}|{REMOVE}", re.IGNORECASE)
-_DISCARDED = re.compile(
-    r"\A\s*+\$\w++ *+= *+(?=(?:add|remove)-)|[12*]?> *+\$null\b|(?<=-confirm):\$\w+", re.IGNORECASE
-)
-"""The parts of an edit command that do not affect its result: output handling and -Confirm."""
 _CHANGES_BY_CLUSTER_EXE = re.compile("/(?:add|remove|set|move|on|off|create|delete|fail).*")
 _QUERIES = {"get-wmiobject", "gwmi", "get-ciminstance", "gcim"}
 _CLASSES: dict[str, ObjectKind] = {
@@ -89,7 +84,8 @@ class ParsedCommand:
     any. `cmdlet` is false for cluster.exe.
 
     If `changes` is true, the command modifies the cluster and outputs at most what it changed.
-    `edit` is its effect on a checkpoint list, and `simulated` is true if it ran with -WhatIf.
+    `edit` is its effect on a checkpoint list, and `simulated` is true if it has none, as with
+    -WhatIf.
     """
 
     kind: ObjectKind | None = None
@@ -120,21 +116,17 @@ def parse_commands(command: str) -> tuple[ParsedCommand, ...]:
     current = ParsedCommand(whole=len(command) <= _MAX_COMMAND_LENGTH)
     commands = []
     command = normalize_command(command[:_MAX_COMMAND_LENGTH])
-    if _EDITS.search(command):
-        command = _DISCARDED.sub("", command)
     for ended_by, words in _stages(command):
         current = _apply_stage(current, words)
         if ended_by == ";":
             commands.append(current)
             current = ParsedCommand(whole=True)
-    # A cmdlet may also be in a loop, in parentheses or on the right of an assignment.
-    hidden = len(_EDITS.findall(command)) > sum(
-        bool(parsed.edit or parsed.simulated) for parsed in commands
-    )
-    if hidden:
-        commands.append(
-            ParsedCommand(changes=True, edit=CheckpointEdit(adds=ADD in command.lower()))
-        )
+    if EDIT_CMDLET.search(command):
+        cluster = next((parsed.cluster for parsed in commands if parsed.cluster), "")
+        commands += [
+            ParsedCommand(cluster=short_name(edit.cluster) or cluster, changes=True, edit=edit)
+            for edit in edits_in_line(command)
+        ] or [ParsedCommand(simulated=True)]
     return tuple(parsed for parsed in commands if parsed.kind or not parsed.whole)
 
 
@@ -222,7 +214,7 @@ def _apply_stage(before: ParsedCommand, stage: _Stage) -> ParsedCommand:
         prints = False
     elif not _FORMATTERS.fullmatch(name):
         return ParsedCommand(
-            cluster=before.cluster if before.edit else "", changes=before.changes, edit=before.edit
+            cluster=before.cluster if before.changes else "", changes=before.changes
         )
     return replace(before, whole=whole, prints=prints)
 
@@ -232,7 +224,7 @@ def _parse_get(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand
     kind = _GETS[name]
     if kind is None:
         named = [word[0] for word in stage.words[1:] if not word[0].startswith("-")]
-        return ParsedCommand(whole=stage.is_literal, cluster=_short_name(named[0]) if named else "")
+        return ParsedCommand(whole=stage.is_literal, cluster=short_name(named[0]) if named else "")
     cluster = before.cluster
     of, names, owned = before.of or before.kind, before.names, before.kind
     whole, checkpoints = before.whole and stage.is_literal, NO_KINDS
@@ -240,7 +232,7 @@ def _parse_get(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand
     for word in options:
         option = word[0].lower()
         if option == "-cluster":
-            cluster = _short_name(next(options, ("",))[0])
+            cluster = short_name(next(options, ("",))[0])
         elif option == "*":
             continue
         elif option in _CHECKPOINTS:
@@ -263,23 +255,12 @@ def _parse_other(before: ParsedCommand, name: str, stage: _Stage) -> ParsedComma
         return _parse_wmi_query(stage)
     if _CLUSTER_EXE.fullmatch(name):
         return _parse_cluster_exe(stage)
-    return _parse_change(before, name, stage) if _CHANGES.fullmatch(name) else None
-
-
-def _parse_change(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand:
-    """Parse a cmdlet that changes the cluster. Add-ClusterCheckpoint also prints what it adds."""
-    if name not in {ADD, REMOVE}:
-        return ParsedCommand(changes=True, edit=before.edit)
-    one_resource = before.kind == before.of == "resource" and len(before.names) == 1
-    piped = before.names[0] if one_resource and before.whole else ""
-    edit = (
-        parse_edit(name, stage.words[1:], piped)
-        if stage.is_literal
-        else CheckpointEdit(name == ADD)
+    if not _CHANGES.fullmatch(name):
+        return None
+    # Add-ClusterCheckpoint also prints what it adds.
+    return ParsedCommand(
+        "checkpoint" if name == ADD else None, cluster=before.cluster, changes=True
     )
-    cluster = _short_name(edit.cluster) if edit and edit.cluster else before.cluster
-    kind: ObjectKind | None = "checkpoint" if name == ADD else None
-    return ParsedCommand(kind, cluster=cluster, changes=True, edit=edit, simulated=edit is None)
 
 
 def _parse_wmi_query(stage: _Stage) -> ParsedCommand:
@@ -306,7 +287,7 @@ def _parse_cluster_exe(stage: _Stage) -> ParsedCommand:
     place = next((index for index, word in enumerate(words[:2]) if word.lower() in _NOUNS), None)
     if place is None:
         return ParsedCommand()
-    cluster = _short_name(words[0].rpartition(":")[2]) if place else ""
+    cluster = short_name(words[0].rpartition(":")[2]) if place else ""
     noun, options = _NOUNS[words[place].lower()], [word.lower() for word in words[place + 1 :]]
     names = tuple(word for word in words[place + 1 :] if not word.startswith("/"))
     whole = stage.is_literal and not names[1:]
@@ -322,7 +303,7 @@ def _parse_cluster_exe(stage: _Stage) -> ParsedCommand:
     return ParsedCommand(changes=any(map(_CHANGES_BY_CLUSTER_EXE.fullmatch, options)))
 
 
-def _short_name(name: str) -> str:
+def short_name(name: str) -> str:
     """Return a cluster name without its domain, or "" for ".", an IP address or a variable."""
     short = name.partition(".")[0]
     return "" if short.isdigit() or _NOT_A_NAME.search(short) else short

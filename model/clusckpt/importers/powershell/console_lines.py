@@ -7,7 +7,8 @@ from clusckpt.importers.pasted_text import PROMPT
 CONTINUATION = re.compile(r">>(?P<command>.*)")
 BARE_COMMAND = re.compile(
     r"\s*+(?P<command>(?:\$[\w.]++ *+[=|] *+)?+"
-    r"(?:Get-Cluster\w*+|(?:Add|Remove)-ClusterCheckpoint(?= ++[-\u2013'\"$@`]))(?! ?:).*"
+    r"(?:Get-Cluster\w*+|(?:(?:Add|Remove)-ClusterCheckpoint|Add-ClusterGeneric\w++)"
+    r"(?= ++[-\u2013'\"$@`]))(?! ?:).*"
     r"|cluster(?:\.exe)? .* ?/(?:(?:crypto)?check|listowners).*)",
     re.IGNORECASE,
 )
@@ -25,6 +26,11 @@ LOGGED_CALL = re.compile(r"\s*+\w++\(")
 PARAMETER = re.compile(r"\s*+[-\u2013][A-Za-z]{3}")
 MARKUP = re.compile(r"\s*+(?:[0-9]{1,2}[.)]|PS\b[^>]*+>)?[\s`*-]*+")
 """The text allowed around a command that is not part of a sentence: a number, bullet or prompt."""
+SCRIPT_SYNTAX = re.compile(
+    r"\{[^}]*+$|<#|@['\"]\s*+$|(?:^|[;{])\s*+(?:return|exit|throw|break)\b|^#|Preference\b",
+    re.IGNORECASE,
+)
+"""Code after which a command may be skipped, or the heading of a section in a guide."""
 DECLINED = re.compile(r".*\[Y\] .*\[N\] .*: *[NL] *", re.IGNORECASE)
 """A confirmation prompt that was answered with No."""
 ERROR = re.compile(r"\s*+(?:\+ (?:CategoryInfo|FullyQualifiedErrorId)\b|[A-Za-z]++-\w++ ?: ?\S)")

@@ -14,7 +14,7 @@ from itertools import pairwise, takewhile
 from clusckpt.core.names import fold
 from clusckpt.importers.backstop import is_title, mentions_checkpoint
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.pasted_text import PROMPT, strip_colours
+from clusckpt.importers.pasted_text import PROMPT, is_structured, strip_colours
 from clusckpt.importers.powershell.columns import (
     Columns,
     is_dashed,
@@ -30,6 +30,7 @@ from clusckpt.importers.powershell.console_lines import (
     LOGGED_CALL,
     MARKUP,
     PARAMETER,
+    SCRIPT_SYNTAX,
     TRANSCRIPT_BANNER,
     command_in_prose,
     ends_output,
@@ -60,12 +61,12 @@ _TABBED = re.compile(r"^ *+-{2,}+(?:\t-{2,}+)++[ \t\r]*+$", re.MULTILINE)
 _ALL = re.compile(r"Listing status for all available (resource|resource group|node)s:")
 """The heading that cluster.exe prints above a complete list."""
 _LISTED = re.compile(
-    r"^(?:ClusterObject|DependencyExpression|OwnerGroup|OwnerNode|ResourceType|State|Resource) +: "
-    r"|/listowners",
+    r"^(?:ClusterObject|DependencyExpression|OwnerGroup|OwnerNode|ResourceType|State|Resource"
+    r"|RegistryCheckpoints|CryptoCheckpoints) +: |/listowners",
     re.MULTILINE,
 )
 _TRIMMED = re.compile(
-    r"(?:Add|Remove|Get)-ClusterCheckpoint|"
+    r"(?:Add|Remove|Get)-ClusterCheckpoint|Add-ClusterGeneric|"
     r"^[ |]*+Resource[ |]++Name(?:[ |]++Type)?(?:[ |]++Key)?[ |\r]*+\n\s*+\S",
     re.MULTILINE | re.IGNORECASE,
 )
@@ -75,14 +76,16 @@ _DOUBLE_SPACED = 2
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
 
 
+def has_table_or_list(text: str) -> bool:
+    """Return whether a text has the dashed line of a table, or a property of a cluster object."""
+    tables = (match[0].rstrip("\r") for match in _DASHED.finditer(_without_tabs(text)))
+    return any(map(is_dashed, tables)) or _LISTED.search(text) is not None
+
+
 def _recognises(contents: FileContents) -> bool:
     text = _without_tabs(contents.text)
-    tables = (match[0].rstrip("\r") for match in _DASHED.finditer(text))
-    return text.lstrip()[:1] not in {"{", "<"} and bool(
-        any(map(is_dashed, tables))
-        or _LISTED.search(text)
-        or _TRIMMED.search(text)
-        or _has_only_rows(text)
+    return not is_structured(text) and bool(
+        has_table_or_list(text) or _TRIMMED.search(text) or _has_only_rows(text)
     )
 
 
@@ -137,12 +140,15 @@ class _ConsoleParser:
         self._dashed_next = False
         self._command = ""
         self._prompted = False
+        self._in_script = self._in_guide = False
         self._continues = False
         self._after_gap = False
         self._owners: list[str] | None = None
 
     def feed(self, number: int, line: str, below: str) -> None:
         """Process one line. `below` is the next line, which shows whether this one is a header."""
+        self._in_script |= SCRIPT_SYNTAX.search(line) is not None
+        self._in_guide |= line.startswith("## ")
         if self._extend_list_entry(number, line):
             return
         awaited, self._dashed_next = self._dashed_next, False
@@ -170,6 +176,8 @@ class _ConsoleParser:
         if self._entry is None:
             return False
         if self._entry.add_line(line):
+            if mentions_checkpoint(line) and not is_property(line) and not self._entry.is_joined:
+                self.skipped.add(number)
             return True
         if not ends_output(line) and self._entry.add_continuation(line):
             self.skipped.add(number)
@@ -296,6 +304,7 @@ class _ConsoleParser:
         self.outputs.append(
             CommandOutput(commands=parse_commands(command), command=command, line=number)
         )
+        self.outputs[-1].in_script = (self._in_script and not prompted) or self._in_guide
         self._command, self._prompted, self._columns = command, prompted, None
         self._command_lines.clear()
         self._owners = None

@@ -9,6 +9,7 @@ Microsoft.PowerShell.Utility reference, Export-Csv.
 import csv
 from collections.abc import Iterable, Iterator
 from io import StringIO
+from itertools import islice
 from typing import NamedTuple
 
 from clusckpt.files.errors import UnusableInput
@@ -25,6 +26,7 @@ from clusckpt.importers.reader import FileContents, Reader
 _DELIMITERS = (",", ";", "\t")
 """The comma, the semicolon that -UseCulture selects in many locales, and the tab."""
 
+_MAX_INVALID_LINES = 10
 _MAX_LINES_ABOVE = 20
 """The maximum number of lines above the header, such as `#TYPE`, Excel's `sep=` or a title."""
 _MAX_HEADER_LENGTH = 10_000
@@ -48,7 +50,9 @@ class _Header(NamedTuple):
 def _recognises(contents: FileContents) -> bool:
     """Accept a known header, unless dashes follow it as in a printed table."""
     header = _find_header(contents.text)
-    return header is not None and not contents.text.startswith("--", header.end)
+    return header is not None and (
+        header.delimiter in ",;" or not contents.text.startswith("--", header.end)
+    )
 
 
 def _read(contents: FileContents) -> Facts:
@@ -59,7 +63,7 @@ def _read(contents: FileContents) -> Facts:
         if above.startswith("#TYPE ") or (only_lists(command) if command else is_title(above)):
             contents.understood.add(number)
     contents.understood.add(header.line)
-    for line, cells in _rows(contents, header):
+    for line, cells in _rows(contents, header, tables):
         tables.feed(line, cells)
         if is_understood(_command(header.delimiter.join(cells))):
             contents.understood.add(line)
@@ -114,26 +118,39 @@ def _command(line: str) -> str:
     return match["command"].strip() or ";" if match else ""
 
 
-def _rows(contents: FileContents, header: _Header) -> Iterator[tuple[int, list[str]]]:
+def _rows(
+    contents: FileContents, header: _Header, tables: _CsvTables
+) -> Iterator[tuple[int, list[str]]]:
     """Yield each non-blank row below the header with the number of its first line.
 
+    A line with an unpaired quote is reported, and reading continues with the next line.
+
     Raises:
-        UnusableInput: A quote is unclosed, or a cell exceeds the CSV field size limit.
+        UnusableInput: The file ends inside a cell, a cell is too large, or too many lines are
+            invalid.
     """
-    text = StringIO(contents.text[header.end :], newline="")
-    rows = csv.reader(text, delimiter=header.delimiter, strict=True)
-    line = header.line + 1
-    try:
-        for cells in rows:
-            if any(map(str.strip, cells)):
-                yield line, cells
-            line = header.line + rows.line_num + 1
-    except csv.Error as error:
-        came = f"invalid CSV ({escaped(str(error))})"
-        advice = "check that the file was copied completely"
-        raise UnusableInput(
-            contents.path, line, came, "the output of Export-Csv", advice
-        ) from error
+    lines = StringIO(contents.text[header.end :], newline="").readlines()
+    done = errors = 0
+    while done < len(lines):
+        start = done
+        rows = csv.reader(islice(lines, start, None), delimiter=header.delimiter, strict=True)
+        try:
+            for cells in rows:
+                if any(map(str.strip, cells)):
+                    yield header.line + done + 1, cells
+                done = start + rows.line_num
+        except csv.Error as error:
+            came, line = f"invalid CSV ({escaped(str(error))})", header.line + done + 1
+            errors += 1
+            is_cut = not lines[done].endswith("\n")
+            if is_cut or errors > min(_MAX_INVALID_LINES, len(lines) - 1) or "limit" in came:
+                advice = "check that the file was copied completely"
+                raise UnusableInput(
+                    contents.path, line, came, "the output of Export-Csv", advice
+                ) from error
+            tables.unread.append(Unread(line, lines[done].strip(), came))
+            tables.outputs[-1].failed = True
+            done += 1
 
 
 def _find_header(text: str) -> _Header | None:

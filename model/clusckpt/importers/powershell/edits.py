@@ -1,89 +1,132 @@
-"""Parse the arguments of Add-ClusterCheckpoint and Remove-ClusterCheckpoint.
+"""Determine which checkpoints a cmdlet adds or removes. Source: the FailoverClusters reference."""
 
-Sources: the FailoverClusters module reference, and about_Parameters for abbreviations.
-"""
+from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Final
 
 from clusckpt.core.state import CheckpointKind
+from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, parse_checkpoint
+from clusckpt.importers.powershell.syntax import Script, name_of, piped_into, source_of
+from clusckpt.importers.powershell.values import Argument, Evaluator, Signature
+from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput, reject_if
+
+if TYPE_CHECKING:
+    from tree_sitter import Node
 
 ADD, REMOVE = "add-clustercheckpoint", "remove-clustercheckpoint"
 
 _CRYPTO = ("cryptocheckpointtype", "cryptocheckpointname", "cryptocheckpointkey")
-_COMMON = ("cluster", "resourcename", "erroraction", "warningaction")
-_WITH_VALUE = {
-    ADD: (*_COMMON, "registrycheckpoint", *_CRYPTO),
-    REMOVE: (*_COMMON, "checkpointname"),
+_ROLE = "name checkpointkey storage staticaddress ignorenetwork wait"
+SIGNATURES: Final = {
+    ADD: Signature(f"resourcename registrycheckpoint {' '.join(_CRYPTO)}"),
+    REMOVE: Signature(
+        "resourcename checkpointname", "registrycheckpoint cryptocheckpoint force confirm whatif"
+    ),
+    "add-clustergenericservicerole": Signature(f"{_ROLE} servicename"),
+    "add-clustergenericapplicationrole": Signature(f"{_ROLE} commandline parameters"),
 }
-_SWITCHES = {
-    ADD: ("verbose",),
-    REMOVE: ("verbose", "registrycheckpoint", "cryptocheckpoint", "force", "confirm", "whatif"),
-}
+EDIT_CMDLET: Final = re.compile("|".join(SIGNATURES), re.IGNORECASE)
+_PLACEHOLDER = re.compile(r"<[^<>]*+>|%\w++%")
+_MAY_NAME_KEY = re.compile(r"\s(?:-ch|@\w)", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
 class CheckpointEdit:
-    """The addition or removal of a checkpoint. `checkpoint` is None if the command is unclear."""
+    """The addition or removal of a checkpoint. If `checkpoint` is None, `unclear` may say why.
+
+    `group` is the role that the command creates. `skippable` is true with -Confirm, and if the
+    target cluster or the pipeline input is not known.
+    """
 
     adds: bool
     resource: str = ""
     checkpoint: Checkpoint | None = None
     cluster: str = ""
+    group: str = ""
+    skippable: bool = False
+    unclear: str = ""
 
 
-def parse_edit(cmdlet: str, words: Sequence[tuple[str, ...]], piped: str) -> CheckpointEdit | None:
-    r"""Return the edit that a command makes, or None if it has -WhatIf.
+def edits_of(script: Script, command: Node, evaluator: Evaluator) -> list[CheckpointEdit]:
+    """Return the edits that a call of one of the `SIGNATURES` makes, which is none with -WhatIf."""
+    cmdlet = name_of(command)
+    try:
+        reject_if(not script.is_complete(command), "the command cannot be parsed")
+        if cmdlet not in {ADD, REMOVE} and not _MAY_NAME_KEY.search(source_of(command)):
+            return []
+        return [edit for each in evaluator.passes(command) for edit in _edits(command, each)]
+    except UnclearInput as unclear:
+        return [CheckpointEdit(cmdlet != REMOVE, unclear=str(unclear))]
+    except RecursionError:
+        return [CheckpointEdit(cmdlet != REMOVE, unclear="the command is nested too deeply")]
 
-    Args:
-        cmdlet: `ADD` or `REMOVE`.
-        words: its arguments; comma-separated words form one tuple.
-        piped: the name of the resource that is piped into it, if there is one.
 
-    >>> parse_edit(ADD, [("-Reg",), (r"Software\A",)], "R").checkpoint
+def edits_in_line(line: str) -> list[CheckpointEdit]:
+    r"""Return the edits of one command line in a transcript. A conditional one is unclear.
+
+    >>> edits_in_line(r"Add-ClusterCheckpoint R -Reg Software\A")[0].checkpoint
     RegistryCheckpoint(key='Software\\A', view='native')
     """
+    script = Script(line)
+    variables = Variables(script)
+    calls = [command for command in script.commands if name_of(command) in SIGNATURES]
+    edits = [
+        edit if script.always_runs(command) else replace(edit, checkpoint=None)
+        for command in calls
+        for edit in edits_of(script, command, Evaluator(variables))
+    ]
+    comments = " ".join(source_of(node) for node in script.nodes if node.type == "comment")
+    if len(EDIT_CMDLET.findall(line)) > len(calls) + len(EDIT_CMDLET.findall(comments)):
+        edits.append(CheckpointEdit(adds="add-" in line.lower()))
+    return edits
+
+
+def _edits(command: Node, evaluator: Evaluator) -> Iterator[CheckpointEdit]:
+    cmdlet = name_of(command)
+    bound = evaluator.bind(command, SIGNATURES[cmdlet])
+    if evaluator.text(bound.get("whatif", "false")) == "true":
+        return
+    edit = CheckpointEdit(cmdlet != REMOVE)
     try:
-        arguments = _arguments(cmdlet, words)
-        if "whatif" in arguments:
-            return None
-        resource = arguments.get("resourcename", piped)
-        reject_if(not resource, "the command names no resource")
-        return CheckpointEdit(
-            cmdlet == ADD, resource, _checkpoint(cmdlet, arguments), arguments.get("cluster", "")
-        )
+        asks = any(evaluator.text(bound.get(n, "false")) != "false" for n in ("confirm", "whatif"))
+        piped = piped_into(command)
+        source = bound.get("inputobject") or ([piped] if piped else "")
+        selected = evaluator.value(source) if source else {}
+        # If the input is filtered, it may be empty, and then the command does nothing.
+        selection = selected if isinstance(selected, Mapping) else {"inputobject": ""}
+        cluster = evaluator.text(bound.get("cluster") or selection.get("cluster", ""))
+        edit = replace(edit, cluster=cluster, skippable=asks or "inputobject" in selection)
     except UnclearInput:
-        return CheckpointEdit(cmdlet == ADD)
+        edit = replace(edit, skippable=True)
+    if cmdlet in {ADD, REMOVE}:
+        resource = evaluator.resource(command, bound, "resourcename")
+        yield replace(edit, resource=resource, checkpoint=_checkpoint(cmdlet, bound, evaluator))
+    elif "checkpointkey" in bound:
+        # Windows chooses the name of the new resource, so the role's name is used for it.
+        named_by = next((n for n in ("name", "servicename", "commandline") if n in bound), "name")
+        name = evaluator.resource(command, bound, named_by)
+        name, group = (name, name) if named_by == "name" else (f"{name} (new role)", "")
+        for key in evaluator.texts(bound["checkpointkey"]):
+            yield replace(edit, resource=name, checkpoint=_registry_checkpoint(key), group=group)
 
 
-def _arguments(cmdlet: str, words: Sequence[tuple[str, ...]]) -> dict[str, str]:
-    reject_if(any(word[1:] for word in words), "an argument is a list")
-    arguments: dict[str, str] = {}
-    remaining = (word[0] for word in words)
-    for word in remaining:
-        name, value = "resourcename", word
-        if word.startswith("-"):
-            written, _, value = word[1:].partition(":")
-            known = (*_WITH_VALUE[cmdlet], *_SWITCHES[cmdlet])
-            names = [name for name in known if name.startswith(written.lower())]
-            reject_if(len(names) != 1, "the command has an unknown parameter")
-            name = names[0]
-            if name in _WITH_VALUE[cmdlet]:
-                value = value or next(remaining, "")
-        reject_if(name in arguments, "a parameter is given twice")
-        arguments[name] = value
-    return arguments
-
-
-def _checkpoint(cmdlet: str, arguments: dict[str, str]) -> Checkpoint:
-    crypto = [arguments.get(name, "") for name in _CRYPTO]
-    if all(crypto) and "registrycheckpoint" not in arguments:
+def _checkpoint(cmdlet: str, bound: Mapping[str, Argument], evaluator: Evaluator) -> Checkpoint:
+    crypto = [evaluator.text(bound.get(name, "")) for name in _CRYPTO]
+    if all(crypto) and "registrycheckpoint" not in bound:
         return parse_checkpoint("\\".join(crypto), CheckpointKind.CRYPTO)
-    key = arguments.get("registrycheckpoint" if cmdlet == ADD else "checkpointname", "")
+    key = evaluator.text(bound.get("registrycheckpoint" if cmdlet == ADD else "checkpointname", ""))
     reject_if(
-        not key or any(crypto) or "cryptocheckpoint" in arguments,
+        not key or any(crypto) or "cryptocheckpoint" in bound,
         "the command does not name exactly one key",
     )
+    return _registry_checkpoint(key)
+
+
+def _registry_checkpoint(key: str) -> Checkpoint:
+    reject_if(_PLACEHOLDER.search(key), f"the key has a placeholder: {quoted(key)}")
     return parse_checkpoint(key, CheckpointKind.REGISTRY)

@@ -12,7 +12,7 @@ from functools import lru_cache
 from typing import Final
 
 from clusckpt.core.names import fold
-from clusckpt.files.messages import listed
+from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.backstop import Backstop, mentions_checkpoint
 from clusckpt.importers.facts import (
     ALL_KINDS,
@@ -20,7 +20,7 @@ from clusckpt.importers.facts import (
     Facts,
     Unread,
 )
-from clusckpt.importers.powershell.checkpoints import WMI_LIST_PROPERTIES
+from clusckpt.importers.powershell.checkpoints import WMI_LIST_PROPERTIES, is_checkpoint
 from clusckpt.importers.powershell.cluster_identity import ClusterIdentity
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS
 from clusckpt.importers.powershell.commands import ParsedCommand
@@ -28,7 +28,9 @@ from clusckpt.importers.powershell.edits import CheckpointEdit
 from clusckpt.importers.powershell.inventory import Inventory
 from clusckpt.importers.powershell.objects import (
     CMDLETS,
+    CONTINUED,
     SETTING,
+    WRAPPED,
     CmdletObject,
     ObjectKind,
     kind_of,
@@ -137,7 +139,10 @@ class _FactsBuilder:
                 self._cluster.check_node_list(objects)
 
     def _apply_changes(self, *, shown: bool) -> None:
-        """Apply the commands' edits. If `shown`, their output already lists any additions."""
+        """Apply the commands' edits. If `shown`, the output lists checkpoints."""
+        adds = [command.edit for command in self._commands if command.edit and command.edit.adds]
+        printed = [c for c in self._commands if c.kind == "checkpoint" and c.changes and c.prints]
+        shown &= len(printed) >= len(adds)
         for command in self._commands:
             self._changed |= command.changes
             edit = command.edit
@@ -145,7 +150,9 @@ class _FactsBuilder:
                 continue
             if edit.checkpoint is None:
                 self._report_uncertain_edit(edit, "but the file does not show which one")
-            elif self._output.failed:
+            elif self._output.failed or (
+                not edit.adds and (edit.skippable or self._output.in_script)
+            ):
                 self._report_uncertain_edit(edit, "but its output does not show that it succeeded")
             elif edit.adds:
                 self._platform = "x64"
@@ -227,11 +234,14 @@ class _FactsBuilder:
             kinds = kinds if kind == "checkpoint" else NO_KINDS
             if kinds:
                 self._inventory.checkpoints.mark_lost(name, kinds)
-            self._inventory.report(obj, str(unclear), name, kinds)
+            if kinds and _is_wrapped(obj):  # the key is in the file, and may contradict other lists
+                self._inventory.report(obj, str(unclear), name, decides=True)
+            else:
+                self._inventory.report(obj, str(unclear), name, kinds)
 
     def _kind_from_command(self, obj: CmdletObject) -> ObjectKind | None:
         """Infer an object's kind from its command, if all its properties are generic."""
-        kinds = {command.kind for command in self._commands}
+        kinds = {command.kind for command in self._commands if not command.edit}
         common = "name" in obj.properties and obj.properties.keys() <= _COMMON
         return kinds.pop() if common and len(kinds) == 1 else None
 
@@ -252,7 +262,13 @@ class _FactsBuilder:
             self._backstop.check(obj.line, _format_properties(obj.properties) or obj.text)
 
     def _check_other_properties(self, obj: CmdletObject) -> None:
-        """Pass unknown properties with checkpoint-like names to the backstop."""
+        """Report the unknown properties whose name or value suggests a list of checkpoints."""
+        for name in _other_properties(tuple(obj.properties)):
+            value = obj.properties[name]
+            items = value if isinstance(value, list) else [value]
+            if any(isinstance(item, str) and _starts_with_key(item) for item in items):
+                reason = f"the unknown property {quoted(name)} holds a registry key"
+                self._inventory.report(obj, reason, decides=True)
         for name in _unknown_lists(tuple(obj.properties)):
             self._backstop.check(obj.line, _format_properties({name: obj.properties[name]}))
 
@@ -267,6 +283,10 @@ class _FactsBuilder:
         return obj
 
 
+def _is_wrapped(obj: CmdletObject) -> bool:
+    return obj.unclear == CONTINUED or WRAPPED in obj.properties.values()
+
+
 def _subject(edit: CheckpointEdit) -> tuple[str, str]:
     return fold(edit.resource), fold(str(edit.checkpoint))
 
@@ -275,6 +295,16 @@ def _subject(edit: CheckpointEdit) -> tuple[str, str]:
 def _unknown_lists(names: tuple[str, ...]) -> tuple[str, ...]:
     known = set(map(str.lower, WMI_LIST_PROPERTIES.values()))
     return tuple(name for name in names if mentions_checkpoint(name) and name not in known)
+
+
+@lru_cache(maxsize=100)
+def _other_properties(names: tuple[str, ...]) -> tuple[str, ...]:
+    known = {"name", "key", "resource"}
+    return tuple(name for name in names if name not in known and not mentions_checkpoint(name))
+
+
+def _starts_with_key(value: str) -> bool:
+    return is_checkpoint(value.lstrip("{")) and names_a_key(value)
 
 
 def _format_properties(properties: Mapping[str, object]) -> str:

@@ -22,6 +22,7 @@ from clusckpt.importers.powershell.checkpoints import (
     checkpoints_in,
 )
 from clusckpt.importers.powershell.objects import (
+    WRAPPED,
     CmdletObject,
     ObjectKind,
     node_names_of,
@@ -121,7 +122,12 @@ class Inventory:
         try:
             checkpoints = checkpoints_in(obj, kind)
         except UnclearInput as unclear:
-            self.report(obj, str(unclear), name, frozenset({kind}))
+            # If the field shows checkpoints, a list from another file does not make up for it.
+            value = obj.properties.get(WMI_LIST_PROPERTIES[kind].lower())
+            shows_checkpoints = value == WRAPPED or "\\" in str(value)
+            self.report(
+                obj, str(unclear), name, NO_KINDS if shows_checkpoints else frozenset({kind})
+            )
             return
         if checkpoints is not None:
             self.checkpoints.add(name, *checkpoints, whole=frozenset({kind}))

@@ -1,19 +1,19 @@
 """Parse one object in Format-List output: a line per property, with the colons aligned.
 
-A long value wraps onto further lines. The original text cannot be recovered reliably, so such a
-value is not used.
+A long value wraps onto further lines. A list that wraps between two items is joined. After any
+other break, the text does not show whether there was a space, so the value is not used.
 """
 
 import re
 from dataclasses import dataclass, field
 
 from clusckpt.importers.powershell.columns import cell_value
-from clusckpt.importers.powershell.objects import CmdletObject, LostValue
+from clusckpt.importers.powershell.objects import WRAPPED, CmdletObject
 
 _PROPERTY = re.compile(r"(?P<name>[^\W\d]\w*+) ++:(?: (?P<value>.*+))?")
 _ANOTHER = re.compile(r"\w  +:(?: |$)")
 """A second property inside a value, which shows that a line break was lost."""
-_BROKEN = LostValue("spans several lines")
+_MAX_JOINED = 100_000
 
 
 def is_property(line: str) -> bool:
@@ -33,6 +33,8 @@ class ListEntry:
     text: str
     colon: int = 0
     properties: dict[str, object] = field(default_factory=dict)
+    is_joined: bool = False
+    _value: str = ""
 
     def add_line(self, line: str) -> bool:
         """Add a line if it belongs to this object, and return whether it does."""
@@ -42,20 +44,24 @@ class ListEntry:
             if name in self.properties:
                 return False
             self.colon = line.find(":")
-            value = match["value"] or ""
-            self.properties[name] = _BROKEN if _ANOTHER.search(value) else cell_value(value)
+            self._value = value = match["value"] or ""
+            self.properties[name] = WRAPPED if _ANOTHER.search(value) else cell_value(value)
             return True
         return line[: self.colon + 2].isspace() and self.add_continuation(line)
 
     def add_continuation(self, line: str) -> bool:
-        """Mark the last value as wrapped if the line continues it, and return whether it does.
+        """Extend the last value if the line continues it, and return whether it does.
 
         Any non-blank line other than a property counts. The console indents continuation lines, but
         an email program does not.
         """
         if not line.strip() or is_property(line):
             return False
-        self.properties[next(reversed(self.properties))] = _BROKEN
+        value = self._value.strip()
+        self.is_joined = value.startswith("{") and value.endswith(",") and len(value) < _MAX_JOINED
+        self._value = f"{value} {line.strip()}" if self.is_joined else ""
+        name = next(reversed(self.properties))
+        self.properties[name] = cell_value(self._value) if self.is_joined else WRAPPED
         return True
 
     def to_object(self) -> CmdletObject:

@@ -37,6 +37,10 @@ class LostValue:
     reason: str
 
 
+WRAPPED = LostValue("spans several lines")
+CONTINUED = "the next line may continue the cells of this row"
+
+
 @dataclass(frozen=True, slots=True)
 class CmdletObject:
     """One object in a command's output.

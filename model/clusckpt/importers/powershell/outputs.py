@@ -38,6 +38,7 @@ class CommandOutput:
     `ended` is true if the file shows that no more output followed, `failed` if some output is
     missing, and `refused` if the command ended in an error or was declined. `tables` holds the
     first line of each printed table. `command` is the text of the command, which starts at `line`.
+    `in_script` is true if the command is part of a pasted script or guide, and may not have run.
     """
 
     objects: list[CmdletObject] = field(default_factory=list)
@@ -48,6 +49,7 @@ class CommandOutput:
     command: str = ""
     line: int | None = None
     refused: bool = False
+    in_script: bool = False
 
     def table_of(self, obj: CmdletObject) -> int:
         """Return the first line of the table that contains an object, or 0 if there is none."""
@@ -118,7 +120,8 @@ def complete_lists(
             continue  # the output does not match the command
         if command.kind != "checkpoint" and (command.names or objects.lost):
             continue  # the list is filtered or has an unreadable object
-        if objects.names or objects.lost or (output.ended and command.prints):
+        may_be_empty = output.ended and command.prints and command.kind != "node"
+        if objects.names or objects.lost or may_be_empty:
             yield command, objects
 
 

@@ -11,7 +11,7 @@ from clusckpt.importers.powershell.columns import (
     empty_required_column,
     possible_splits,
 )
-from clusckpt.importers.powershell.objects import CmdletObject
+from clusckpt.importers.powershell.objects import CONTINUED, CmdletObject
 from clusckpt.importers.powershell.trimmed_tables import checkpoint_row
 from clusckpt.importers.reader import UnclearInput
 
@@ -95,8 +95,7 @@ def row_with_resource(line: str) -> dict[str, object] | None:
 def _mark_previous_unclear(rows: list[CmdletObject], columns: Columns, number: int) -> None:
     """Mark the previous row as unclear, since this line may continue it, unless it ends in `|`."""
     if rows and rows[-1].line == number - 1 and not rows[-1].text.rstrip().endswith("|"):
-        reason = "the next line may continue the cells of this row"
-        rows[-1] = columns.unclear_row(number - 1, rows[-1].text, reason)
+        rows[-1] = columns.unclear_row(number - 1, rows[-1].text, CONTINUED)
 
 
 def _is_comment(line: str) -> bool:

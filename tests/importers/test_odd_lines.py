@@ -1,0 +1,152 @@
+"""One odd line costs one line: it neither ends the review nor hides a collision."""
+
+from pathlib import Path
+
+import pytest
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as st
+
+from tests.commands import run
+from tests.importers.reviews import EVIDENCE, review, saved
+
+DESIGNS = Path(__file__).parents[1] / "data" / "designs"
+BIRCH = DESIGNS / "birch.yaml"
+WRAPPED = (DESIGNS / "wmi-list-wrapped.txt").read_text()
+TABLE = "Resource Name\n-------- ----\nLedger   SOFTWARE\\Birch\\Ledger\nStock    SOFTWARE\\Birch\n"
+NEVER_CLEAN = {
+    "table": TABLE,
+    "csv": '"Resource","Name","Type","Key"\n"Stock","SOFTWARE\\Birch","",""\n',
+    "list": "Resource : Stock\nName     : SOFTWARE\\Birch\n",
+    "batch": 'cluster res "Stock" /addcheck:"SOFTWARE\\Birch"\n',
+    "transcript": (EVIDENCE / "26-add-after-list.txt").read_text().replace("NODE", "N"),
+} | {
+    name: (DESIGNS / name).read_text()
+    for name in (
+        "wmi-list-wrapped.txt",
+        "list-then-add.txt",
+        "install-and-uninstall.ps1",
+        "key-in-variable.ps1",
+        "role-command.ps1",
+        "guide-page.md",
+    )
+}
+SAMPLES = NEVER_CLEAN | {
+    name: (DESIGNS / name).read_text()
+    for name in ("reg-query-without-command.txt", "edit-before-first-start.ps1")
+}
+ODD_LINES = [
+    *[
+        "",
+        "...",
+        "<snip>",
+        "[...]",
+        "{",
+        "}",
+        "```",
+        "> a quote",
+        "-----",
+        "it's odd",
+        '"',
+        "# note",
+    ],
+    *[
+        "WARNING: slow",
+        "Note : see below",
+        "      indented",
+        "PS C:\\>",
+        "-- More --",
+        "a,b,c",
+        "`",
+    ],
+    "Get-Foo : The term is not recognized",
+]
+
+
+def check(folder, name, place, line):
+    """Insert a line into a sample, and check the exit status."""
+    lines = SAMPLES[name].split("\n")
+    lines.insert(place % len(lines), line)
+    design = [] if name == "transcript" else [BIRCH]
+
+    done = run("review", *design, saved(folder, "\n".join(lines)))
+
+    assert done.returncode in ({1, 3} if name in NEVER_CLEAN else {0, 3}), (lines, done.stderr)
+
+
+@settings(
+    max_examples=300,
+    derandomize=True,
+    deadline=None,
+    suppress_health_check=[HealthCheck.function_scoped_fixture],
+)
+@given(
+    name=st.sampled_from(sorted(SAMPLES)),
+    place=st.integers(0, 40),
+    line=st.sampled_from(ODD_LINES) | st.text(st.characters(min_codepoint=32, max_codepoint=126)),
+)
+def test_odd_line_anywhere(tmp_path, name, place, line):
+    """The file is still read, and a collision never becomes a clean verdict."""
+    check(tmp_path, name, place, line)
+
+
+def test_wrapped_list_is_joined():
+    """The key on the second line collides."""
+    status, text, unreadable = review(BIRCH, DESIGNS / "wmi-list-wrapped.txt")
+
+    assert (status, unreadable) == (1, [])
+    assert "share a key: Ledger, Stock" in text
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        WRAPPED.replace("Reports,", "Rep"),
+        WRAPPED.replace("Ledger}", "Ledger...}"),
+        WRAPPED.replace("RegistryCheckpoints", "RegistryCheckpointz"),
+        WRAPPED.replace("RegistryCheckpoints", "ReplicatedKeys     "),
+        WRAPPED.replace("Name    ", "Caption "),
+        WRAPPED.replace("RegistryCheckpoints :", "RegistryCheckpoints ="),
+    ],
+)
+def test_dropped_field_with_checkpoints(tmp_path, text):
+    """It blocks a clean verdict, although the design lists the resource completely."""
+    assert review(BIRCH, saved(tmp_path, text))[0] == 3
+
+
+def test_bad_line_after_a_listing():
+    """The line with the invalid key is listed with its own reason."""
+    status, _, unreadable = review(BIRCH, DESIGNS / "list-then-add.txt")
+
+    assert status == 3
+    assert ["leading backslash" in part["reason"] for part in unreadable] == [False, True]
+
+
+@pytest.mark.parametrize(
+    "prefix", ["HKLM:\\", "Computer\\HKEY_LOCAL_MACHINE\\", "Registry::HKLM\\"]
+)
+@pytest.mark.parametrize("name", ["table", "csv", "list", "batch", "wmi-list-wrapped.txt"])
+def test_key_with_a_hive(tmp_path, name, prefix):
+    """Every reader removes the hive from a key."""
+    text = SAMPLES[name].replace("SOFTWARE", f"{prefix}SOFTWARE")
+
+    assert review(BIRCH, saved(tmp_path, text))[0] == 1
+
+
+def test_reg_query_without_its_command(tmp_path):
+    """The output of two nodes is compared, and the assumption of completeness is stated."""
+    printed = SAMPLES["reg-query-without-command.txt"]
+    design = BIRCH.read_text().replace(
+        "[N1, N2]}", r"[N1, N2], required_keys: [{key: Software\Acme}]}"
+    )
+    files = [
+        saved(tmp_path, design, name="design.yaml"),
+        saved(tmp_path, printed, name="N1.txt"),
+        saved(tmp_path, printed.replace("0x599", "0x600"), name="N2.txt"),
+    ]
+
+    _, text, unreadable = review(*files)
+
+    assert unreadable == []
+    assert "the next failover changes settings" in text
+    assert "these keys are assumed to be complete" in text
+    assert "could not be read completely" not in text
