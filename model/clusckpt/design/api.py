@@ -8,6 +8,7 @@ from pathlib import Path
 
 from clusckpt.core.rules import rulebook
 from clusckpt.design import collisions
+from clusckpt.design.collisions.links import with_links_resolved
 from clusckpt.design.repairs import RepairStrategy
 from clusckpt.design.review import ReviewOptions, document_of, read_design, review_design
 from clusckpt.design.review.inputs import ReviewInput, design_of
@@ -103,7 +104,9 @@ def collision_graph(cluster: Design, *more: str | Path) -> collisions.CollisionG
         UnusableInput: if the arguments are neither a valid cluster nor files that describe one.
     """
     if isinstance(cluster, Cluster) and not more:
-        return collisions.collision_graph(_validated("collision_graph", cluster))
+        return collisions.collision_graph(
+            with_links_resolved(_validated("collision_graph", cluster))
+        )
     return collisions.collision_graph(_read("collision_graph", cluster, more).cluster)
 
 
