@@ -156,18 +156,25 @@ def final_state(folder: Path) -> FinalState:
 
 
 def run(
-    script: str, cluster: Cluster, registry: Registry | None = None, *, given: str = "", **options
+    script: str,
+    cluster: Cluster,
+    registry: Registry | None = None,
+    *,
+    given: str = "",
+    is_long: bool = False,
+    **options,
 ) -> RunResult:
     """Run a script with `given` on standard input. The options are those of `prepare`."""
+    environment = {k: v for k, v in ENVIRONMENT.items() if not (is_long and k.startswith("DOTNET"))}
     with TemporaryDirectory() as name:
         folder = Path(name)
         done = subprocess.run(  # noqa: S603
             prepare(folder, script, cluster, registry, **options),
-            env=os.environ | ENVIRONMENT,
+            env=os.environ | environment,
             input=given,
             capture_output=True,
             encoding="utf-8",
-            timeout=300,
+            timeout=1200 if is_long else 300,
             check=False,
         )
         assert (folder / "end.json").exists(), done.stderr

@@ -29,8 +29,8 @@ REGISTRY: Registry = {
     "NODE3": {SHARED: {"Account": "old"}},
 }
 COPY = {OWN: {"Account": "two"}, rf"{OWN}\Rates": {"Tax": 19}}
-YES = ("yes", "yes")
-"""The answers to two prompts: take the resources offline, and confirm the manual step."""
+YES = ("yes",) * 3
+"""The answers to three prompts: confirm the backup, take the resources offline, the manual step."""
 
 
 def cluster() -> Cluster:
@@ -89,143 +89,86 @@ def cmdlets(result: RunResult) -> list[str]:
     return [one.split(" ", 1)[0] for one in result.done]
 
 
-def assert_as_before(result: RunResult) -> None:
-    """Assert that everything is online and has its original checkpoints."""
-    assert {one.state for one in result.resources.values()} == {"Online"}
-    assert service(result).checkpoints == [SHARED, CONTAINER]
-    assert result.registry["NODE4"].items() >= REGISTRY["NODE4"].items()
+def states(result: RunResult) -> set[str]:
+    """Return the states of all resources."""
+    return {resource.state for resource in result.resources.values()}
 
 
 @pytest.mark.parametrize("wildcards", [True, False])
-def test_repair(*, wildcards: bool) -> None:
-    """The service has its data under the new name, and the other one goes on as it was."""
-    result = ran("& $repair -Apply", wildcards=wildcards)
+def test_the_repair_gives_the_service_its_own_key(*, wildcards: bool) -> None:
+    """The other service is untouched, and the new key follows the group."""
+    move = f"Get-ClusterGroup | Where-Object Name -eq '{GROUP}' | Move-ClusterGroup -Node NODE3"
+    result = ran("& $repair -Apply", move, wildcards=wildcards)
 
-    assert (result.status, result.errors) == (0, "")
-    assert result.asked == ["    Take them offline now? (yes/no)", "    Is this done? (yes/no)"]
-    assert {one.state for one in result.resources.values()} == {"Online"}
+    assert (result.status, result.errors, states(result)) == (0, "", {"Online"})
+    assert len(result.asked) == len(YES)
     assert service(result).checkpoints == [CONTAINER, OWN]
     assert result.resources[FIRST].checkpoints == [SHARED]
     assert result.registry["NODE4"] == {**REGISTRY["NODE4"], **COPY}
+    assert result.registry["NODE3"] == {**REGISTRY["NODE3"], **COPY}
     assert list(dict.fromkeys(cmdlets(result))) == [
         "Stop-ClusterResource",
         "Add-ClusterCheckpoint",
         "Remove-ClusterCheckpoint",
         "Start-ClusterResource",
+        "Set-ClusterOwnerNode",
+        "Move-ClusterGroup",
     ]
 
 
-def test_data_follow_the_group() -> None:
-    """After a move the new key is on the other node, and the shared one there is untouched."""
-    move = f"Get-ClusterGroup | Where-Object Name -eq '{GROUP}' | Move-ClusterGroup -Node NODE3"
-    result = ran("& $repair -Apply", move)
-
-    assert result.registry["NODE3"] == {**REGISTRY["NODE3"], **COPY}
-
-
-def test_without_apply() -> None:
-    """As it is, the script tells its steps and what needs the service, and changes nothing."""
-    result = ran("& $repair", answers=())
+def test_the_dry_run_prints_the_steps_and_changes_nothing() -> None:
+    """The backup comes first."""
+    result = ran("& $repair", "(Get-ChildItem $PSScriptRoot -Filter 'repair-*') | Write-Error")
+    steps = ("back up the cluster database", f"take {SERVICE} and", "copy HKLM", "add the check")
 
     assert (result.status, result.errors, result.done, result.asked) == (0, "", [], [])
     assert result.registry["NODE4"] == REGISTRY["NODE4"]
-    assert (
-        f"take offline: {SERVICE}; dependents: Billing queue reader, Billing web\n" in result.output
-    )
-    assert "The cluster differs from the reviewed design" not in result.output
-    assert f"WARNING: {FIRST} is also online on this node" in result.output
+    assert sorted(steps, key=result.output.index) == list(steps)
+    assert "would stop" not in result.output
 
 
-def test_not_as_reviewed() -> None:
-    """Whatever differs is told, and stops the script before its first change."""
+def test_a_cluster_that_differs_from_the_design_is_not_changed() -> None:
+    """The error names the difference."""
     before = cluster()
+    added = RegistryCheckpoint(r"Software\New")
     more = tuple(
-        replace(one, registry_checkpoints=(*one.registry_checkpoints, RegistryCheckpoint("S\\New")))
-        if one.name == SERVICE
-        else one
-        for one in before.resources
+        replace(resource, registry_checkpoints=(*resource.registry_checkpoints, added))
+        if resource.name == SERVICE
+        else resource
+        for resource in before.resources
     )
-    result = ran("& $repair -Apply", on=replace(before, resources=more), answers=())
+    result = ran("& $repair -Apply", on=replace(before, resources=more))
 
     assert result.status == 1
-    assert result.errors == "nothing was changed: export and review the cluster again\n"
-    assert f"the list of checkpoints of {SERVICE} now has S\\New\n" in result.output
+    assert f"the checkpoint list of {SERVICE} also has {added.key}" in result.errors
     assert (result.done, result.registry["NODE4"]) == ([], REGISTRY["NODE4"])
 
 
-def test_not_this_time() -> None:
-    """If the application cannot be changed, all runs as before; the next time goes through."""
-    refused = 'try { & $repair -Apply } catch { Write-Host "refused: $_" }'
-    result = ran(refused, answers=("yes", "no"))
-    again = ran(refused, "& $repair -Apply", answers=("yes", "no", *YES))
+def test_on_another_node_the_script_names_the_node_and_fails() -> None:
+    """It restricts the owners, which needs no registry, but the repair is not complete."""
+    nodes = ("NODE1", "NODE2", "NODE3", "NODE4")
+    result = ran("& $repair -Apply", on=replace(cluster(), nodes=nodes), answers=())
 
-    assert_as_before(result)
-    assert (
-        "refused: stopped: the answer was not yes. All earlier steps are complete." in result.output
-    )
-    assert again.status == 0
-    assert service(again).checkpoints == [CONTAINER, OWN]
+    assert (result.status, cmdlets(result)) == (1, ["Set-ClusterOwnerNode"] * 2)
+    assert "Next, on NODE4: powershell.exe" in result.output
 
 
-BUSY = """$works = $global:StandInWork['Add-ClusterCheckpoint']
-$global:StandInWork['Add-ClusterCheckpoint'] = { throw 'the cluster is busy' }
-try { & $repair -Apply } catch { Write-Host "$_" }
-$global:StandInWork['Add-ClusterCheckpoint'] = $works"""
-"""A fault: adding the new checkpoint fails after the application has switched to the new key."""
-
-
-def test_stopped_half_way() -> None:
-    """Run again, the script goes on with the checkpoint, and asks nothing a second time."""
-    stopped, result = ran(BUSY), ran(BUSY, "& $repair -Apply")
-
-    assert "stopped: the cluster is busy. All earlier steps are complete." in stopped.output
-    assert service(stopped).state == "Offline"
-    assert service(result).checkpoints == [CONTAINER, OWN]
-    assert {one.state for one in result.resources.values()} == {"Online"}
-    assert len(result.asked) == 2
-
-
-def test_way_back_from_half_way() -> None:
-    """From there the way back leads to where it began as well."""
-    late = "Does this node have the latest version of its keys?"
-    result = ran(BUSY, "& $back -Apply", answers=(*YES, "yes", *YES, "yes"))
-
-    assert result.status == 0
-    assert result.asked[2] == f"    {SERVICE} is not online. {late} (yes/no)"
-    assert sorted(service(result).checkpoints) == sorted((SHARED, CONTAINER))
-    assert {one.state for one in result.resources.values()} == {"Online"}
-
-
-def test_way_back() -> None:
-    """What the service wrote since is under the old name again, and its checkpoint is of that."""
+def test_the_undo_copies_recent_values_back() -> None:
+    """The other service is moved away first, and the overwritten key is exported."""
     write = f'reg.exe add "HKLM\\{OWN.replace("$", "`$")}" /v Account /d three /f'
-    result = ran("& $repair -Apply", write, "& $back -Apply", answers=(*YES, *YES, "yes"))
-    loses = f"{FIRST} is online on this node and will lose its data in {SHARED}. Continue?"
+    away = "Get-ClusterGroup | Where-Object Name -eq 'Billing [1]' | Move-ClusterGroup -Node NODE3"
+    result = ran("& $repair -Apply", write, away, "& $back -Apply", answers=("yes",) * 7)
 
-    assert result.status == 0
-    assert result.asked[3] == f"    {loses} (yes/no)"
+    assert (result.status, states(result)) == (0, {"Online"})
     assert sorted(service(result).checkpoints) == sorted((SHARED, CONTAINER))
     assert result.registry["NODE4"][SHARED] == {"Account": "three"}
-    assert {one.state for one in result.resources.values()} == {"Online"}
+    assert len(result.resources["SQL Server (ERP)"].owners) == len(cluster().nodes)
 
 
-def test_way_back_over_the_data_of_another() -> None:
-    """Whoever does not want that says no, and everything stays as it was repaired."""
-    result = ran("& $repair -Apply", "& $back -Apply", answers=(*YES, "yes", "no"))
+def test_the_undo_does_not_overwrite_an_online_resource() -> None:
+    """No answer can allow it."""
+    result = ran("& $repair -Apply", "& $back -Apply", answers=("yes",) * 7)
 
-    assert result.status != 0
-    assert sorted(service(result).checkpoints) == sorted((OWN, CONTAINER))
-    assert result.registry["NODE4"][SHARED] == {"Account": "two"}
-    assert {one.state for one in result.resources.values()} == {"Online"}
-
-
-def test_owners() -> None:
-    """Possible owners become fewer without anything going offline, and come back."""
-    there = replace(cluster(), nodes=("NODE1", "NODE2", "NODE3", "NODE4"))
-    result = ran("& $repair -Apply", on=there, answers=())
-    again = ran("& $repair -Apply", "& $back -Apply", on=there, answers=())
-
-    assert (result.status, cmdlets(result)) == (0, ["Set-ClusterOwnerNode"])
-    assert len(result.resources["SQL Server (ERP)"].owners) == 2
-    assert result.groups["SQL Server (ERP)"].owner in result.resources["SQL Server (ERP)"].owners
-    assert again.resources["SQL Server (ERP)"].owners == list(there.nodes)
+    assert (result.status, states(result)) == (1, {"Online"})
+    assert f"would overwrite the data of {FIRST}" in result.errors
+    assert service(result).checkpoints == [CONTAINER, OWN]

@@ -1,12 +1,13 @@
-"""Test the repair script with a group move or a failure injected before each of its steps.
+"""Test the five rules of the repair script with every fault before every step.
 
-Services A and B share a key, and B gets its own. The script starts on N1. N2 has stale data under
-both names, so a checkpoint that is added while the group is on N2 captures the wrong data.
+A and B share a key. The script runs on N1 and changes B. N2 has stale data under both names, so a
+checkpoint that is added while the group is there stores the wrong data. Every value is unique.
 """
+
+from dataclasses import dataclass, field
 
 import msgspec
 import pytest
-from msgspec.structs import replace
 
 from clusckpt.design.repairs import RepairStrategy
 from clusckpt_spec.formats.cluster import (
@@ -17,209 +18,217 @@ from clusckpt_spec.formats.cluster import (
     Resource,
 )
 from tests.powershell.harness import HERE, RunResult, run
-from tests.powershell.run_repair import review_of, script_for
+from tests.powershell.run_repair import script_for
 
-SHARED, OWN = r"Software\X", r"Software\X (B)"
-NODES = ("N1", "N2", "N3", "N4")
-GOOD = {"Account": "B"}
+SHARED, OWN, BOX = r"Software\X", r"Software\X (B)", r"1\Provider\Box"
+NODES = ("N1", "N2", "N3")
 REGISTRY = {
-    "N1": {SHARED: GOOD},
-    "N2": {SHARED: {"Account": "stale"}, OWN: {"Account": "stale"}},
-    "N4": {SHARED: {"Account": "A"}},
+    "N1": {SHARED: {"Account": "data-of-B"}},
+    "N2": {SHARED: {"Account": "stale-old"}, OWN: {"Account": "stale-new"}},
+    "N3": {SHARED: {"Account": "data-of-A"}},
 }
-CLUSTER = Cluster(
-    CLUSTER_FORMAT,
-    NODES,
-    (Group("GA", "N4"), Group("GB", "N1")),
-    (
-        Resource(
-            "A", "GA", possible_owners=NODES, registry_checkpoints=(RegistryCheckpoint(SHARED),)
-        ),
-        Resource(
-            "B", "GB", possible_owners=NODES, registry_checkpoints=(RegistryCheckpoint(SHARED),)
-        ),
-        Resource("Web", "GB", possible_owners=NODES, dependencies=("B",)),
+ONLY_IN_THE_STORED_COPY = r"""
+$global:StandIn.Registry.N1['Software\X'].Account = @{ Kind = 'String'; Content = 'data-of-A' }
+$copy = @{ 'Software\X' = @{ Account = @{ Kind = 'String'; Content = 'data-of-B' } } }
+$global:StandIn.Resources[1].StandInCheckpoints[0].Copy = $copy
+$global:StandIn.Resources[0].StandInCheckpoints[0].Copy['Software\X'].Account =
+    $global:StandIn.Registry.N1['Software\X'].Account
+"""
+
+
+def design(owner_of_a, nodes=NODES, **checkpoints):
+    """Return a cluster in which B, on N1, has a dependent and shares a checkpoint with A."""
+    checkpoints = checkpoints or {"registry_checkpoints": (RegistryCheckpoint(SHARED),)}
+    resources = (
+        Resource("A", "GA", possible_owners=nodes, **checkpoints),
+        Resource("B", "GB", possible_owners=nodes, **checkpoints),
+        Resource("Web", "GB", possible_owners=nodes, dependencies=("B",)),
+    )
+    return Cluster(CLUSTER_FORMAT, nodes, (Group("GA", owner_of_a), Group("GB", "N1")), resources)
+
+
+@dataclass(frozen=True)
+class Case:
+    """A cluster, the run that gets the fault, and B's checkpoint before and after the repair."""
+
+    cluster: Cluster
+    faulty: str = "repair"
+    names: tuple[str, str] = (SHARED, OWN)
+    means: RepairStrategy = RepairStrategy.NAMES
+    setup: str = ""
+    sequences: list[str] = field(
+        default_factory=lambda: ["repair return repair undo", "undo return undo"]
+    )
+
+
+CASES = {
+    "rename": Case(design("N3")),
+    "undo": Case(design("N3"), "undo", sequences=["undo return undo", "repair return repair"]),
+    "same-node": Case(
+        design("N1"), setup=ONLY_IN_THE_STORED_COPY, sequences=["repair return repair", "undo"]
     ),
-)
-ONLINE = ("A", "B", "Web")
+    "container": Case(design("N3", crypto_checkpoints=(BOX,)), names=(BOX, f"{BOX} (B)")),
+    "owners": Case(
+        design("N1", (*NODES, "N4")),
+        names=(SHARED, SHARED),
+        means=RepairStrategy.OWNERS,
+        setup=ONLY_IN_THE_STORED_COPY,
+        sequences=["repair undo", "undo"],
+    ),
+}
+FAULTS = {
+    "stop": ["fail", "interrupt", "answer no", "answer y"],
+    "move": ["move GB N2", "move GB N3", "move GB N4", "move GA N1", "move GA N2"],
+}
+RACES = {"repair": {"Start-ClusterResource"}, "undo": {"Start-ClusterResource", "reg copy"}}
+"""The documented race: a move after the last check and before one of these commands."""
+
+
+class Data(msgspec.Struct):
+    """The values by resource in stored copies and in use, and all keys and values on the nodes."""
+
+    stored: dict[str, list[str]]
+    live: dict[str, list[str]]
+    keys: list[str]
+    values: list[str]
+
+    def everywhere(self):
+        """Return every value."""
+        return {*self.values, *(value for copy in self.stored.values() for value in copy)}
+
+
+class Run(RunResult, frozen=True):
+    """One run. `backups` has the exports that were named, and the confirmed database backups."""
+
+    action: str
+    before: Data
+    after: Data
+    backups: str
 
 
 class Scenario(msgspec.Struct):
-    """The run with the fault, the reruns by node, and the run after the group is moved back."""
+    """The run with the fault and the runs after it. `later` has the changes after the fault."""
 
+    fault: str
     step: str
-    first: RunResult
-    reruns: dict[str, RunResult]
-    last: RunResult
-
-    def runs(self):
-        """Every run, in order."""
-        return [self.first, *self.reruns.values(), self.last]
+    at: int
+    later: list[str]
+    runs: list[Run]
 
 
-def scenarios(
-    fault, others, *, cluster=CLUSTER, means=RepairStrategy.NAMES, undo=False, group="GB"
-):
-    """One scenario for each step, all in one process. The group moves to the first of `others`."""
+def scenarios(case, faults, script=None):
+    """Run every fault before every step, all in one process."""
+    nodes = case.cluster.nodes
     arguments = {
-        "Script": script_for(cluster, means),
-        "Group": group,
-        "Fault": fault,
-        "Others": others,
-        "Undo": undo,
+        "Script": script or script_for(case.cluster, case.means),
+        "Faults": [f for f in faults if not f.startswith("move") or f.split()[2] in nodes],
+        "Before": ["repair"] if case.faulty == "undo" else [],
+        "Faulty": case.faulty,
+        "Afterwards": case.sequences,
+        "Setup": case.setup,
     }
     driver = (HERE / "faults.ps1").read_text(encoding="utf-8")
-    result = run(driver, cluster, REGISTRY, online=ONLINE, arguments=arguments)
+    online = ("A", "B", "Web")
+    result = run(driver, case.cluster, REGISTRY, online=online, arguments=arguments, is_long=True)
     assert result.status == 0, result.errors
     return msgspec.json.decode(result.output, type=list[Scenario])
 
 
-def is_finished(result, key):
-    """Whether all is online, and B checkpoints only `key` and has its own data there."""
-    return (
-        {resource.state for resource in result.resources.values()} == {"Online"}
-        and result.resources["B"].checkpoints == [key]
-        and result.registry[result.groups["GB"].owner].get(key) == GOOD
-    )
+def is_complete(case, result):
+    """Return whether all is online, and the cluster shows the repair or the original design."""
+    is_repair = result.action == "repair"
+    resources = result.resources
+    if case.means is RepairStrategy.OWNERS:
+        shared = set(resources["A"].owners) & set(resources["B"].owners)
+        placed = all(result.groups[r.group].owner in r.owners for r in resources.values())
+        done = placed and shared == (set() if is_repair else set(case.cluster.nodes))
+    else:
+        done = resources["B"].checkpoints == [case.names[is_repair]]
+    return done and {resource.state for resource in resources.values()} == {"Online"}
 
 
-def assert_no_data_lost(result):
-    """B runs only with its own data under each key that it checkpoints, and A is undisturbed."""
-    service = result.resources["B"]
-    assert service.checkpoints
-    if service.state == "Online":
-        registry = result.registry[result.groups["GB"].owner]
-        assert [registry.get(key) for key in service.checkpoints] == [GOOD] * len(
-            service.checkpoints
-        )
-    assert (result.resources["A"].state, result.registry["N4"]) == ("Online", REGISTRY["N4"])
+def broken_rules(case, scenario):
+    """Yield what a scenario shows that the script must not do."""
+    first = scenario.runs[0]
+    is_moved = scenario.fault.startswith("move GB") and case.means is RepairStrategy.NAMES
+    if scenario.fault == "answer y" and first.status != 0:
+        yield "a mistyped answer ended the run"
+    if scenario.later and (is_moved or scenario.fault in {"fail", "interrupt"}):
+        yield f"it went on with {scenario.later} after the fault"
+    is_race = scenario.fault.startswith("move") and scenario.step in RACES[first.action]
+    for number, result in enumerate(scenario.runs):
+        found = harm(case, result, is_race=is_race and result is first and first.status != 0)
+        yield from (f"run {number} {text}" for text, is_found in found.items() if is_found)
 
 
-@pytest.mark.parametrize(("fault", "others"), [("move", ["N2"]), ("fail", ["N2", "N3"])])
-def test_repair(fault, others):
-    """Exit status 0 means repaired, on every node, and the repair can always be finished."""
-    found = scenarios(fault, others)
-
-    assert [scenario.step for scenario in found] == [
-        "reg export",
-        "Read-Host",
-        "Stop-ClusterResource",
-        "reg copy",
-        "Read-Host",
-        "Add-ClusterCheckpoint",
-        "Remove-ClusterCheckpoint",
-        "Start-ClusterResource",
-        "Start-ClusterResource",
-    ]
-    for scenario in found:
-        for result in scenario.runs():
-            assert_no_data_lost(result)
-            assert (result.status == 0) == is_finished(result, OWN), (scenario.step, result.output)
-            assert "nothing to do" not in result.output
-        assert scenario.last.status == 0, (scenario.step, scenario.last.output)
+def harm(case, result, *, is_race):
+    """Return each kind of harm, and whether a run did it."""
+    before, after = result.before, result.after
+    lost = {
+        value for value in before.everywhere() - after.everywhere() if value not in result.backups
+    }
+    if is_race:
+        # It overwrites only what a failover would. The data of A must still be in the backup.
+        lost -= {"stale-old", "stale-new"}
+    changed = (before.live["A"], before.stored["A"]) != (after.live["A"], after.stored["A"])
+    is_done, is_success = is_complete(case, result), result.status == 0
+    return {
+        "changed the data of A": changed and not is_race,
+        f"lost {lost}": lost,
+        "deleted a key": set(before.keys) - set(after.keys),
+        "exited with 0 too early": is_success and not is_done,
+        "printed no next command": not is_done and "Next" not in result.output,
+        "left B with stale data": is_success and "stale" in "".join(after.live["B"]),
+    }
 
 
-@pytest.mark.parametrize("fault", ["move", "fail"])
-def test_undo(fault):
-    """The same holds for way-back.ps1."""
-    found = scenarios(fault, ["N2"], undo=True)
+@pytest.mark.thorough
+@pytest.mark.parametrize("faults", FAULTS)
+@pytest.mark.parametrize("name", CASES)
+def test_no_fault_makes_the_script_lose_data(name, faults, record_property):
+    """The rules hold in the run with the fault, in each rerun and in the undo."""
+    case = CASES[name]
+    found = scenarios(case, FAULTS[faults])
+    record_property("scenarios", len(found))
+    problems = {
+        (scenario.fault, scenario.at, scenario.step, problem)
+        for scenario in found
+        for problem in broken_rules(case, scenario)
+    }
 
-    assert {"reg copy", "Add-ClusterCheckpoint"} < {scenario.step for scenario in found}
-    for scenario in found:
-        for result in scenario.runs():
-            assert_no_data_lost(result)
-            assert (result.status == 0) == is_finished(result, SHARED), (
-                scenario.step,
-                result.output,
-            )
-        assert scenario.last.status == 0, (scenario.step, scenario.last.output)
-
-
-@pytest.mark.parametrize("fault", ["move", "fail"])
-def test_owners(fault):
-    """Exit status 0 means that the group is on a node that it keeps, and can reach no other."""
-    together = replace(CLUSTER, groups=(Group("GA", "N1"), Group("GB", "N1")))
-    plan = review_of(together, RepairStrategy.OWNERS).findings[0].repair
-    [moving] = [owners for owners in plan.owners if "N1" not in owners.after]
-    lost = next(node for node in NODES[1:] if node not in moving.after)
-    found = scenarios(
-        fault, [lost], cluster=together, means=RepairStrategy.OWNERS, group=moving.group
-    )
-
-    assert {"Read-Host", "Move-ClusterGroup", "Set-ClusterOwnerNode"} == {s.step for s in found}
-    for scenario in found:
-        for result in scenario.runs():
-            finished = result.resources[moving.resource].owners == list(moving.after)
-            finished &= result.groups[moving.group].owner in moving.after
-            assert result.status != 0 or finished, (scenario.step, result.output)
-        assert scenario.last.status == 0, (scenario.step, scenario.last.output)
+    assert len(found) > 10
+    assert sorted(problems) == []
+    # The undo on a shared node is refused, because it would overwrite A.
+    finishing = [s for s in found if name != "same-node" or s.runs[-1].action == "repair"]
+    assert [(s.fault, s.at) for s in finishing if s.runs[-1].status != 0] == []
 
 
-def interrupted(question, action, *more, answers=("yes", "yes"), cluster=CLUSTER):
-    """Run the repair with an action while it waits at a question, and then more steps."""
-    steps = (
-        "$repair = Join-Path $PSScriptRoot 'repair.ps1'",
-        "[IO.File]::WriteAllText($repair, $Script)",
-        "$global:StandIn.Hook = { param($Name)",
-        f"if ($Name -eq 'Read-Host' -and $global:StandIn.Asked[-1].Contains('{question}')) {{",
-        f"$global:StandIn.Hook = $null; {action} }} }}",
-        "& $repair -Apply",
-        *more,
-    )
-    text = "\n".join(("param($Script)", *steps))
-    arguments = {"Script": script_for(cluster)}
-    return run(text, cluster, REGISTRY, online=ONLINE, answers=answers, arguments=arguments)
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("name", "fault", "guard", "without", "problem"),
+    [
+        (
+            "rename",
+            "move GB N2",
+            "Assert-Situation; $null = & $Change; Assert-Situation",
+            "$null = & $Change",
+            "after the fault",
+        ),
+        (
+            "undo",
+            "move GA N1",
+            "Where-Object { $_.Online }",
+            "Where-Object { $false }",
+            "data of A",
+        ),
+        ("same-node", "answer y", "-and -not $Run.BackedUp", "-and $false", "lost {'data-of-B'}"),
+    ],
+)
+def test_a_script_without_a_guard_is_detected(name, fault, guard, without, problem):
+    """The checks above fail for a script that breaks a rule."""
+    case = Case(**vars(CASES[name]) | {"sequences": [""]})
+    script = script_for(case.cluster, case.means)
+    found = scenarios(case, [fault], script.replace(guard, without))
 
-
-def test_the_other_resource_arrives():
-    """A fails over to this node and restores its data: they are neither copied nor stored for B."""
-    result = interrupted("Take them offline now?", "Move-ClusterGroup -Name GA -Node N1")
-
-    assert result.status == 1
-    assert f"A has come online on this node and overwritten {SHARED}" in result.errors
-    assert [done.split()[0] for done in result.done] == ["Move-ClusterGroup"]
-    assert OWN not in result.registry["N1"]
-
-
-def test_started_meanwhile():
-    """If B ran on another node during the prompt, only a person knows where its latest data are."""
-    there_and_back = (
-        "Move-ClusterGroup -Name GB -Node N3; Start-ClusterGroup -Name GB; "
-        "Move-ClusterGroup -Name GB -Node N1"
-    )
-    result = interrupted("Is this done?", there_and_back, answers=("yes", "yes", "no"))
-
-    assert result.status == 1
-    assert "B was started during the repair" in result.asked[-1]
-    assert result.resources["B"].checkpoints == [SHARED]
-
-
-def test_undo_brings_deleted_values_back():
-    """The old key keeps a value that was deleted from the new one, and the script says so first."""
-    undo = "& (Join-Path $PSScriptRoot 'way-back.ps1') -Apply"
-    delete = f"reg.exe delete 'HKLM\\{OWN}' /v Account /f"
-    result = interrupted("Take them offline now?", "", delete, undo, answers=["yes"] * 4)
-
-    assert (result.status, result.registry["N1"][OWN], result.registry["N1"][SHARED]) == (
-        0,
-        {},
-        GOOD,
-    )
-    warning = result.output.index("values and subkeys deleted since the repair come back")
-    assert warning < result.output.rindex("take offline")
-
-
-def test_container():
-    """A container's checkpoint is not removed once the group has moved."""
-    box = r"1\Provider\Box"
-    services = [
-        replace(resource, registry_checkpoints=(), crypto_checkpoints=(box,))
-        for resource in CLUSTER.resources[:2]
-    ]
-    cluster = replace(CLUSTER, resources=(*services, CLUSTER.resources[2]))
-    moved = interrupted("Is this done?", "Move-ClusterGroup -Name GB -Node N2", cluster=cluster)
-    stayed = interrupted("Is this done?", "", cluster=cluster)
-
-    assert (moved.status, moved.resources["B"].checkpoints) == (1, [box])
-    assert "GB has moved to N2" in moved.errors
-    assert (stayed.status, stayed.resources["B"].checkpoints) == (0, [f"{box} (B)"])
+    assert guard in script
+    assert any(problem in text for scenario in found for text in broken_rules(case, scenario))

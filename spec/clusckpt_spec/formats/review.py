@@ -102,12 +102,15 @@ class NewOwners(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_de
 class Command(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """A PowerShell command, the reason for its position in the sequence, and the relevant rule.
 
-    A `text` that starts with `#` describes a manual step.
+    A `text` that starts with `#` describes a manual step. `step` is the same command as data: an
+    action, the resource or group that it acts on (or ""), and its arguments. The repair script is
+    rendered from it.
     """
 
     text: str
     why: str
     rule: str
+    step: tuple[str, ...] = ()
 
 
 class Repair(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

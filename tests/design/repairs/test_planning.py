@@ -103,11 +103,12 @@ def test_container():
     """A key container is named by type, provider and key; its keys an application has to make."""
     found = texts(design(resource("A", crypto=(BOX,)), resource("B", crypto=(BOX,))))
 
-    assert found[1].startswith(
+    assert found[0].startswith("# Back up the cluster database")
+    assert found[2].startswith(
         "# Configure the application of 'B' to create and use the machine container 'K (B)'"
     )
-    assert found[2].endswith("-CryptoCheckpoint -CheckpointName 'P' -Force")
-    assert found[3] == (
+    assert found[3].endswith("-CryptoCheckpoint -CheckpointName 'P' -Force")
+    assert found[4] == (
         "Add-ClusterCheckpoint -ResourceName 'B' -CryptoCheckpointName 'P' -CryptoCheckpointType 1 "
         "-CryptoCheckpointKey 'K (B)'"
     )
@@ -125,7 +126,7 @@ def test_other_container_of_the_provider():
     """Remove-ClusterCheckpoint would remove it too, so that command is not printed."""
     found = texts(design(resource("A", crypto=(BOX,)), resource("B", crypto=(BOX, r"1\P\Other"))))
 
-    assert found[2].startswith(r"# Remove the checkpoint '1\P\K' of 'B' with the control code")
+    assert found[3].startswith(r"# Remove the checkpoint '1\P\K' of 'B' with the control code")
 
 
 def test_owners():
@@ -204,7 +205,7 @@ def test_a_rejected_plan_is_not_printed(monkeypatch):
 
     assert (repair.names, repair.owners, repair.commands) == ((), (), ())
     assert repair.refusal.startswith("with new names, replay on the model does not show that every")
-    assert "Invoke-Repair $Plans" not in powershell(document, cluster)
+    assert "$Plans = @()" in powershell(document, cluster)
 
 
 @pytest.mark.parametrize("means", RepairStrategy)

@@ -32,6 +32,8 @@ Instances that share a key: A, B
   resource  before        after
   B         Software\X\Y  Software\X (B)\Y
     Impact
+      First back up the cluster database: the only good data may be in a stored copy or
+      a container.
       Offline during the repair: B.
       You must configure the application of B to use the new names. If there is no
       setting for that, this repair does not work.

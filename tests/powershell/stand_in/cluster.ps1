@@ -144,6 +144,7 @@ function Move-StandInGroup($Group, $Node) {
     foreach ($one in $online) { Set-StandInOffline $one }
     $Group.OwnerNode = $Node
     foreach ($one in $online) { Set-StandInOnline $one }
+    Update-StandInCluster
 }
 
 function Get-StandInOtherNode($Group) {
@@ -425,12 +426,11 @@ function Invoke-StandInHook([string] $Name) {
 # What fails is no terminating error, unless the script asks for that: so do the cmdlets.
 function Invoke-StandIn([string] $Name, $Given, [bool] $Asks) {
     try {
+        if ($Name.StartsWith('Get-')) { return & $global:StandInWork[$Name] $Given }
         $told = @($Name) + @($Given.Keys | Sort-Object | ForEach-Object { "-$_ $($Given[$_])" })
         if ($Given['WhatIf']) { return "What if: $told" }
-        if ($Name -notlike 'Get-*') {
-            Invoke-StandInHook $Name
-            $global:StandIn.Done += "$told"
-        }
+        Invoke-StandInHook $Name
+        $global:StandIn.Done += "$told"
         if ($Asks -and (Read-Host "$told") -notmatch '^[ay]') { return }
         $answer = @(& $global:StandInWork[$Name] $Given)
         Update-StandInCluster

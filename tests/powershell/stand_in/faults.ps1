@@ -1,59 +1,101 @@
-# Runs repair.ps1 once for each of its steps, on a new cluster each time, with a fault just before
-# that step: the group moves, or the step fails and the group moves afterwards. Then it reruns the
-# script on each node, moves the group back, and runs the script once more.
-# A step is a cmdlet that changes something, a call of reg.exe, or a question. Prints JSON.
-param([string] $Script, [string] $Group, [string] $Fault, [string[]] $Others, [bool] $Undo)
+# Runs the repair script with each fault before each of its steps, on a new cluster each time, and
+# prints the runs as JSON. A step is a cmdlet that changes something, a call of reg.exe, or a question.
+#
+# A fault is "fail", "interrupt", "answer TEXT" or "move GROUP NODE". After it, each sequence of
+# $Afterwards runs on its own copy of the scenario: "repair", "undo", or "return" to move all groups back.
+# $Before runs first, and $Faulty is the run with the fault.
+param([string] $Script, [string[]] $Faults, [string[]] $Before, [string] $Faulty, [string[]] $Afterwards, [string] $Setup)
 
-$origin = $start.here
-
-function Move-TestGroup([string] $Node) {
+function Move-TestGroup([string] $Group, [string] $Node) {
     $moving = Get-StandInOnly $global:StandIn.Groups $Group
     $to = Get-StandInOnly $global:StandIn.Nodes $Node
     $barred = @(Get-StandInResourcesOf $moving | Where-Object { $_.StandInOwners -notcontains $to })
     if (-not $barred -and $moving.OwnerNode -ne $to) { Move-StandInGroup $moving $to }
     Update-StandInCluster
+    Start-Sleep
 }
 
-# Every node runs the same file, as from a shared folder.
-function Invoke-Script([string] $Path, [string] $Node) {
-    $env:COMPUTERNAME = $global:StandIn.Here = $Node
-    $global:StandIn.Answers = @('yes') * 9
+function Get-TreeValue($Tree) { if ($Tree) { foreach ($values in $Tree.Values) { foreach ($value in $values.Values) { $value.Content } } } }
+
+# The values in each stored copy, under each checkpointed key of an online resource, and on all nodes.
+function Get-Data {
+    $data = @{ stored = @{}; live = @{}; keys = @(); values = @() }
+    foreach ($resource in $global:StandIn.Resources) {
+        $tree, $live = $global:StandIn.Registry[$resource.OwnerGroup.OwnerNode.Name], @{}
+        foreach ($checkpoint in $resource.StandInCheckpoints) { Copy-StandInKeyTree $tree $checkpoint.Name $live $checkpoint.Name }
+        $data.stored[$resource.Name] = @(foreach ($checkpoint in $resource.StandInCheckpoints) { Get-TreeValue $checkpoint.Copy })
+        $data.live[$resource.Name] = @(if ($resource.State -eq 'Online') { Get-TreeValue $live })
+    }
+    foreach ($node in $global:StandIn.Registry.Keys) {
+        $data.keys += @(foreach ($key in $global:StandIn.Registry[$node].Keys) { "${node}:$key" })
+        $data.values += @(Get-TreeValue $global:StandIn.Registry[$node])
+    }
+    $data
+}
+
+$hook = {
+    param($Name)
+    $trial = $global:Trial
+    $isFault = $trial.Armed -and $trial.Countdown-- -eq 0
+    if ($trial.Step -and $trial.Armed -and $Name -notin 'reg export', 'Read-Host') { $trial.Later += $Name }
+    if ($Name -eq 'Read-Host' -and $global:StandIn.Asked[-1] -match 'backup of the cluster database' -and -not $isFault) {
+        $trial.Database += @((Get-Data).stored.Values | ForEach-Object { $_ })
+    }
+    if (-not $isFault) { return }
+    $trial.Step = $Name
+    $kind, $first, $second = $trial.Fault -split ' '
+    switch ($kind) {
+        'fail' { throw 'injected failure' }
+        # Like Ctrl-C, this skips catch blocks and runs finally blocks.
+        'interrupt' { exit 130 }
+        'answer' { $global:StandIn.Answers = @($first) + $global:StandIn.Answers }
+        # What the move itself overwrites is not the script's doing.
+        'move' { Move-TestGroup $first $second; $trial.Data = Get-Data }
+    }
+}
+
+function Invoke-Action([string] $Action, [string] $Folder) {
+    if ($Action -eq 'return') { return $start.groups | ForEach-Object { Move-TestGroup $_.name $_.owner } }
+    $global:StandIn.Answers = @('yes') * 12
+    $global:StandIn.Hook, $global:Trial.Data, $global:LASTEXITCODE = $hook, (Get-Data), 0
     $lines = [Collections.Generic.List[string]]::new()
-    $status = 0
-    try { & $Path -Apply 6>&1 | ForEach-Object { $lines.Add("$_") } } catch { $status = 1; $lines.Add("$_") }
+    try {
+        & (Join-Path $Folder 'repair.ps1') -Apply -Back:($Action -eq 'undo') 6>&1 | ForEach-Object { $lines.Add("$_") }
+        $status = $global:LASTEXITCODE
+    } catch { $status = 1; $lines.Add("$_") }
     $global:StandIn.Hook = $null
+    Start-Sleep
+    foreach ($line in $lines) {
+        if ($line -match 'exported .* to (?<file>.*\.reg)$') { $global:Trial.Files += [IO.File]::ReadAllText($Matches.file) }
+    }
     $state = Get-StandInState
-    $state.status, $state.output, $state.errors = $status, ($lines -join "`n"), ''
+    $state.action, $state.status, $state.output, $state.errors = $Action, $status, ($lines -join "`n"), ''
+    $state.before, $state.after = $global:Trial.Data, (Get-Data)
+    $state.backups = "$($global:Trial.Files) $($global:Trial.Database)"
     $state
 }
 
-function Invoke-Scenario([int] $At) {
+# Also returns the steps of the run, if there is no fault.
+function Invoke-Scenario([string] $Fault, [int] $At, [string] $Sequence) {
     New-StandIn $start
-    $folder = [IO.Directory]::CreateDirectory((Join-Path $env:TEMP "$Fault-$At")).FullName
-    $path = Join-Path $folder 'repair.ps1'
-    [IO.File]::WriteAllText($path, $Script)
-    if ($Undo) {
-        $null = Invoke-Script $path $origin
-        $path = Join-Path $folder 'way-back.ps1'
-    }
-    $global:Trial = @{ Fault = $Fault; Before = $At; Step = ''; To = $Others[0] }
-    $global:StandIn.Hook = {
-        param($Name)
-        if ($global:Trial.Before-- -ne 0) { return }
-        $global:Trial.Step = $Name
-        if ($global:Trial.Fault -eq 'move') { Move-TestGroup $global:Trial.To }
-        if ($global:Trial.Fault -eq 'fail') { throw 'injected failure' }
-    }
-    $first = Invoke-Script $path $origin
+    $null = & ([scriptblock]::Create($Setup))
+    $folder = [IO.Directory]::CreateDirectory((Join-Path $env:TEMP ([guid]::NewGuid()))).FullName
+    [IO.File]::WriteAllText((Join-Path $folder 'repair.ps1'), $Script)
+    $global:Trial = @{ Fault = $Fault; Countdown = $At; Armed = $false; Step = ''; Later = @(); Files = @(); Database = @() }
+    $null = $Before | Where-Object { $_ } | ForEach-Object { Invoke-Action $_ $folder }
+    $global:Trial.Armed = $true
+    $runs = @(Invoke-Action $Faulty $folder)
+    $global:Trial.Armed = $false
     if (-not $global:Trial.Step) { return }
-    $reruns = @{}
-    if ($Fault -eq 'fail') { Move-TestGroup $Others[0] }
-    $nodes = if ($Undo) { $origin } else { $Others + $origin }
-    foreach ($node in $nodes) { $reruns[$node] = Invoke-Script $path $node }
-    Move-TestGroup $origin
-    @{ step = $global:Trial.Step; first = $first; reruns = $reruns; last = Invoke-Script $path $origin }
+    $runs += @(-split $Sequence | ForEach-Object { Invoke-Action $_ $folder })
+    @{ fault = $Fault; step = $global:Trial.Step; at = $At; later = $global:Trial.Later; runs = $runs }
 }
 
-$scenarios = for ($at = 0; ($scenario = Invoke-Scenario $at); $at++) { $scenario }
+$steps = for ($at = 0; ($probe = Invoke-Scenario 'fail' $at ''); $at++) { $probe.step }
+$scenarios = foreach ($fault in $Faults) {
+    foreach ($at in 0..($steps.Count - 1) | Where-Object { $fault -notlike 'answer*' -or $steps[$_] -eq 'Read-Host' }) {
+        foreach ($sequence in $Afterwards) { Invoke-Scenario $fault $at $sequence }
+    }
+}
 [Console]::WriteLine((ConvertTo-Json -InputObject @($scenarios) -Depth 12 -Compress))
 $global:LASTEXITCODE = 0

@@ -2,8 +2,8 @@
 
 A change made to a checkpointed key while its resource is offline is overwritten when the resource
 comes online. So the plan copies the data while nothing writes it, points the application at the
-copy, and adds a checkpoint that captures the copy. The script from `--format powershell` makes the
-same changes, after checks and backups.
+copy, and adds a checkpoint that captures the copy. The script from `--format powershell` is
+rendered from these steps.
 
 If two colliding resources are on one node, the key holds the data of only one of them, and the
 design does not show which. The plan then asks the operator to check the data, at a point where a
@@ -13,6 +13,7 @@ correction will persist.
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
+from typing import Final
 
 from clusckpt.core.names import SEPARATOR, Folded, fold, join_path, parse_path
 from clusckpt.core.state import CheckpointKind
@@ -26,6 +27,10 @@ from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.register import RuleID
+
+BACKUP: Final = (
+    "Back up the cluster database and its checkpoints, for example with a system state backup."
+)
 
 ScopedStep = tuple[Hashable, PlanStep]
 """A step and its scope, which selects the conflicts whose replay includes it (see `scopes`)."""
@@ -134,7 +139,7 @@ class Renames:
 def renaming_plan(
     index: DesignIndex, renamed: Sequence[RenamedRoot], conflicts: Iterable[Conflict]
 ) -> Iterator[ScopedStep]:
-    """Yield the steps that give checkpoints new names, resource by resource."""
+    """Yield the steps that give checkpoints new names, group by group."""
     doubtful = _doubtful_data(index, Renames(index, renamed), conflicts)
     changes: dict[str, list[RenamedRoot]] = {}
     for change in renamed:
@@ -143,9 +148,17 @@ def renaming_plan(
     for data in doubtful:
         if data.renamed:
             copies.setdefault(data.entry.resource, []).append(data)
-    yield from _backup(doubtful)
-    for resource, own in changes.items():
-        yield from _rename(index, resource, own, copies.get(resource, ()))
+    groups: dict[Folded, list[str]] = {}
+    for resource in changes:
+        groups.setdefault(fold(index.resources[fold(resource)].group), []).append(resource)
+    yield from _backup(doubtful, renamed)
+    for resources in groups.values():
+        # A dependent with a rename of its own must not start with its old checkpoint.
+        yield from map(_stop, resources)
+        for resource in resources:
+            yield from _rename(index, resource, changes[resource], copies.get(resource, ()))
+        for resource in resources:
+            yield from _start(index, resource)
     yield from _online_checks([data for data in doubtful if not data.renamed])
 
 
@@ -162,25 +175,34 @@ def _doubtful_data(
     return list(by_scope.values())
 
 
-def _backup(doubtful: Sequence[ResourceData]) -> Iterator[ScopedStep]:
+def _backup(
+    doubtful: Sequence[ResourceData], renamed: Iterable[RenamedRoot] = ()
+) -> Iterator[ScopedStep]:
+    """Yield the backup step, if good data may exist only where no export reaches it."""
     if doubtful:
         reason = (
             "If two of the resources are on the same node, the stored copy may be the only copy "
             "of one resource's data. Taking that resource offline or moving it overwrites the "
             "stored copy with the other's data."
         )
-        manual = (
-            "Back up the cluster database and its checkpoints, for example with a system state "
-            "backup."
-        )
-        yield (
-            "all",
-            PlanStep(events.BackupClusterDatabase("backup"), reason, RuleID.IN_BACKUP, manual),
-        )
+    elif any(change.kind is CheckpointKind.CRYPTO for change in renamed):
+        reason = "The script cannot export a key container, and the repair removes its stored copy."
+    else:
+        return
+    yield "all", PlanStep(events.BackupClusterDatabase("backup"), reason, RuleID.IN_BACKUP, BACKUP)
 
 
 def _scope_of(data: ResourceData) -> Hashable:
     return "data", data.entry.resource, data.entry.root, data.key.root
+
+
+def _stop(resource: str) -> ScopedStep:
+    reason = (
+        "Take the resource and its dependents offline, so that its last changes are captured and "
+        "it stops writing to the key."
+    )
+    stop = events.OfflineClusterResource(resource)
+    return ("resource", resource), PlanStep(stop, reason, RuleID.KB_SAVE_AT_OFFLINE)
 
 
 def _rename(
@@ -189,15 +211,6 @@ def _rename(
     changes: Sequence[RenamedRoot],
     doubtful: Sequence[ResourceData],
 ) -> Iterator[ScopedStep]:
-    resource_scope = "resource", resource
-    reason = (
-        "Take the resource and its dependents offline, so that its last changes are captured and "
-        "it stops writing to the key."
-    )
-    yield (
-        resource_scope,
-        PlanStep(events.OfflineClusterResource(resource), reason, RuleID.KB_SAVE_AT_OFFLINE),
-    )
     scoped = [(("root", resource, index.root_of(change)), change) for change in changes]
     for data in doubtful:
         if data.is_container:
@@ -216,6 +229,10 @@ def _rename(
     yield from dict.fromkeys(
         (scope, step) for scope, change in scoped for step in _new_checkpoint(index, change)
     )
+
+
+def _start(index: DesignIndex, resource: str) -> Iterator[ScopedStep]:
+    resource_scope = "resource", resource
     reason = (
         "Bring the resource online, then its dependents. It finds its data under the new name on "
         "every node."

@@ -28,7 +28,7 @@ from clusckpt.design.repairs.changes import (
     too_few_nodes,
 )
 from clusckpt.design.repairs.new_names import CannotRename, NameAllocator, renames
-from clusckpt.design.repairs.planning import DesignIndex, narrowing_plan, renaming_plan
+from clusckpt.design.repairs.planning import BACKUP, DesignIndex, narrowing_plan, renaming_plan
 from clusckpt.design.repairs.verification import violation
 from clusckpt_spec.formats.cluster import Cluster
 
@@ -242,6 +242,10 @@ def _check_repaired(cluster: Cluster, causes: Iterable[Cause], repairs: Iterable
             raise ModelBug(message)
 
 
+BACKUP_FIRST: Final = (
+    "First back up the cluster database: the only good data may be in a stored copy or a container."
+)
+
 _MANUAL_WORK: Final = {
     CheckpointKind.REGISTRY: (
         "You must configure {} to use the new names. If there is no setting for that, this repair "
@@ -257,6 +261,8 @@ _MANUAL_WORK: Final = {
 
 def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
     """Yield sentences that describe the impact of a repair, for planning the maintenance."""
+    if any(step.manual == BACKUP for step in repair.plan):
+        yield BACKUP_FIRST
     offline = {fold(change.resource): change.resource for change in repair.renamed}
     if offline:
         yield _describe_downtime(cluster, offline)

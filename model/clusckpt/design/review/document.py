@@ -10,6 +10,7 @@ from clusckpt.design.plans import render
 from clusckpt.design.repairs import RenamedRoot, Repair
 from clusckpt.design.repairs.alternatives import ACCEPTANCE
 from clusckpt.design.repairs.repair import costs
+from clusckpt.design.repairs.script_steps import script_step
 from clusckpt.design.review.descriptions import event_text, loss_condition, natural_key
 from clusckpt.design.review.findings import Finding, FoundAdvice
 from clusckpt.design.review.inputs import ReviewInput
@@ -175,7 +176,10 @@ def _repair(repair: Repair, finding: Finding, review: Review) -> written.Repair:
     return written.Repair(
         tuple(map(_new_name, renamed)),
         tuple(written.NewOwners(n.resource, n.group, n.before, n.after) for n in repair.narrowed),
-        tuple(written.Command(render(step), step.reason, step.rule or "") for step in repair.plan),
+        tuple(
+            written.Command(render(step), step.reason, step.rule or "", script_step(step))
+            for step in repair.plan
+        ),
         repair.refusal,
         repair.fewest and not repair.refusal,
         tuple(costs(review.given.cluster, repair)),

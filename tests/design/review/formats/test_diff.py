@@ -12,6 +12,7 @@ from typer.testing import CliRunner
 from clusckpt.cli.app import app
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.repairs import RepairStrategy, repair_design, repaired_cluster
+from clusckpt.design.repairs.repair import BACKUP_FIRST
 from clusckpt.files.cluster_file import dump_cluster, load_cluster
 from clusckpt_spec.formats.cluster import Cluster
 from tests.designs import clusters
@@ -55,7 +56,9 @@ resources:
         registry_checkpoints: [{key: Software\Microsoft\MSMQ}]
 """
 
-CHANGED = r"""--- design.yaml
+CHANGED = (
+    f"# {BACKUP_FIRST}\n"
+    r"""--- design.yaml
 +++ design.yaml
 @@ -20,8 +20,8 @@
          group: GB
@@ -69,6 +72,7 @@ CHANGED = r"""--- design.yaml
 -    -   {name: C, group: GC, possible_owners: [N1, N2], crypto_checkpoints: ['1\P\K']}
 +    -   {name: C, group: GC, possible_owners: [N1, N2], crypto_checkpoints: ['1\P\K (C)']}
 """
+)
 
 EXPORT = r"""{
   "Nodes": [{"Cluster": "C", "Name": "N1"}, {"Cluster": "C", "Name": "N2"}],

@@ -9,6 +9,7 @@ from tree_sitter import Node
 
 from clusckpt.design.review import document_of, read_design, review_design
 from clusckpt.design.review.formats.powershell import powershell
+from tests.commands import run
 from tests.design.review.formats.designs import Reviewed, hostile, resource, reviewed, sql_server
 from tests.pages.traces import HOSTILE
 from tests.powershell.check import PARSER, faults, nodes_in, text_of
@@ -26,33 +27,13 @@ CHANGING = {
     "reg.exe",
 }
 
-BILLING = r"""    @{
-        Group = 'Billing [2]'
-        Node = 'NODE4'
-        Findings = '8501a22e91cb'
-        Resources = @(
-            @{
-                Name = 'Billing service [2]'
-                Owners = @('NODE3', 'NODE4')
-                Keep = @()
-                Checkpoints = @('Software\Contoso\Bob''s $Billing', '1\Microsoft Strong Cryptographic Provider\Billing')
-            }
-        )
-        Changes = @(
-            @{
-                Resource = 'Billing service [2]'
-                Kind = 'registry'
-                Listed = 'Software\Contoso\Bob''s $Billing'
-                From = 'Software\Contoso\Bob''s $Billing'
-                To = 'Software\Contoso\Bob''s $Billing (Billing service [2])'
-                Twin = ''
-            }
-        )
-        Nodes = @()
-        Apart = @()
+BILLING = r"""
+            Stop-Member 'Billing service [2]'
+            Copy-Key 'Software\Contoso\Bob''s $Billing' 'Software\Contoso\Bob''s $Billing (Billing service [2])'
 """  # noqa: E501 - as it is written
 
 COSTS = r"""# 8501a22e91cb: Billing service [1], Billing service [2] share Software\Contoso\Bob's $Billing
+# - First back up the cluster database: the only good data may be in a stored copy or a container.
 # - Offline during the repair: Billing service [2], and as a result Billing queue reader and Billing
 #   web.
 # - You must configure the application of Billing service [2] to use the new names. If there is no
@@ -119,9 +100,7 @@ def test_nothing_is_changed_unasked() -> None:
     assert commands(source) >= CHANGING
     assert unasked(source) & CHANGING == set()
     assert unasked(source) > {"Get-Difference", "Invoke-Repair", "Step", "Write-Host"}
-    assert unasked(source.replace("Step 'bring the resources back online'", "&")) >= {
-        "Start-ClusterResource"
-    }
+    assert unasked(source.replace('Step "bring ', '& "bring ')) >= {"Start-ClusterResource"}
 
 
 def test_cmdlets_take_what_they_are_given() -> None:
@@ -129,7 +108,7 @@ def test_cmdlets_take_what_they_are_given() -> None:
     source = script(production())
 
     assert faults(source) == []
-    assert faults(source.replace("-CheckpointName $told -Force", "-CheckpointName $told")) != []
+    assert faults(source.replace("$pattern -Force", "$pattern")) != []
 
 
 def test_data_of_a_group() -> None:
@@ -137,7 +116,7 @@ def test_data_of_a_group() -> None:
     source = script(production())
 
     assert BILLING in source
-    assert source.endswith(")\n\nInvoke-Repair $Plans\n")
+    assert source.endswith(" else { Invoke-Repair $Plans $Unrepaired }\n")
 
 
 def test_what_it_costs() -> None:
@@ -147,15 +126,57 @@ def test_what_it_costs() -> None:
     assert COSTS in source
 
 
+def test_the_steps_are_those_of_the_verified_plan() -> None:
+    """Without a step in the review's document, the script does not have it."""
+    of = production()
+    finding = of.document.findings[0]
+    kept = tuple(step for step in finding.repair.commands if "Remove-" not in step.text)
+    shorter = replace(finding, repair=replace(finding.repair, commands=kept))
+    full, short = (
+        powershell(replace(of.document, findings=(each,)), of.cluster).partition("\n$Undo =")[0]
+        for each in (finding, shorter)
+    )
+
+    (missing,) = set(full.splitlines()) - set(short.splitlines())
+    assert missing.split()[0] == "Remove-Checkpoint"
+
+
+@pytest.mark.parametrize(
+    "form", ["text", "json", "html", "markdown", "sarif", "diff", "powershell"]
+)
+@pytest.mark.parametrize(
+    "shared", ["registry_checkpoints: [{key: Software\\X}]", "crypto_checkpoints: [1\\P\\K]"]
+)
+def test_every_format_with_a_repair_shows_the_backup(
+    tmp_path: Path, form: str, shared: str
+) -> None:
+    """A container always needs it, and a key does if both resources are on one node."""
+    for owner in ("N1", "N2"):
+        path = tmp_path / "design.yaml"
+        path.write_text(
+            "format: clusckpt-cluster/1\nnodes: [N1, N2]\n"
+            f"groups: [{{name: A, owner: N1}}, {{name: B, owner: {owner}}}]\nresources:\n"
+            + "".join(
+                f"- {{name: {name}, group: {name}, possible_owners: [N1, N2], {shared}}}\n"
+                for name in "AB"
+            ),
+            "utf-8",
+        )
+        output = run("review", path, "--format", form).stdout
+
+        is_needed = owner == "N1" or "crypto" in shared
+        assert ("First back up the cluster database" in output) is is_needed
+
+
 def test_one_plan_for_a_group() -> None:
     """A group goes offline once for all of its findings, and has its nodes to move to."""
     shared = [resource(name, "N1", rf"Software\{name}") for name in "AB"]
     both = resource("C", "N1", r"Software\A", r"Software\B")
-    source = script(reviewed(*shared, both))
+    source = script(reviewed(*shared, both)).partition("\n$Undo =")[0]
 
     assert source.count("Group = 'N1/C'") == 1
     assert source.count("Resource = 'C'") == 2
-    assert "Findings = '" in source
+    assert source.count("Stop-Member 'C'") == 1
     assert "Group = 'N1/A'" not in source
 
 
@@ -183,7 +204,7 @@ def test_hostile_names_are_not_obeyed(name: str) -> None:
 
 def test_names_that_a_script_cannot_have() -> None:
     """What nobody could read, or reg.exe would lose, is left to a person."""
-    told = "# Repair N1/B manually: a name contains an unprintable character or a double quote."
+    told = "N1/B: repair it manually, because a name has an unprintable character"
 
     for key, found in ((r'Software\"X"', True), (r"Software\“X”", False)):
         source = script(reviewed(resource("A", "N1", key), resource("B", "N1", key)))
@@ -197,7 +218,8 @@ def test_what_it_does_not_repair() -> None:
 
     assert "# - This script does not repair it: SOFTWARE\\Microsoft\\SQL Server Crypto" in source
     assert "# - Anti-affinity: give SQL Server (A) and SQL Server (B) a common name in" in source
-    assert "$Plans" not in source.rpartition("#endregion")[2]
+    assert "$Plans = @()" in source
+    assert "$Unrepaired = @('finding " in source
 
 
 def test_without_findings() -> None:

@@ -140,7 +140,7 @@ def test_other_places_are_linked() -> None:
     (result,) = run(reviewed(*(resource(one, "N1", r"Software\X") for one in names)))["results"]
     text = result["message"]["text"]
 
-    assert text.startswith(r"A] (1), B share Software\X: this design can lose data now. Repair: ")
+    assert text.startswith(r"A] (1), B share Software\X: this design can lose data now. First ")
     assert text.endswith(" See also [1](1).")
     assert [(one["id"], one["message"]["text"]) for one in result["relatedLocations"]] == [
         (1, r"B checkpoints Software\X")

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from clusckpt.core.names import fold
+from clusckpt.design.repairs.repair import BACKUP_FIRST
 from clusckpt.design.review.formats.summary import open_findings
 from clusckpt.files.documents import is_json
 from clusckpt.files.json_text import json_tokens
@@ -61,7 +62,10 @@ def diff(review: ReviewDocument, files: Sequence[str]) -> str:
     after = before.removeprefix(mark)
     for edit in sorted(_edits(after, files[0], repairs), reverse=True):
         after = after[: edit.start] + edit.text + after[edit.end :]
-    return _unified(before, mark + after, files[0]) or _conversion_help(files)
+    if not (patch := _unified(before, mark + after, files[0])):
+        return _conversion_help(files)
+    # `patch` and `git apply` ignore text before the first header.
+    return f"# {BACKUP_FIRST}\n" * any(BACKUP_FIRST in repair.costs for repair in repairs) + patch
 
 
 def _conversion_help(files: Iterable[str]) -> str:

@@ -16,6 +16,7 @@ from typing import Any, Final
 from urllib.parse import quote
 
 from clusckpt.core.names import fold
+from clusckpt.design.repairs.repair import BACKUP_FIRST
 from clusckpt.design.review.descriptions import (
     MAX_NAMES,
     SEVERITY_TEXT,
@@ -339,6 +340,7 @@ def _repair(finding: Finding) -> Iterator[str]:
             for change in finding.repair.owners
         ]
         shown = visible_items(changes, MAX_NAMES)
+        yield from (cost for cost in finding.repair.costs if cost == BACKUP_FIRST)
         yield from shown
         if len(shown) < len(changes):
             yield f"The repair has {counted(len(changes) - len(shown), 'more change')}."

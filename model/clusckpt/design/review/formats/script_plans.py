@@ -1,0 +1,231 @@
+"""Collect the steps of the verified repair plans by group, as the data of the repair script.
+
+Each group goes offline once, so the steps of its findings are merged phase by phase. Findings have
+no key in common, so the steps of each keep the order in which they were verified.
+"""
+
+import hashlib
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import groupby
+from typing import Final
+
+from clusckpt.core.names import SEPARATOR, Folded, fold, join_path, parse_path
+from clusckpt.core.registry import in_32bit_view
+from clusckpt.core.state import CheckpointKind
+from clusckpt.design.collisions.hosts import hosts_of_groups
+from clusckpt.design.plans import physical_key
+from clusckpt.design.repairs import NarrowedOwners, RenamedRoot
+from clusckpt.design.repairs.changes import changed_cluster
+from clusckpt.design.repairs.planning import DesignIndex, renaming_plan
+from clusckpt.design.repairs.script_steps import script_step
+from clusckpt_spec.formats.cluster import Cluster, Group, Resource
+from clusckpt_spec.formats.review import Finding
+
+
+@dataclass(frozen=True, slots=True)
+class Calls:
+    """A script block. Each call is a function of the script, and its arguments."""
+
+    calls: Sequence[tuple[str, Sequence["Data"]]]
+
+
+Data = str | Calls | Sequence["Data"] | Mapping[str, "Data"]
+"""A PowerShell string, script block, array or hashtable."""
+
+Step = tuple[str, ...]
+
+_PHASES: Final = {"backup": 0, "export": 1, "stop": 2, "start": 4, "move": 5, "owners": 6}
+_WHILE_OFFLINE: Final = 3
+_UNDO_BACKUP: Final = "The undo restores a key collision, which can overwrite a stored copy."
+
+
+@dataclass(slots=True)
+class _Work:
+    """What the repairs of all findings do to one group."""
+
+    findings: list[str] = field(default_factory=list)
+    renamed: list[RenamedRoot] = field(default_factory=list)
+    narrowed: list[NarrowedOwners] = field(default_factory=list)
+    steps: list[Step] = field(default_factory=list)
+    checks: list[str] = field(default_factory=list)
+
+
+class ScriptPlans:
+    """The plans of a review's repairs, and those that undo them."""
+
+    def __init__(self, findings: Iterable[Finding], cluster: Cluster) -> None:
+        """Assign each change and each step to its group."""
+        self._cluster, self._index = cluster, DesignIndex(cluster)
+        self._groups = {fold(group.name): group for group in cluster.groups}
+        self._work: dict[Folded, _Work] = {}
+        for finding in findings:
+            self._add(finding)
+        renamed = [change for work in self._work.values() for change in work.renamed]
+        narrowed = [change for work in self._work.values() for change in work.narrowed]
+        repaired = changed_cluster(cluster, renamed, narrowed)
+        self._repaired, self._hosts = DesignIndex(repaired), hosts_of_groups(repaired)
+
+    def _work_of(self, resource: str) -> _Work:
+        group = fold(self._index.resources[fold(resource)].group)
+        return self._work.setdefault(group, _Work())
+
+    def _add(self, finding: Finding) -> None:
+        if (repair := finding.repair) is None:
+            return
+        steps = [command.step for command in repair.commands if command.step]
+        checks: list[str] = []
+        while steps and steps[-1][0] == "manual":
+            checks.insert(0, steps.pop()[2])
+        first = [step for step in steps if step[0] in {"backup", "export"}]
+        work = _Work()
+        for step in steps[len(first) :]:
+            # A manual step belongs to the group of the step before it.
+            if step[0] == "move":
+                work = self._work.setdefault(fold(step[1]), _Work())
+            elif step[1]:
+                work = self._work_of(step[1])
+            if finding.fingerprint not in work.findings:
+                work.findings.append(finding.fingerprint)
+                work.steps += first
+                work.checks += checks
+            work.steps.append(step)
+        for name in repair.names:
+            kind = CheckpointKind(name.kind)
+            renamed = RenamedRoot(name.resource, name.before, name.after, name.view, kind)
+            self._work_of(name.resource).renamed.append(renamed)
+        for owners in repair.owners:
+            narrowed = NarrowedOwners(owners.resource, owners.group, owners.before, owners.after)
+            self._work_of(owners.resource).narrowed.append(narrowed)
+
+    def plans(self, *, undo: bool = False) -> Iterator[Mapping[str, Data]]:
+        """Yield the data for each group, in the order in which the plans first change them."""
+        for name, work in self._work.items():
+            yield self._plan(self._groups[name], work, undo=undo)
+
+    def aliases(self) -> Iterator[Mapping[str, Data]]:
+        """Yield each checkpoint whose listed name is not its physical key."""
+        for resource in self._cluster.resources if self._work else ():
+            for entry in resource.registry_checkpoints:
+                key = physical_key(entry.key, entry.view, self._cluster.platform)
+                if fold(key) != fold(entry.key):
+                    yield {"Resource": resource.name, "Listed": entry.key, "Key": key}
+
+    def _plan(self, group: Group, work: _Work, *, undo: bool) -> Mapping[str, Data]:
+        keep = {
+            change.resource: change.before if undo else change.after for change in work.narrowed
+        }
+        names = dict.fromkeys([*(change.resource for change in work.renamed), *keep])
+        hosts = self._hosts[fold(group.name)].at_least if keep and not undo else frozenset()
+        nodes = [node for node in self._cluster.nodes if fold(node) in hosts]
+        steps = self._undo_steps(work, keep) if undo else _with_move(work.steps, nodes)
+        identity = repr((group.name, work.renamed, work.narrowed)).encode()
+        return {
+            "Group": group.name,
+            "Node": group.owner or "",
+            "Findings": ", ".join(work.findings),
+            "Id": hashlib.sha256(identity).hexdigest()[:12],
+            "Resources": [
+                _resource(self._index.resources[fold(name)], keep.get(name, ())) for name in names
+            ],
+            "Renames": [self._rename(change, undo=undo) for change in work.renamed],
+            "Nodes": nodes,
+            "Steps": Calls([*_calls(steps)]),
+            "Checks": [] if undo else work.checks,
+        }
+
+    def _keys(self, change: RenamedRoot) -> tuple[str, str]:
+        if change.kind is CheckpointKind.CRYPTO:
+            return change.before, change.after
+        view, platform = change.view, self._cluster.platform
+        return physical_key(change.before, view, platform), physical_key(
+            change.after, view, platform
+        )
+
+    def _undo_steps(self, work: _Work, owners: Mapping[str, Sequence[str]]) -> list[Step]:
+        """Return the plan for the opposite changes. It restores the collision by design."""
+        opposite = []
+        for change in work.renamed:
+            before, after = self._keys(change)
+            opposite.append(RenamedRoot(change.resource, after, before, kind=change.kind))
+        renames = (script_step(step) for _, step in renaming_plan(self._repaired, opposite, ()))
+        backup = [("backup", "", _UNDO_BACKUP)] if opposite else []
+        return [*backup, *renames, *(("owners", name, *nodes) for name, nodes in owners.items())]
+
+    def _rename(self, change: RenamedRoot, *, undo: bool) -> Data:
+        """Return the names in the checkpoint list (`Old`, `New`) and the keys (`From`, `To`).
+
+        If the view is unknown, `Twin` is where the key would be in the 32-bit view (A12).
+        """
+        before, after = self._keys(change)
+        listed, twin = change.before, ""
+        if change.kind is CheckpointKind.CRYPTO:
+            listed, before, after = map(_without_type, (listed, before, after))
+        elif "view" in self._index.resources[fold(change.resource)].not_known:
+            twin = join_path(in_32bit_view(parse_path(before)))
+        old, new = ([after], [*dict.fromkeys((before, listed))]) if undo else ([listed], [after])
+        return {
+            "Resource": change.resource,
+            "Old": old,
+            "New": new,
+            "From": after if undo else before,
+            "To": new[0],
+            "Twin": "" if twin == before else twin,
+        }
+
+
+def _with_move(steps: Sequence[Step], nodes: Sequence[str]) -> list[Step]:
+    """Let the group move from anywhere to any node that it keeps, the planned one first."""
+    planned = [step[2] for step in steps if step[0] == "move" and step[2] in nodes]
+    moves = [("move", "", *dict.fromkeys([*planned, *nodes]))] if nodes else []
+    return [*(step for step in steps if step[0] != "move"), *moves]
+
+
+def _resource(resource: Resource, keep: Sequence[str]) -> Data:
+    known = "possible_owners" not in resource.not_known
+    return {
+        "Name": resource.name,
+        "Owners": (known and resource.possible_owners) or (),
+        "Keep": keep,
+        "Checkpoints": [
+            *(entry.key for entry in resource.registry_checkpoints),
+            *map(_without_type, resource.crypto_checkpoints),
+        ],
+    }
+
+
+def _without_type(container: str) -> str:
+    return SEPARATOR + container.partition(SEPARATOR)[2]
+
+
+def _calls(steps: Iterable[Step]) -> Iterator[tuple[str, Sequence[Data]]]:
+    """Yield the calls for the steps of one group. The script finds dependents on the cluster."""
+    ordered = sorted(dict.fromkeys(steps), key=lambda step: _PHASES.get(step[0], _WHILE_OFFLINE))
+    stopped = [step[1] for step in ordered if step[0] == "stop"]
+    for action, adjacent in groupby(ordered, lambda step: step[0]):
+        same = [step[1:] for step in adjacent]
+        match action:
+            case "backup":
+                yield "Confirm-Backup", same[0][1:]
+            case "manual":
+                yield "Confirm-Manual", [text for _, text in same]
+            case "start":
+                yield "Start-Member", [stopped]
+            case _:
+                yield from (_call(action, *step) for step in same)
+
+
+def _call(action: str, subject: str, *arguments: str) -> tuple[str, Sequence[Data]]:
+    kind, untyped = "".join(arguments).partition(SEPARATOR)[0], _without_type("".join(arguments))
+    calls: dict[str, tuple[str, Sequence[Data]]] = {
+        "export": ("Export-Everywhere", arguments),
+        "stop": ("Stop-Member", [subject]),
+        "copy": ("Copy-Key", arguments),
+        "add": ("Add-Checkpoint", [subject, *arguments]),
+        "remove": ("Remove-Checkpoint", [subject, *arguments]),
+        "add-container": ("Add-Checkpoint", [subject, untyped, kind]),
+        "remove-container": ("Remove-Checkpoint", [subject, untyped]),
+        "move": ("Move-Group", [arguments]),
+        "owners": ("Set-Owner", [subject, arguments]),
+    }
+    return calls[action]
