@@ -85,7 +85,7 @@ def test_another_format_of_ours(tmp_path: Path) -> None:
     """Another format of the project is refused where it is named."""
     assert refused(tmp_path / "a", '{\n"format": "clusckpt-vectors/1"}') == (
         ':2: got unexpected format "clusckpt-vectors/1" at format; allowed: "clusckpt-cluster/1"; '
-        "next: check the file name and the format version"
+        "next: check the file name and the format version; example: format: clusckpt-cluster/1"
     )
 
 

@@ -150,3 +150,21 @@ def test_reg_query_without_its_command(tmp_path):
     assert "the next failover changes settings" in text
     assert "these keys are assumed to be complete" in text
     assert "could not be read completely" not in text
+
+
+@pytest.mark.parametrize(("resource", "status"), [("Stock ", 3), ("Ledger", 0)])
+def test_a_truncated_key_is_covered_only_by_a_list_that_has_it(tmp_path, resource, status):
+    """The design lists this key for Ledger, and no key for Stock."""
+    paste = tmp_path / "paste.txt"
+    paste.write_text(f"Resource Name\n-------- ----\n{resource}   SOFTWARE\\Birch\\Le...\n")
+
+    assert run("review", BIRCH, paste).returncode == status
+
+
+def test_registry_output_that_matches_nothing_is_read_but_not_used():
+    """It is not called unreadable."""
+    output = run("review", BIRCH, DESIGNS / "reg-query-without-command.txt").stdout
+
+    assert "1 file not used" in output
+    assert "Read, but not used" in output
+    assert "Could not be read" not in output

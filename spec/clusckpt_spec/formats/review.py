@@ -278,12 +278,16 @@ class Failover(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_def
 
 
 class Unread(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A part of an input file that could not be read, with the reason."""
+    """A part of an input file that could not be read, with the reason.
+
+    If `unused` is true, the file was read, but the input has nothing to compare it with.
+    """
 
     file: str
     reason: str
     line: int | None = None
     text: str = ""
+    unused: bool = False
 
 
 class UndecidedPair(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

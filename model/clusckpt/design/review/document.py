@@ -67,7 +67,10 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         seen=tuple(seen_in_logs(review.given)),
         restores=review.given.restores,
         undecided=tuple(_undecided(pair, review) for pair in review.undecided),
-        unreadable=tuple(map(_unread, (*review.given.unreadable, *review.given.unused))),
+        unreadable=(
+            *map(_unread, review.given.unreadable),
+            *(_unread(part, unused=True) for part in review.given.unused),
+        ),
         free=review.free,
         assumptions=review.assumptions,
         not_known=review.not_known,
@@ -218,5 +221,5 @@ def _undecided(pair: Undecided, review: Review) -> written.UndecidedPair:
     return written.UndecidedPair(roots, pair.key.text, pair.reason, command)
 
 
-def _unread(part: Unreadable) -> written.Unread:
-    return written.Unread(part.path, part.reason, part.line, part.text)
+def _unread(part: Unreadable, *, unused: bool = False) -> written.Unread:
+    return written.Unread(part.path, part.reason, part.line, part.text, unused)

@@ -4,15 +4,18 @@ Missing information is never invented. A resource without a known group gets a p
 Possible owners that no file gives stay unknown, and so does any list that no file gives in full.
 """
 
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field
+from functools import cached_property
 from itertools import groupby
 
 from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.design.review.partial_objects import PartialGroup, PartialObject, PartialResource
+from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.messages import quoted
 from clusckpt.importers.facts import (
     ALL_KINDS,
@@ -41,6 +44,9 @@ WHOSE = (
 
 ListedKey = tuple[Folded, Folded]
 """A resource and one of its keys that is listed without a registry view (A12)."""
+
+_KEY_FRAGMENT = re.compile(r"(?<![\w:\\-])[\w:-]*+\\[\w\\-]*+")
+"""A part of a path, up to a space, a dot or a quote."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,10 +166,24 @@ class DesignMerger:
         known.disputes.clear()
 
     def _is_covered_elsewhere(self, unread: Unread) -> bool:
-        """Return whether other complete lists cover the checkpoints that could not be read."""
+        """Return whether other complete lists cover the checkpoints that could not be read.
+
+        A list does not cover a damaged line that contradicts it, by showing part of another key.
+        """
         resource = self.resources.get(fold(unread.resource))
         whole = self.whole | (resource.whole if resource else NO_KINDS)
-        return bool(unread.kinds) and unread.kinds <= whole
+        if not unread.kinds or not unread.kinds <= whole:
+            return False
+        listed = self._listed_text(resource) if resource else self._all_listed_text
+        fragments = (fold(without_hive(word)) for word in _KEY_FRAGMENT.findall(unread.text))
+        return all(fragment in listed for fragment in fragments)
+
+    def _listed_text(self, resource: PartialResource) -> str:
+        return fold("\n".join([*(entry.key for entry in resource.keys()), *resource.containers()]))  # noqa: SIM118 - not a dict
+
+    @cached_property
+    def _all_listed_text(self) -> str:
+        return "\n".join(map(self._listed_text, self.resources.values()))
 
     def _has_every_resource(self, facts: Facts) -> bool:
         """Return whether a file claims to list all resources and no other file names more."""

@@ -158,7 +158,8 @@ def _headline(review: ReviewDocument) -> str:
         (len(review.undecided), "pair undecided", "pairs undecided"),
         (len(not_known_names(review)), "resource not proved", "resources not proved"),
         (sum(bool(move.unknown) for move in review.failovers), "move unknown", "moves unknown"),
-        (len(review.unreadable), "part unreadable", "parts unreadable"),
+        (sum(not part.unused for part in review.unreadable), "part unreadable", "parts unreadable"),
+        (sum(part.unused for part in review.unreadable), "file not used", "files not used"),
         (len(review.free), "resource without key collision", "resources without key collision"),
     )
     nothing = "nothing is proved" if review.not_known else "nothing to review"
@@ -407,11 +408,13 @@ def _closing_sections(review: ReviewDocument) -> Iterator[RenderableType]:
         if item.accepted is not None
     )
     yield from section("Accepted", accepted)
-    unreadable = (
-        f"{part.file}{'' if part.line is None else f':{part.line}'}: {part.reason}"
-        f"{part.text and ': '}{' '.join(part.text.split())}"
-        for part in review.unreadable
-    )
-    yield from section("Could not be read", unreadable)
+    for title, unused in (("Could not be read", False), ("Read, but not used", True)):
+        parts = (
+            f"{part.file}{'' if part.line is None else f':{part.line}'}: {part.reason}"
+            f"{part.text and ': '}{' '.join(part.text.split())}"
+            for part in review.unreadable
+            if part.unused is unused
+        )
+        yield from section(title, parts)
     yield from section("Assumptions", review.assumptions)
     yield from section("Baseline", review.notes)

@@ -78,7 +78,9 @@ def test_a_repair_is_complete() -> None:
     told = " ".join(HtmlReader(html(of)).text)
 
     assert "repair give B its own key: Software\\X (B)" in told
-    assert "impact Offline during the repair: B. You must configure the application of B" in told
+    assert (
+        "container. Offline during the repair: B. You must configure the application of B" in told
+    )
     assert "Stop-ClusterResource -Name 'B'" in told
     assert "Do not type these commands on a production cluster. Generate a script" in told
 

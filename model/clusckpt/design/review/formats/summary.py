@@ -147,7 +147,8 @@ def _evidence_sentences(review: ReviewDocument) -> Iterator[str]:
         pairs = counted(len(review.undecided), "pair of resources", "pairs of resources")
         yield f"The design has too little information to decide {pairs}."
     if review.unreadable:
-        yield f"{counted(len(review.unreadable), 'part')} of the files could not be read."
+        verb = "used" if any(part.unused for part in review.unreadable) else "read"
+        yield f"{counted(len(review.unreadable), 'part')} of the files could not be {verb}."
 
 
 def _describe_finding(finding: Finding) -> str:
