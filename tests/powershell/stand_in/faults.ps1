@@ -58,13 +58,15 @@ function Invoke-Action([string] $Action, [string] $Folder) {
     if ($Action -eq 'return') { return $start.groups | ForEach-Object { Move-TestGroup $_.name $_.owner } }
     $global:StandIn.Answers = @('yes') * 12
     $global:StandIn.Hook, $global:Trial.Data, $global:LASTEXITCODE = $hook, (Get-Data), 0
+    $changes = $global:StandIn.Done.Count
     $lines = [Collections.Generic.List[string]]::new()
     try {
         & (Join-Path $Folder 'repair.ps1') -Apply -Back:($Action -eq 'undo') 6>&1 | ForEach-Object { $lines.Add("$_") }
         $status = $global:LASTEXITCODE
     } catch { $status = 1; $lines.Add("$_") }
     $global:StandIn.Hook = $null
-    Start-Sleep
+    # The watcher stores what the script's changes left in the keys of online resources.
+    if ($global:StandIn.Done.Count -ne $changes) { Start-Sleep }
     foreach ($line in $lines) {
         if ($line -match 'exported .* to (?<file>.*\.reg)$') { $global:Trial.Files += [IO.File]::ReadAllText($Matches.file) }
     }
