@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 
 from clusckpt.core.names import SEPARATOR, fold
 from clusckpt.files.messages import quoted
-from clusckpt.files.written_keys import TOP_LEVEL_KEYS
+from clusckpt.files.written_keys import TOP_LEVEL_KEYS, read_key
 
 ANY: Final = "*"
 """Ends a correction that stands for every key that starts with the text before it."""
@@ -37,6 +37,9 @@ _AROUND: Final = re.compile(
       | (?<![^\\])\.(?=\\) | (?<![^\\])[^\\]+\\\.\.(?![^\\])  # . and .. as in a file path
     """,
     re.IGNORECASE | re.VERBOSE,
+)
+_BETWEEN_KEYS: Final = re.compile(
+    r"(?<=[^\\ ])(?:[,;|] ?| and | (?=HK))(?=(?:HK\w+:?|SOFTWARE|SYSTEM)\\)", re.IGNORECASE
 )
 _BRACKETED: Final = re.compile(r"\A[(\[](.+)[)\]]\Z")
 _OPEN: Final = re.compile(
@@ -90,6 +93,8 @@ def doubt_about(key: str) -> Doubt | None:
     >>> doubt_about(r"Software\Acme"), doubt_about("A")
     (None, None)
     """
+    if len(parts := _BETWEEN_KEYS.split(key)) > 1:
+        return Doubt(("several keys in one",), tuple(read_key(part).key for part in parts))
     causes, cleaned = _cleaned(key)
     if (start := _open_part(cleaned)) is not None:
         causes.append("a wildcard or a variable")

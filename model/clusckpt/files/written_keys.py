@@ -100,6 +100,7 @@ def are_plain(entries: Iterable[RegistryCheckpoint]) -> bool:
     return (
         (rooted == len(keys) or rooted + text.count("\nSYSTEM\\") == len(keys))
         and b"!" not in shape
+        and not any(joint in text for joint in (" AND S", " HK"))
         and b"  " not in shape
         and not (("{" in text or ")" in text) and _ODD_SHAPE.search(text))
     )

@@ -101,6 +101,14 @@ def test_unambiguous_prefix_is_removed(form: str) -> None:
     assert not clusckpt.review(replace(cluster, resources=(needing,))).advice
 
 
+@pytest.mark.parametrize("joint", [", ", ";", " and ", " HKLM\\"])
+def test_two_keys_in_one_entry_do_not_pass(joint: str) -> None:
+    """Either of them may be the one that collides."""
+    both = joint.join((r"Software\Acme", r"Software\Birch"))
+
+    assert [status(key, both) for key in (r"Software\Acme", r"Software\Birch")] == [3, 3]
+
+
 def test_respelling_never_passes() -> None:
     """Single respellings, and random combinations on both keys, never give status 0."""
     chosen = random.Random(0)  # noqa: S311 - the test must be repeatable
