@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from clusckpt.cli import explain as explain_command
 from clusckpt.cli.app import app
+from clusckpt.cli.explain_questions import ask_facts
 from clusckpt.design.review.inputs import design_of
 from clusckpt.explain.answer import explain
 from clusckpt.explain.diagnosis import Incident
@@ -58,7 +58,11 @@ def run(*arguments):
         ("--online yes --then start --recreated yes", "made anew"),
         ("--online yes --then failback --recreated yes --on-list yes", "made anew"),
         ("--online yes --then failover --crashed yes --on-list yes", "not saved yet"),
-        ("--then failover --alternates yes", "bound"),
+        ("--then failover --alternates yes --key Software\\A --on-list yes", "bound"),
+        ("--online no --then reboot", "open"),
+        ("--online no --then reboot --on-list yes", "changed while stopped"),
+        ("--online yes --then reboot --on-list no", "not listed"),
+        ("--online yes --then reboot --on-list yes --crashed yes", "not saved yet"),
         ("--online yes --then other-service", "shared"),
     ],
 )
@@ -111,11 +115,8 @@ def test_the_printed_command_confirms_the_text():
 )
 def test_a_terminal_asks_even_if_the_text_is_clear(monkeypatch, capsys, typed, verdict, confirmed):
     """Answers override the text; without any, it stays unconfirmed."""
-    keyboard = io.StringIO(typed)
-    keyboard.isatty = lambda: True
-    monkeypatch.setattr("sys.stdin", keyboard)
-    monkeypatch.setattr("sys.stdout.isatty", lambda: True)
-    answer = explain(explain_command.interview(Incident(Facts(), Names(), locate(Names())), BASE))
+    monkeypatch.setattr("sys.stdin", io.StringIO(typed))
+    answer = explain(ask_facts(Incident(Facts(), Names(), locate(Names()), BASE)))
 
     assert (answer.verdict, answer.confirmed) == (verdict, confirmed)
     assert QUESTIONS["starts"].text in capsys.readouterr().err

@@ -1,11 +1,10 @@
 """`clusckpt explain`: diagnose a lost or reverted setting and show how to recover it.
 
-This module reads options and files, asks questions at a terminal and writes the report. The
-diagnosis is in `clusckpt.explain`.
+This module reads options and files and writes the report. The diagnosis is in `clusckpt.explain`.
 """
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from enum import StrEnum
 from pathlib import Path
@@ -14,26 +13,33 @@ from typing import Annotated, Any, Final
 import msgspec
 import typer
 
+from clusckpt.cli.explain_questions import (
+    ask_facts,
+    ask_names,
+    ask_placeholders,
+    at_terminal,
+    read_typed_key,
+)
 from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.cli.output import open_report, write_json
+from clusckpt.core.names import fold, lies_under
+from clusckpt.design.plans import key_path, physical_key
 from clusckpt.design.review.inputs import ReviewInput, read_design
 from clusckpt.explain.answer import Verdict
 from clusckpt.explain.answer import explain as explain_incident
-from clusckpt.explain.diagnosis import Incident, next_question
+from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.evidence import comparisons, log_messages, read_evidence, stored_copy_as_reg
-from clusckpt.explain.facts import QUESTIONS, Facts, Names, Question, Then, from_nodes
+from clusckpt.explain.facts import QUESTIONS, Facts, Names, Then, from_nodes
 from clusckpt.explain.output import format_answer
 from clusckpt.explain.topology import locate
 from clusckpt.explain.traces import incident_in_trace
 from clusckpt.files.atomic_write import write_file
-from clusckpt.files.doubtful_keys import doubt_about
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import quoted
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.source_text import contains_text
 from clusckpt.files.source_text import opened as opened_source
 from clusckpt.files.trace_file import trace_file
-from clusckpt.files.written_keys import read_key
 from clusckpt.importers.reader import describe_fault
 from clusckpt.oracle.resource_failures import WithImpliedFailures
 from clusckpt_spec.formats.trace import TRACE_FORMAT
@@ -172,8 +178,16 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         started_outside=started_outside.fact,
         alternates=alternates.fact,
     )
-    incident, inputs = read_incident(facts, names, now or (), files or ())
-    incident = interview(incident, question)
+    values = dict(map(_node_value, now or ()))
+    traces = [path for path in files or () if path.is_file() and _is_trace(path)]
+    others = [path for path in files or () if path not in traces]
+    inputs = read_design(others) if others else None
+    incident = read_incident(facts, names, values, inputs, traces)
+    if at_terminal() and not incident.observed:
+        incident = read_incident(facts, ask_names(incident), values, inputs, traces)
+        incident = ask_placeholders(ask_facts(replace(incident, text=question or "")))
+    else:
+        incident = replace(incident, text=_description(incident, question))
     if reg is not None:
         write_stored_copy(reg, incident, inputs)
     raise typer.Exit(write_answer(incident, inputs, form, output))
@@ -185,31 +199,24 @@ def parse_key_option(text: str) -> str:
     Raises:
         typer.BadParameter: It is not a valid key under that hive.
     """
-    if not text.strip("\\"):
-        return ""
-    read = read_key(text.rstrip("\\"))
-    if read.fault:
-        read = read_key(text.strip("\\"))
+    read = read_typed_key(text)
     if read.fault:
         raise typer.BadParameter(describe_fault(read.fault), param_hint="--key")
-    if doubt := doubt_about(read.key):
-        typer.echo(f"warning: --key {quoted(read.key)} {doubt.description}", err=True)
     return read.key
 
 
 def read_incident(
-    facts: Facts, names: Names, now: Sequence[str], files: Sequence[Path]
-) -> tuple[Incident, ReviewInput | None]:
+    facts: Facts,
+    names: Names,
+    values: Mapping[str, str],
+    inputs: ReviewInput | None,
+    traces: Sequence[Path],
+) -> Incident:
     """Combine the options with the files; options take precedence.
 
     Raises:
-        UnusableInput: a file cannot be used.
-        typer.BadParameter: a value of --now is malformed.
+        UnusableInput: a trace cannot be used.
     """
-    values = dict(map(_node_value, now))
-    traces = [path for path in files if path.is_file() and _is_trace(path)]
-    others = [path for path in files if path not in traces]
-    inputs = read_design(others) if others else None
     right = [node for node, value in values.items() if value == names.should_be]
     moved = facts.then in {Then.FAILOVER, Then.FAILBACK}
     if moved and len(right) == 1 and not (names.changed_on or names.running_on):
@@ -218,11 +225,19 @@ def read_incident(
     owners = {group.name: group.owner for group in inputs.cluster.groups} if inputs else {}
     facts = facts.over(from_nodes(facts, names, values, owners.get(topology.group) or ""))
     for trace in map(trace_file, traces):
-        if traced := incident_in_trace(trace.header, WithImpliedFailures(trace.lines)):
+        traced = incident_in_trace(trace.header, WithImpliedFailures(trace.lines))
+        if traced and _is_about(traced.names, names):
             # If the options contradict the trace, its final observation does not apply.
             observed = traced.observed if facts.agrees_with(traced.facts) else None
-            return replace(traced, facts=facts.over(traced.facts), observed=observed), inputs
-    return Incident(facts.over(evidence), names, topology), inputs
+            return replace(traced, facts=facts.over(traced.facts), observed=observed)
+    return Incident(facts.over(evidence), names, topology)
+
+
+def _is_about(lost: Names, asked: Names) -> bool:
+    """Return whether the setting that a trace loses can be the one that the options name."""
+    keys = (asked.key, physical_key(asked.key, "32")) if asked.key else (lost.key,)
+    in_key = any(lies_under(key_path(key), key_path(lost.key)) for key in keys)
+    return in_key and fold(asked.setting or lost.setting) == fold(lost.setting)
 
 
 def _node_value(written: str) -> tuple[str, str]:
@@ -239,42 +254,21 @@ def _is_trace(path: Path) -> bool:
     return contains_text(head, TRACE_FORMAT)
 
 
-def interview(incident: Incident, text: str | None) -> Incident:
-    """Add the free text and, at a terminal, the answers to the closed questions.
+def _description(incident: Incident, text: str | None) -> str:
+    """Return the free text. If nothing else describes a loss, read it from standard input.
 
     Raises:
-        typer.BadParameter: No incident is described, and there is no terminal to ask at.
+        typer.BadParameter: No incident is described.
     """
-    at_terminal = sys.stdin.isatty() and sys.stdout.isatty()
-    if text is None and not incident.facts.lost and not at_terminal:
+    if text is None and not incident.facts.lost:
         text = "" if sys.stdin.isatty() else sys.stdin.read()
         if not text.strip():
             message = (
                 "no lost setting is described; pass a description in quotes, --then with other "
-                "options, or --file with a trace that loses a setting"
+                "options, or --file with a trace that loses this setting"
             )
             raise typer.BadParameter(message, param_hint="QUESTION")
-    incident = replace(incident, text=text or "")
-    asked: list[Question] = []
-    while at_terminal and not incident.observed and (question := next_question(incident, asked)):
-        incident = replace(incident, facts=_ask(question, incident.facts))
-        asked.append(question)
-    return incident
-
-
-def _ask(question: Question, facts: Facts) -> Facts:
-    """Ask until the answer is valid or empty. Prompts go to standard error, not into the report."""
-    while True:
-        allowed = ", ".join(question.answers)
-        typer.echo(f"\n{question.text}\n  {allowed}, or Enter if you do not know", err=True)
-        typer.echo("> ", nl=False, err=True)
-        answer = sys.stdin.readline().strip().lower()
-        if answer in {"", "unknown"}:
-            return facts
-        matching = [known for known in question.answers if known.startswith(answer)]
-        if len(matching) == 1:
-            return question.answered(facts, matching[0])
-        typer.echo(f"{quoted(answer)} is not a valid answer", err=True)
+    return text or ""
 
 
 def write_stored_copy(path: Path, incident: Incident, inputs: ReviewInput | None) -> None:

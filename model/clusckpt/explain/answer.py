@@ -6,13 +6,14 @@ from enum import StrEnum
 from typing import Final
 
 from clusckpt.core.state import ClusterState
-from clusckpt.design.plans import Failure, Placeholder, PlanStep, good_copies, literal, render
+from clusckpt.design.plans import Placeholder, PlanStep, good_copies, literal, render
 from clusckpt.explain.causes import HOW_CHECKPOINTS_WORK, HYPOTHESES, Cause
 from clusckpt.explain.diagnosis import Diagnosis, Incident, diagnose, open_questions
 from clusckpt.explain.facts import QUESTIONS, Facts, Then, as_options
 from clusckpt.explain.free_text import read_report
-from clusckpt.explain.lookalikes import OTHER_WRITER, Lookalike, find_lookalike
-from clusckpt.explain.repair import export_step, find_plan
+from clusckpt.explain.lookalikes import CLUSTER_DATABASE, OTHER_WRITER, Lookalike, find_lookalike
+from clusckpt.explain.objections import is_in_cluster_database
+from clusckpt.explain.repair import NoRepair, export_step, find_plan
 from clusckpt.explain.scenarios import Setting
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt_spec.register import RuleID
@@ -54,6 +55,7 @@ class Answer:
     steps: tuple[str, ...] = ()
 
 
+_WHICH_KEY: Final = "Which registry key holds the setting? (--key)"
 _SHOW_LISTS: Final = Instruction(
     "Check which resource lists the key, or a parent key. It may be another resource in the "
     "group, such as the network name of SQL Server.",
@@ -90,13 +92,19 @@ def explain(incident: Incident) -> Answer:
             lookalike = find_lookalike(report)
     if diagnosis.other_writer:
         lookalike = lookalike or OTHER_WRITER
+    if is_in_cluster_database(incident.topology.key) and not incident.facts.listed:
+        # Only the checkpoint list can rule out that somebody checkpointed it all the same.
+        lookalike = replace(CLUSTER_DATABASE, may_be_checkpoint=incident.facts.listed is None)
     understood = tuple(_understood(incident, diagnosis.facts))
     if lookalike is not None:
         return _outside_model(lookalike, understood, confirmed=confirmed)
     answer = _open(incident, diagnosis) if diagnosis.cause is None else None
     answer = answer or _decided(incident, diagnosis, confirmed=confirmed)
     assumed = (*_inferred(incident, diagnosis.facts), *answer.assumed)
-    return replace(answer, confirmed=confirmed, understood=understood, assumed=assumed)
+    answer = replace(answer, confirmed=confirmed, understood=understood, assumed=assumed)
+    if not incident.names.key and answer.verdict is not Verdict.NOTHING_WRONG:
+        return replace(answer, question=f"{_WHICH_KEY} {answer.question}".rstrip())
+    return answer
 
 
 def _inferred(incident: Incident, facts: Facts) -> Iterator[str]:
@@ -135,6 +143,8 @@ def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
         first = (
             "No lost setting was recognized in the text. Use simple English, or pass the options."
         )
+    elif facts.listed is False and not causes:
+        first = _unlisted(incident)
     elif causes:
         first = "The facts do not establish a cause."
     else:
@@ -158,6 +168,21 @@ def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
         causes=causes,
         steps=observed.steps if observed else (),
     )
+
+
+def _unlisted(incident: Incident) -> str:
+    """Describe a loss that a missing checkpoint does not explain."""
+    topology = incident.topology
+    if topology.listed:
+        return "The files show a checkpoint for this key, which contradicts --on-list no."
+    if topology.guests:
+        return (
+            "No checkpoint of the service's group covers this key, but a start in another group "
+            f"can overwrite it: {', '.join(topology.guests)}."
+        )
+    if topology.listed is False and not incident.names.key:
+        return "The service's group has no checkpoint, so its start restores nothing."
+    return "No checkpoint covers this key, so no restore explains these facts."
 
 
 def _decided(incident: Incident, diagnosis: Diagnosis, *, confirmed: bool) -> Answer:
@@ -214,12 +239,8 @@ def _repair(
     if not states:
         return (Instruction("Later lines may change this value again. Check what it is now."),)
     plan = find_plan(cause, facts, setting, states)
-    if isinstance(plan, Failure):
-        text = (
-            f"No repair is printed, because none passed replay for every possible cause: {plan}. "
-            "Pass more options or files to narrow down the cause."
-        )
-        return (*_read_only(setting), Instruction(text))
+    if isinstance(plan, NoRepair):
+        return (*_read_only(setting), Instruction(f"No repair is printed. {plan.reason}"))
     first, *rest = map(_instruction, plan)
     checks = [] if setting.topology.listed is not None else [_SHOW_LISTS]
     if twin := setting.topology.twin:
@@ -303,6 +324,8 @@ def _steps(facts: Facts, cause: Cause, setting: Setting) -> Iterator[str]:
     found = "the new value" if facts.owner_right else "the old value"
     if cause is Cause.SHARED_KEY:
         yield "The other service starts on that node, and its stored copy replaces the key."
+    elif facts.then is Then.REBOOT:
+        yield f"After the reboot, the service starts with {found}."
     elif facts.then is not Then.NOTHING:
         yield f"The service starts on {first if facts.then is Then.START else second} with {found}."
 
@@ -313,6 +336,8 @@ def _assumed(cause: Cause, facts: Facts, setting: Setting) -> Iterator[str]:
         yield "The setting is in HKEY_LOCAL_MACHINE, on a Windows failover cluster."
     if cause is Cause.PASSIVE_NODE and facts.on_owner is None:
         yield "The service runs on the node that has the new value, and has not moved since."
+    if facts.listed and isinstance(topology.key, Placeholder) and topology.design:
+        yield "The files are about the key that holds the setting."
     if facts.listed is None:
         yield "The key of the setting is on the checkpoint list."
     for name, _ in topology.holders:

@@ -96,7 +96,10 @@ def open_questions(diagnosis: Diagnosis) -> list[Question]:
         for cause in diagnosis.possible:
             required = HYPOTHESES[cause].requires.known()
             relevant |= {field for field, value in required.items() if value or field == "listed"}
-        relevant |= {"alternates"} if facts.then in {Then.FAILOVER, Then.FAILBACK} else set()
+        if facts.then in {Then.FAILOVER, Then.FAILBACK, Then.REBOOT}:
+            relevant.add("alternates")
+    if diagnosis.cause is Cause.MACHINE_BOUND:
+        relevant.add("listed")
     return [QUESTIONS[field] for field in QUESTIONS if field in relevant - facts.known().keys()]
 
 

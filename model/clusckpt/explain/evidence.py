@@ -41,7 +41,10 @@ def read_evidence(names: Names, given: ReviewInput) -> tuple[Facts, Topology]:
         found for found in predict_restores(given.facts).compared if found.resource and found.key
     ]
     hint = exported.pop() if len(exported) == 1 else ""
-    topology = locate(names, given.cluster, compared[0].key if len(compared) == 1 else hint)
+    # The key that the files are about helps to find the cause, but never appears in a repair.
+    likely = names.key or (compared[0].key if len(compared) == 1 else hint)
+    topology = locate(replace(names, key=likely), given.cluster)
+    confirmed = locate(names, given.cluster)
     events = [
         sighting
         for file in given.facts
@@ -55,14 +58,14 @@ def read_evidence(names: Names, given: ReviewInput) -> tuple[Facts, Topology]:
         for found in compared
     )
     facts = Facts(
-        listed=True if failed or deleted else topology.listed,
+        listed=True if failed or deleted or topology.listed else confirmed.listed,
         restore_failed=failed or None,
         recreated=deleted or None,
         lost=failed or deleted or None,
         shared=bool(topology.guests) or None,
         copy_differs=differs or None,
     )
-    return facts, topology
+    return facts, confirmed
 
 
 def _concerns(event: Sighting, names: Names, topology: Topology) -> bool:

@@ -16,6 +16,8 @@ class Then(StrEnum):
     FAILBACK = "failback"
     NOTHING = "nothing"
     OTHER_SERVICE = "other-service"
+    REBOOT = "reboot"
+    """The service then started on the same node or failed over; both are modelled."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,7 +69,11 @@ class Facts:
 
 @dataclass(frozen=True, slots=True)
 class Names:
-    """What the user says things are called; empty if unknown. `key` is below HKLM."""
+    """What the user says things are called; empty if unknown. Keys are below HKLM.
+
+    `holder` is the resource that has the checkpoint, `root` is the checkpoint's key, and `guest`
+    is the group of another service that checkpoints it.
+    """
 
     setting: str = ""
     key: str = ""
@@ -75,6 +81,10 @@ class Names:
     changed_on: str = ""
     running_on: str = ""
     should_be: str | None = None
+    group: str = ""
+    holder: str = ""
+    root: str = ""
+    guest: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,13 +155,13 @@ def from_nodes(given: Facts, names: Names, now: Mapping[str, str], owner: str = 
     right = names.should_be
     if right is None and len(set(values.values())) > 1:
         right = values.get(changed or earlier or fold(owner))
-        if right is None or (given.online is False and given.then is Then.START):
+        if right is None or (given.online is False and given.then in {Then.START, Then.REBOOT}):
             return replace(facts, lost=True)
     is_right = {node: value == right for node, value in values.items()}
     if all(is_right.values()):
         return facts
     facts = replace(facts, lost=True, kept=is_right.get(changed or earlier))
-    if given.then in {Then.FAILOVER, Then.FAILBACK}:
+    if given.then in {Then.FAILOVER, Then.FAILBACK, Then.REBOOT}:
         return facts
     ran_there = given.on_owner or (given.online and given.on_owner is None)
     current = earlier or fold(owner) or (changed if ran_there else fold(""))

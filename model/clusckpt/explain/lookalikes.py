@@ -4,6 +4,7 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
+from clusckpt.design.advice.catalog import CLUSTER_DATABASE_KEY
 from clusckpt.explain.free_text import Mark, Report
 
 POLICY_REPORT: Final = 'gpresult /h "$HOME\\policies-$env:COMPUTERNAME.html"'
@@ -34,6 +35,18 @@ OTHER_WRITER: Final = Lookalike(
     avoid="Give cluster nodes an organizational unit of their own.",
     question="Does it happen at fixed intervals? Did any other resource start on that node?",
     source="irishemin.github.io (2024), Cluster service stopped by a group policy",
+)
+CLUSTER_DATABASE: Final = Lookalike(
+    happened=f"{CLUSTER_DATABASE_KEY.title}. {CLUSTER_DATABASE_KEY.reason}",
+    good="In your notes, or in a backup of the cluster database.",
+    advice=(
+        "Read the setting through the cluster. Change it with Set-ClusterParameter or the "
+        "application's own tool, because a direct registry edit is not replicated."
+    ),
+    commands=("Get-ClusterResource | Get-ClusterParameter",),
+    avoid="Never checkpoint the cluster database, and never edit it with a registry tool.",
+    question="Was the value written with a registry tool?",
+    source=CLUSTER_DATABASE_KEY.source,
 )
 _CLUSTER_SERVICE: Final = Lookalike(
     happened=(

@@ -1,12 +1,11 @@
 """Candidate repair plans, and the search for one that is verified from every possible state."""
 
 from collections.abc import Collection, Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from clusckpt.core.state import ClusterState
 from clusckpt.design.plans import (
     ExportKey,
-    Failure,
     OwnerOf,
     Placeholder,
     Plan,
@@ -17,8 +16,24 @@ from clusckpt.design.plans import (
 )
 from clusckpt.explain.causes import Cause
 from clusckpt.explain.facts import Facts
+from clusckpt.explain.lookalikes import CLUSTER_DATABASE
+from clusckpt.explain.objections import (
+    NEVER_CHECKPOINTED,
+    colliding_resource,
+    describe,
+    is_in_cluster_database,
+    warning_against,
+)
 from clusckpt.explain.scenarios import ADDED, Setting
 from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import RegistryCheckpoint
+
+
+@dataclass(frozen=True, slots=True)
+class NoRepair:
+    """Why a repair cannot be advised."""
+
+    reason: str
 
 
 def export_step(setting: Setting) -> PlanStep:
@@ -32,17 +47,77 @@ def export_step(setting: Setting) -> PlanStep:
 
 def find_plan(
     cause: Cause, facts: Facts, setting: Setting, states: Collection[ClusterState]
-) -> Plan | Failure:
-    """Return the least disruptive plan that is verified, or why the first candidate is not."""
-    goal = replace(setting.goal, survives_move=cause is not Cause.MACHINE_BOUND)
+) -> Plan | NoRepair:
+    """Return the least disruptive plan that is verified and that `review` accepts."""
+    if reason := _objection(cause, facts, setting):
+        return NoRepair(reason)
+    topology, add = setting.topology, _add(setting)
+    warning = warning_against(topology, add=topology.holders, remove=topology.holders)
+    candidates = [
+        (steps, cause is not Cause.MACHINE_BOUND)
+        for steps in _candidates(cause, facts, setting)
+        if not (warning and add[0] in steps)
+    ]
+    can_remove = len(topology.holders) == 1 and not _objection_to_removal(facts, setting)
+    if warning and warning in NEVER_CHECKPOINTED and can_remove and cause is not Cause.SHARED_KEY:
+        advice = PlanStep(
+            None,
+            "Correct the value on the other nodes too, because this key no longer follows the "
+            f"service. clusckpt review warns against adding it again: {describe(warning)}",
+        )
+        candidates.append(([*_remove(setting), *_correct(facts, setting), advice], False))
     failures = []
-    for steps in _candidates(cause, facts, setting):
+    for steps, survives_move in candidates:
         plan = (export_step(setting), *steps, *_start(facts, setting))
-        failure = verify(plan, states, [goal])
+        failure = verify(plan, states, [replace(setting.goal, survives_move=survives_move)])
         if failure is None:
             return plan
         failures.append(failure)
-    return failures[0]
+    if warning:
+        return NoRepair(
+            "None passed replay without adding the checkpoint again, which clusckpt review warns "
+            f"against: {describe(warning)}"
+        )
+    return NoRepair(
+        f"None passed replay for every possible cause: {failures[0]}. Pass more options or files "
+        "to narrow down the cause."
+    )
+
+
+def _objection(cause: Cause, facts: Facts, setting: Setting) -> str:
+    """Return why no plan for this cause can be advised, or an empty string."""
+    topology = setting.topology
+    if is_in_cluster_database(topology.key):
+        return f"{CLUSTER_DATABASE.happened} {CLUSTER_DATABASE.avoid}"
+    if {facts.listed, topology.listed} == {True, False}:
+        return (
+            f"The files show that the key is {'' if topology.listed else 'not '}on the checkpoint "
+            "list, which contradicts the other facts. Check --key, --service and --on-list, and "
+            "that the files are current."
+        )
+    if cause is Cause.MACHINE_BOUND:
+        return _objection_to_removal(facts, setting)
+    if cause is not Cause.NOT_LISTED:
+        return ""
+    if other := colliding_resource(topology):
+        return (
+            f"A new checkpoint of this key could collide with that of {other}. Give each service "
+            "its own key, and check the design with clusckpt review."
+        )
+    warning = warning_against(topology, add=[(topology.service, RegistryCheckpoint(topology.key))])
+    return f"clusckpt review warns against this checkpoint: {describe(warning)}" if warning else ""
+
+
+def _objection_to_removal(facts: Facts, setting: Setting) -> str:
+    """Return why the checkpoint cannot be removed permanently, or an empty string."""
+    topology = setting.topology
+    if isinstance(topology.key, Placeholder) or not facts.listed:
+        return (
+            "It would remove a checkpoint permanently, and nothing confirms that the setting is "
+            "under one. Pass --key, and either --on-list or the checkpoint list with --file."
+        )
+    warning = warning_against(topology, remove=topology.holders)
+    return f"Without the checkpoint, clusckpt review warns: {describe(warning)}" if warning else ""
 
 
 def _candidates(cause: Cause, facts: Facts, setting: Setting) -> Iterator[list[PlanStep]]:

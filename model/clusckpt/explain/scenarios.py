@@ -101,6 +101,7 @@ def _variants(cause: Cause, facts: Facts) -> Iterator[Facts]:
         then = None  # the start or move that was noticed may be that of the other service
     for variant, online in product(thens, (True, False)):
         wanted = variant is then or (then is None and variant is not Then.FAILBACK)
+        wanted |= then is Then.REBOOT and variant in {Then.START, Then.FAILOVER}
         if wanted and facts.online in {None, online}:
             yield replace(facts, then=variant, online=online)
 

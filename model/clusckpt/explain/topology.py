@@ -27,6 +27,7 @@ class Topology:
         listed: whether files show such a checkpoint; None if they do not tell.
         guests: the other groups that checkpoint the key.
         twin: the 32-bit path of the key, if no file shows the view of its checkpoint.
+        design: the cluster, if files describe one.
     """
 
     key: str
@@ -38,6 +39,7 @@ class Topology:
     guests: tuple[str, ...] = ()
     twin: str = ""
     platform: Platform = "x64"
+    design: Cluster | None = None
 
     @property
     def guest(self) -> str:
@@ -61,91 +63,100 @@ class Topology:
         return [member.name for member in self.members if fold(member.name) in top]
 
 
-def locate(names: Names, cluster: Cluster | None = None, hint: str = "") -> Topology:
+def locate(names: Names, cluster: Cluster | None = None) -> Topology:
     """Find the service, its group and the checkpoints that cover the setting.
 
-    Args:
-        names: what the user named.
-        cluster: the design, if files give one.
-        hint: a key that files are about; the setting is taken to be in or below it.
+    A design does not show which key holds a setting. Without `names.key`, the key and the
+    checkpoint are therefore placeholders, even if the design has only one checkpoint.
     """
-    if cluster is not None and names.key:
-        names = replace(names, key=as_listed(names.key, cluster))
-    key = names.key or hint
-    unknown = _without_design(names, hint)
     if cluster is None:
-        return unknown
+        return _without_design(names)
+    key, platform = names.key and as_listed(names.key, cluster), cluster.platform
+    unknown = replace(_without_design(replace(names, key=key)), platform=platform, design=cluster)
     found = [
-        (resource, covering)
+        (resource, entry)
         for resource in cluster.resources
         for entry in resource.registry_checkpoints
-        if (covering := _covering(resource, entry, key, cluster.platform))
+        if key and _covers(entry, key, platform)
     ]
     service = next((r for r in cluster.resources if fold(r.name) == fold(names.service)), None)
     groups = {fold(resource.group): resource.group for resource, _ in found}
     group = service.group if service else groups.get(fold(names.service), "")
     if not group and len(groups) == 1 and not names.service:
         (group,) = groups.values()
-    guests = tuple(name for folded, name in groups.items() if key and folded != fold(group))
-    if not group:
-        return replace(unknown, guests=guests if len(guests) > 1 else ())
-    members = [resource for resource in cluster.resources if fold(resource.group) == fold(group)]
+    guests = tuple(name for folded, name in groups.items() if folded != fold(group))
+    members = [r for r in cluster.resources if not group or fold(r.group) == fold(group)]
     own = [(resource, entry) for resource, entry in found if resource in members]
+    is_covered = own or any(_may_cover(member, key, platform) for member in members)
+    is_described = group or (key and not names.service)
+    if is_described and not is_covered and "resources" not in cluster.not_known:
+        unknown = replace(unknown, listed=False)
+    if not group:
+        return replace(unknown, guests=guests) if len(guests) > 1 else unknown
     base = replace(
         unknown,
         service=(service or own[0][0]).name,
         group=group,
         members=tuple(Resource(r.name, group, dependencies=r.dependencies) for r in members),
-        guests=guests,
-        platform=cluster.platform,
+        guests=guests or unknown.guests,
     )
-    if own and (key or len(own) == 1):
-        return _with_holders(base, own, names.key, is_listed=bool(key))
-    complete = "resources" not in cluster.not_known and not any(
-        "registry_checkpoints" in member.not_known for member in members
-    )
-    listed = False if names.key and complete else None
-    return replace(base, members=(*base.members, _any_holder(group)), listed=listed)
+    if own:
+        return _with_holders(base, own, key)
+    ((holder, entry),) = base.holders
+    if member := next((r for r in members if fold(r.name) == fold(holder)), None):
+        return replace(base, holders=((member.name, entry),))
+    return replace(base, members=(*base.members, Resource(holder, group)))
 
 
-def _any_holder(group: str) -> Resource:
-    return Resource(Placeholder("RESOURCE THAT LISTS THE KEY"), group)
+def listed_as(root: str, key: str) -> RegistryCheckpoint | None:
+    """Return the checkpoint with this root, in the first view in which it covers the key."""
+    entries = RegistryCheckpoint(root), RegistryCheckpoint(root, "32")
+    return next((entry for entry in entries if _covers(entry, key, "x64")), None)
 
 
-def _without_design(names: Names, hint: str) -> Topology:
+def _without_design(names: Names) -> Topology:
     """The checkpoint may belong to another resource of the group, such as the network name."""
-    key = names.key or (Placeholder(_ANY_KEY.label, hint) if hint else _ANY_KEY)
-    service, group = names.service or Placeholder("RESOURCE"), Placeholder("GROUP")
-    holder = _any_holder(group)
-    members = (holder, Resource(service, group, dependencies=(holder.name,)))
-    entry = RegistryCheckpoint(Placeholder("KEY AS IT IS LISTED", key))
-    return Topology(key, service, group, members, ((holder.name, entry),))
+    key, group = names.key or _ANY_KEY, names.group or Placeholder("GROUP")
+    service = names.service or Placeholder("RESOURCE")
+    holder = names.holder or Placeholder("RESOURCE THAT LISTS THE KEY")
+    members: tuple[Resource, ...] = (
+        Resource(holder, group),
+        Resource(service, group, dependencies=(holder,)),
+    )
+    if fold(holder) == fold(service):
+        holder, members = service, (Resource(service, group),)
+    entry = listed_as(names.root, key) if names.root else None
+    entry = entry or RegistryCheckpoint(Placeholder("KEY AS IT IS LISTED", key))
+    guests = (names.guest,) if names.guest and fold(names.guest) != fold(group) else ()
+    return Topology(key, service, group, members, ((holder, entry),), guests=guests)
 
 
-def _covering(
-    resource: Resource, entry: RegistryCheckpoint, key: str, platform: Platform
-) -> RegistryCheckpoint | None:
-    """Return the checkpoint if it covers the key, as the program or as regedit names it."""
-    if not key:
-        return entry
-    unknown = "view" in resource.not_known
-    for view in (entry.view, "32") if unknown else (entry.view,):
-        root = key_path(physical_key(entry.key, view, platform))
-        if lies_under(root, key_path(physical_key(key, view, platform))):
-            return RegistryCheckpoint(entry.key, view)
-    return None
+def _covers(entry: RegistryCheckpoint, key: str, platform: Platform) -> bool:
+    """Return whether the checkpoint covers the key, as the program or as regedit names it."""
+    root = key_path(physical_key(entry.key, entry.view, platform))
+    return lies_under(root, key_path(physical_key(key, entry.view, platform)))
+
+
+def _may_cover(resource: Resource, key: str, platform: Platform) -> bool:
+    """Return whether a checkpoint or a view that the files omit could cover the key."""
+    if not key and resource.registry_checkpoints:
+        return True
+    in_32_bit_view = (RegistryCheckpoint(e.key, "32") for e in resource.registry_checkpoints)
+    return "registry_checkpoints" in resource.not_known or (
+        "view" in resource.not_known and any(_covers(e, key, platform) for e in in_32_bit_view)
+    )
 
 
 def _with_holders(
-    base: Topology, own: list[tuple[Resource, RegistryCheckpoint]], key: str, *, is_listed: bool
+    base: Topology, own: list[tuple[Resource, RegistryCheckpoint]], key: str
 ) -> Topology:
     # If both views are listed, the path as typed is the native one.
     resource, first = min(own, key=lambda holder: holder[1].view == "32")
-    path = physical_key(key or first.key, first.view, base.platform)
+    path = physical_key(key, first.view, base.platform)
     twin = physical_key(path, "32", base.platform) if "view" in resource.not_known else path
     return replace(
         base,
-        key=path if key else Placeholder(_ANY_KEY.label, path),
+        key=path,
         holders=tuple(
             (holder.name, entry)
             for holder, entry in own
@@ -153,6 +164,6 @@ def _with_holders(
                 key_path(physical_key(entry.key, entry.view, base.platform)), key_path(path)
             )
         ),
-        listed=is_listed or None,
+        listed=True,
         twin="" if twin == path else twin,
     )
