@@ -100,7 +100,7 @@ class RunResult(FinalState, frozen=True):
     errors: str
 
 
-def prepare(
+def prepare(  # noqa: PLR0913
     folder: Path,
     script: str,
     cluster: Cluster,
@@ -110,12 +110,14 @@ def prepare(
     answers: Sequence[str] = (),
     arguments: Mapping[str, object] | None = None,
     wildcards: bool = True,
+    deserialized: bool = False,
 ) -> list[str]:
     """Set up a folder, and return the command that runs a script on the cluster's first node.
 
     `online` names the resources that start online. `wildcards` sets whether cmdlets treat names as
     wildcard patterns. The reference does not specify this for every cmdlet, so a script has to work
-    either way.
+    either way. With `deserialized`, the cmdlets return objects that cannot be piped to a cmdlet, as
+    they do through the Windows PowerShell compatibility layer of PowerShell 7.
     """
     program("pwsh")
     start = {
@@ -135,6 +137,7 @@ def prepare(
         "answers": answers,
         "arguments": arguments or {},
         "wildcards": wildcards,
+        "deserialized": deserialized,
     }
     module = folder / "FailoverClusters"
     module.mkdir()

@@ -48,14 +48,7 @@ HERE = Cluster(
 )
 """The cluster before the adapter starts."""
 
-REGISTRY: Registry = {
-    node: {
-        KEY: {"Old": 1},
-        r"Software\WOW6432Node\Acme": {"Old": 1},
-        FOREIGN: {"Kept": "yes"},
-    }
-    for node in HERE.nodes
-}
+REGISTRY: Registry = {node: {FOREIGN: {"Kept": "yes"}} for node in HERE.nodes}
 START = ResetParams(
     Cluster(
         CLUSTER_FORMAT,

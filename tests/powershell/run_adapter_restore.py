@@ -22,7 +22,8 @@ from tests.powershell.run_adapter import ADAPTER, FOREIGN, HERE, KEY, REGISTRY, 
 SCRIPT = ADAPTER.read_text(encoding="utf-8")
 SERVICE = r"System\CurrentControlSet\Services\ClusSvc"
 CLUSTER = replace(HERE, groups=(Group("Cluster Group", "N2"),))
-BEFORE = {node: {**tree, SERVICE: {"Start": 3}} for node, tree in REGISTRY.items()}
+WINDOWS = {SERVICE: {"Start": 3}, r"Software\WOW6432Node\Microsoft": {"Kept": "yes"}}
+BEFORE = {node: {**tree, **WINDOWS} for node, tree in REGISTRY.items()}
 CRASH = OnlineClusterResource("R [1]"), RegOpenKeyEx("N1", KEY), NodeCrash("N2")
 
 
@@ -51,7 +52,7 @@ def send(*events, ending=(), **arguments):
         CLUSTER,
         BEFORE,
         online=("Name",),
-        arguments={"AllowedRoots": [KEY], **arguments},
+        arguments={"AllowedRoots": [KEY], "AllowRoleFailover": True, **arguments},
         given=given.decode(),
     )
 
@@ -107,7 +108,7 @@ def test_the_quick_suite_passes_and_leaves_no_change(untouched, tmp_path, monkey
         CLUSTER,
         BEFORE,
         online=("Name",),
-        arguments={"AllowedRoots": [prefix], "Nodes": ["N2,N1"]},
+        arguments={"AllowedRoots": [prefix], "Nodes": ["N2,N1"], "AllowRoleFailover": True},
     )
     options = ["--suite", "quick", "--allow", "crashes", "--key-prefix", prefix, "--format", "json"]
 

@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 import clusckpt
 from tests.commands import run as run_command
 from tests.design.coverage.cases import SETTINGS_OF_B, SQL, cluster, resource
@@ -37,13 +39,13 @@ $global:StandIn.Resources[1].Id = '00000000-0000-0000-0000-00000000000b'
 """
 
 
-def collect(path, design=DESIGN, setup=SETUP, **arguments):
+def collect(path, design=DESIGN, setup=SETUP, registry=REGISTRY, **arguments):
     """Run the collector after `setup` has changed the mock, and return what it wrote."""
     script = SCRIPT.read_text(encoding="utf-8").replace(
         "Set-StrictMode", f"{SUBKEY_NAMES}{setup}\nSet-StrictMode"
     )
     arguments = {"Path": str(path), "CompareRegistry": True} | arguments
-    result = run(script, design, REGISTRY, arguments=arguments)
+    result = run(script, design, registry, arguments=arguments)
     assert (result.status, result.errors, result.done) == (0, "", [])
     return json.loads(path.read_bytes())
 
@@ -108,6 +110,39 @@ def test_an_unreadable_key_is_unknown(tmp_path):
 
     assert move.changes == ()
     assert move.unknown == (f"{SETTINGS_OF_B} on N2: it could not be read completely",)
+
+
+@pytest.mark.parametrize(
+    ("values", "compared", "reason"),
+    [
+        ({"N1": "1", "N2": "1"}, (r"Software\Wow6432Node\Acme",), ""),
+        ({"N1": "1", "N2": "2"}, (), "only in the 32-bit view"),
+        ({"N2": "2"}, (), "only in the 32-bit view"),
+        ({}, (), "found on no node"),
+    ],
+)
+def test_32_bit_keys_are_read(tmp_path, values, compared, reason):
+    """The view of the checkpoint is not shown, so only equal contents mean no change."""
+    path, key = tmp_path / "design.json", r"Software\WOW6432Node\Acme"
+    registry = {node: {key: {"Mode": value}} for node, value in values.items()}
+    written = collect(path, cluster(resource("App", "G", r"Software\Acme")), "", registry)
+    review = clusckpt.review(path)
+    (move,) = review.failovers
+
+    assert {n["Node"] for n in written["RegistryHashes"] if n["Keys"] == [key]} == set(values)
+    assert (move.compared, move.changes) == (compared, ())
+    assert review.status == (3 if reason else 0)
+    assert reason in "".join(move.unknown)
+    assert not any("No resource is known to need" in text for text in review.assumptions)
+
+
+def test_required_keys_as_one_string(tmp_path):
+    """`powershell.exe -File` joins a list with commas, which a key name can also contain."""
+    keys = [r"System\Acme, Inc.", r"System\Other"]
+    design = cluster(resource("App", "G"))
+    written = collect(tmp_path / "design.json", design, "", RequiredKey=",".join(keys))
+
+    assert written["RegistryHashes"][0]["Roots"] == keys
 
 
 def test_required_keys_choose_what_is_read(tmp_path):

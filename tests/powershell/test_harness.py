@@ -14,7 +14,7 @@ def syntax_errors(source: str) -> list[str]:
     return [one for one in faults(source) if one.endswith("a syntax error")]
 
 
-@pytest.mark.parametrize("name", ["cluster.ps1", "machine.ps1", "run.ps1"])
+@pytest.mark.parametrize("name", ["cluster.ps1", "deserialized.ps1", "machine.ps1", "run.ps1"])
 def test_the_stand_in_can_be_read(name: str) -> None:
     """The cluster in memory has no syntax error, and one would be found."""
     source = (HERE / name).read_text(encoding="utf-8")

@@ -131,6 +131,19 @@ def test_unknown_is_neither_a_finding_nor_a_pass(files, app, exports, reason):
     assert reason in move.unknown[0]
 
 
+@pytest.mark.parametrize("nodes", [("N1", "N2"), ("N1",)])
+@pytest.mark.parametrize(
+    "app", [resource("App", "G", rf"{ACME}\Typo"), resource("App", "G", needs=[rf"{ACME}\Typo"])]
+)
+def test_a_key_on_no_node_is_not_compared(files, app, nodes):
+    """Exports of the parent show that the checkpointed or needed key does not exist."""
+    review = clusckpt.review(files(cluster(app), **{node: {ACME: {}} for node in nodes}))
+    (move,) = review.failovers
+
+    assert (review.status, move.compared) == (3, ())
+    assert move.unknown[-1] == rf"{ACME}\Typo was found on no node, so it is not compared"
+
+
 def test_an_export_of_a_subkey_is_compared_as_far_as_it_goes(files):
     """The subkey's change is reported, and the rest of the needed key is unknown."""
     part = rf"{ACME}\Part"

@@ -7,6 +7,7 @@ param([Parameter(Mandatory)] [string] $Folder)
 
 $start = ConvertFrom-Json ([IO.File]::ReadAllText((Join-Path $Folder 'start.json')))
 New-StandIn $start
+if ($start.deserialized) { . (Join-Path $PSScriptRoot 'deserialized.ps1') }
 $env:COMPUTERNAME = $start.here
 $env:TEMP = $Folder
 $env:PSModulePath += "$([IO.Path]::PathSeparator)$Folder"

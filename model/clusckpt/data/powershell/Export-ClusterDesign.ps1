@@ -25,10 +25,10 @@ The name of the cluster; the default is the cluster that this computer belongs t
 
 .PARAMETER CompareRegistry
 Also read the checkpointed keys and the keys of SQL Server on every node, so that the review can
-show what the next failover changes. This needs PowerShell remoting. The file gets the names of keys
-and values, and an HMAC-SHA256 of each value instead of its contents. The HMAC key is random and is
-never saved, so a hash cannot be used to guess a value. A node that cannot be read is recorded as
-unknown.
+show what the next failover changes. Keys under SOFTWARE are read in both registry views. This needs
+PowerShell remoting. The file gets the names of keys and values, and an HMAC-SHA256 of each value
+instead of its contents. The HMAC key is random and is never saved, so a hash cannot be used to
+guess a value. A node that cannot be read is recorded as unknown.
 
 .PARAMETER RequiredKey
 Additional keys under HKEY_LOCAL_MACHINE for -CompareRegistry: the required_keys of your design.
@@ -59,6 +59,8 @@ $ErrorActionPreference = 'Stop'
 function Get-OwnerName($Owned) {
     $Owned | Get-ClusterOwnerNode | ForEach-Object { $_.OwnerNodes } | ForEach-Object { "$_" }
 }
+
+function Get-Literal([string] $Text) { "'" + ($Text -replace '[''\u2018-\u201B]', '$0$0') + "'" }
 
 # Runs on each node. Only names and hashes leave it.
 $hashRegistry = {
@@ -129,6 +131,16 @@ $file = $PSCmdlet.GetUnresolvedProviderPathFromPSPath($Path)
 if (Test-Path -LiteralPath $file) { throw "$file already exists; choose a new file name" }
 
 $nodes = @(Get-ClusterNode -Cluster $Cluster)
+# PowerShell 7 can load FailoverClusters through its Windows PowerShell compatibility layer.
+if ($nodes[0].PSObject.TypeNames -like 'Deserialized.*') {
+    $command = "powershell.exe -NoProfile -ExecutionPolicy Bypass -File $(Get-Literal $PSCommandPath) -Path $(Get-Literal $file)"
+    if ($Cluster -ne '.') { $command += " -Cluster $(Get-Literal $Cluster)" }
+    if ($CompareRegistry) { $command += ' -CompareRegistry' }
+    if ($RequiredKey.Count -gt 0) { $command += " -RequiredKey $(Get-Literal ($RequiredKey -join ','))" }
+    # As output, the command stays on one line. An error message would be wrapped.
+    $command
+    throw 'This PowerShell cannot pipe cluster objects, so no file was written. Run the powershell.exe command above.'
+}
 $groups = @(Get-ClusterGroup -Cluster $Cluster)
 $resources = @(Get-ClusterResource -Cluster $Cluster)
 $dependencies = @($resources | Get-ClusterResourceDependency)
@@ -176,13 +188,18 @@ $design = [ordered] @{
 }
 
 if ($CompareRegistry) {
-    $roots = @($registryCheckpoints | ForEach-Object { "$($_.Name)" }) + $RequiredKey
+    # With -File, PowerShell passes a list as one string. Key names can also contain commas.
+    $required = @($RequiredKey -split ',\s*(?=\\?(?:HKLM:?|HKEY_LOCAL_MACHINE|Software|System)\\)')
+    $roots = @($registryCheckpoints | ForEach-Object { "$($_.Name)" }) + $required
     if (@($resources | Where-Object { "$($_.ResourceType)" -eq 'SQL Server' }).Count -gt 0) {
         # An instance without checkpoints has no listed key, so read the keys of all instances.
         $roots += 'SOFTWARE\Microsoft\Microsoft SQL Server'
     }
     $roots = @($roots | ForEach-Object { ($_ -replace '^(HKLM:?|HKEY_LOCAL_MACHINE)\\', '').Trim('\') } |
-        Where-Object { $_ } | Sort-Object -Unique)
+        Where-Object { $_ })
+    # The view of a checkpoint is not shown, so also read where a 32-bit application has the key.
+    $redirected = @($roots -replace '^(Software)\\(?!WOW6432Node(\\|$))', '$1\WOW6432Node\')
+    $roots = @($roots + $redirected | Sort-Object -Unique)
     $random = [byte[]]::new(32)
     [Security.Cryptography.RandomNumberGenerator]::Create().GetBytes($random)
     $secret = [Convert]::ToBase64String($random)

@@ -27,6 +27,11 @@ class NodeContents:
         """Return the contents of a key for which `missing` is empty; None if it does not exist."""
         return self._trees(path)[0]
 
+    def has(self, path: Path) -> bool:
+        """Return whether some export shows that a key exists."""
+        below = (tree for _, tree in self.exports.below(path))
+        return any(tree is not None for tree in (*self._trees(path), *below))
+
     def missing(self, path: Path) -> str:
         """Return why the contents of a key are unknown, or an empty string."""
         trees = self._trees(path)

@@ -16,7 +16,15 @@ from typing import Final
 
 from clusckpt.core.initial import initial_state
 from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path, join_path
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, canonical, delete_key, find, put_key
+from clusckpt.core.registry import (
+    EMPTY_KEY,
+    RegistryKey,
+    canonical,
+    delete_key,
+    find,
+    in_32bit_view,
+    put_key,
+)
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.steps import step
 from clusckpt.design.collisions.hosts import hosts_of_groups, owners_of_groups
@@ -119,8 +127,18 @@ class _Simulation:
     def unused_exports(self) -> Iterator[str]:
         """Yield the keys in export files that no application is known to read."""
         for registry in self.registries:
-            for path, _ in registry.keys:
-                if not self.readers.overlapping(canonical(path)):
+            # The collector reads each key in the 32-bit view too, whether or not it is used there.
+            twins = {
+                fold_path(twin): path
+                for path, _ in registry.keys
+                if (twin := in_32bit_view(path)) != path
+            }
+            for path, tree in registry.keys:
+                native = twins.get(fold_path(path))
+                if native and (tree is None or self._is_only_32bit(native)):
+                    continue
+                views = (path, in_32bit_view(path)) if tree is None else (path,)
+                if not any(self.readers.overlapping(canonical(view)) for view in views):
                     yield join_path(path)
 
     def moves(self) -> Iterator[Failover]:
@@ -146,12 +164,17 @@ class _Simulation:
         compared: list[str] = []
         for key in self._watched(fold(group), fold(target)):
             scopes, reasons = self._scopes(key, source, target)
+            if (scopes or reasons) and not self._is_found(key.path):
+                equal, why = self._compare_missing(key.path, source, target)
+                compared += equal
+                unknown += (*reasons, *why) if key.group == fold(group) else reasons
+                continue
             is_restored = key.group == fold(group) and self.checkpoints.is_covered(key)
             if not is_restored:
                 unknown += reasons
             elif reasons:
                 compared.append(join_path(key.path))  # The restore replaces whatever is there.
-            for scope in scopes:
+            for scope in filter(self._is_found, scopes):
                 compared.append(join_path(scope))
                 rows = self._changes(replace(key, path=scope), fold(group), source, target)
                 if rows and key.group == fold(group) and not self.checkpoints.is_complete(key):
@@ -164,6 +187,29 @@ class _Simulation:
             return None
         keys = tuple(dict.fromkeys(compared))
         return Failover(group, source, target, keys, tuple(changes), tuple(dict.fromkeys(unknown)))
+
+    def _is_found(self, path: Path) -> bool:
+        return any(node.has(path) for node in self.nodes.values())
+
+    def _is_only_32bit(self, path: Path) -> bool:
+        """Return whether an application needs a key that exists only in the 32-bit view."""
+        is_needed = bool(self.readers.overlapping(path))
+        return is_needed and not self._is_found(path) and self._is_found(in_32bit_view(path))
+
+    def _compare_missing(self, path: Path, *nodes: str) -> tuple[list[str], list[str]]:
+        """For a key that no node has, return what was compared instead, or why nothing was."""
+        if not self._is_only_32bit(path):
+            return [], [f"{join_path(path)} was found on no node, so it is not compared"]
+        twin = in_32bit_view(path)
+        source, target = contents = [self.nodes[node] for node in nodes]
+        is_read = not any(node.missing(twin) or node.unreadable.below(twin) for node in contents)
+        if is_read and source.tree(twin) == target.tree(twin):
+            return [join_path(twin)], []  # Nothing changes, whichever view is checkpointed.
+        reason = (
+            f"{join_path(path)} was found only in the 32-bit view, where the nodes may differ. "
+            'If the resource uses that view, add a design file that gives the key view: "32"'
+        )
+        return [], [reason]
 
     def _watched(self, group: Folded, target: Folded) -> Iterator[ResourceKey]:
         """Yield the keys of the group, then those of other groups that it restores over."""

@@ -9,10 +9,11 @@ on a disposable test cluster before you rely on it.
 
 The adapter reads JSON-RPC 2.0 requests from standard input, one per line, and writes responses to
 standard output. It changes only groups that it created (identified by their description) and
-registry keys at or below AllowedRoots. Every node must accept PowerShell remoting.
+registry keys at or below AllowedRoots. Every node must accept PowerShell remoting and must be up.
+The adapter starts only nodes that it crashed, and never crashes one whose service is disabled.
 
 On shutdown or end of input, the adapter cleans up: it restarts the nodes that it crashed, removes
-its groups, restores the AllowedRoots, and moves back the groups that failed over. If the adapter
+its groups, deletes the AllowedRoots, and moves back the groups that failed over. If the adapter
 was killed, run it again with the same arguments and empty input. That performs every cleanup step
 except moving groups back.
 
@@ -24,8 +25,12 @@ Keys below HKEY_LOCAL_MACHINE that the adapter may write, checkpoint and delete,
 subkeys, in both registry views. Pass the same key as --key-prefix. Without a prefix, clusckpt uses
 the ten keys that clusckpt conform --dry-run lists. The adapter refuses calls on any other key.
 
-Each reset deletes these keys on every node, so choose keys that do not exist. Existing content is
-saved in Software\ClusckptSaved and restored during cleanup, but its permissions are lost.
+Each reset deletes these keys on every node. The adapter therefore refuses a key that already exists,
+unless its journal in Software\ClusckptSaved shows that an earlier run created it.
+
+.PARAMETER AllowRoleFailover
+Allows NodeCrash on a node that owns groups that the adapter did not create, including the core
+groups. They fail over, which interrupts them and restores their checkpoints on another node.
 
 .PARAMETER KeepState
 Skips cleanup so that you can inspect the cluster. The next run without this switch cleans up.
@@ -54,13 +59,27 @@ param(
     [ValidateRange(1, 3600)] [int] $PendingSeconds = 60,
     [ValidateRange(1, 3600)] [int] $CaptureSeconds = 60,
     [string[]] $Nodes = @(),
-    [switch] $KeepState
+    [switch] $KeepState,
+    [switch] $AllowRoleFailover
 )
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 $ProgressPreference = 'SilentlyContinue'
 $WarningPreference = 'SilentlyContinue' # PowerShell writes warnings to standard output
+# PowerShell 7 can load FailoverClusters through its Windows PowerShell compatibility layer.
+if (@(Get-ClusterNode)[0].PSObject.TypeNames -like 'Deserialized.*') {
+    $quote = { "'" + ($args[0] -join ',' -replace '[''\u2018-\u201B]', '$0$0') + "'" }
+    $options = foreach ($option in $PSBoundParameters.GetEnumerator()) {
+        if ($option.Value -isnot [switch]) { "-$($option.Key) $(& $quote $option.Value)" }
+        elseif ($option.Value) { "-$($option.Key)" }
+    }
+    # A thrown message would be wrapped and decorated, which breaks the command line.
+    [Console]::Error.WriteLine('Use powershell.exe: this PowerShell cannot pipe cluster objects. ' +
+        'Adapter command: powershell.exe -NoProfile -NonInteractive -ExecutionPolicy Bypass ' +
+        "-InputFormat None -File $(& $quote $PSCommandPath) $options")
+    exit 2
+}
 # Cleanup finds test groups by this description, including those of earlier runs. Do not change it.
 $OwnGroup = 'Created by the clusckpt adapter; it may be removed.'
 $Sessions = @{}
@@ -69,6 +88,9 @@ $Displaced = @{} # original owners of the non-test groups that failed over
 $Journal = 'Software\ClusckptSaved'
 # With -File, PowerShell passes a list as one string. Key names can also contain commas.
 $AllowedRoots = $AllowedRoots -split ',\s*(?=(?:Software|System)\\)'
+# Calls may use either view of a root, so both must be checked and cleaned up.
+$AllowedRoots += @($AllowedRoots -match '^Software\\Wow6432Node\\.') -replace '^Software\\Wow6432Node', 'Software'
+$RootsClaimed = $false
 $shared = 'Software(\\Wow6432Node)?(\\(Classes|ClusckptSaved|Microsoft(\\Windows.*)?|Policies))?'
 foreach ($root in $AllowedRoots) {
     if ($root -match "^($shared|System\\[^\\]+(\\[^\\]+)?|Cluster\\.*)\\*$") {
@@ -260,6 +282,7 @@ function Get-Field($Parameters, [string] $Name, $Default) {
 
 function Write-Key($Parameters, [string] $Action, $Name, $Value) {
     Assert-Allowed $Parameters.key
+    Register-Roots
     $view = Get-Field $Parameters 'view' 'native'
     # The cast drops the remoting properties, which ConvertTo-Json would otherwise serialize.
     [int] (Invoke-RegistryWork $Parameters.node $Action $Parameters.key $view $Name $Value)
@@ -293,6 +316,7 @@ function Invoke-ClusterResourceControl($Parameters) {
     switch ($Parameters.code) {
         'CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT' {
             Assert-Allowed $text # a restore overwrites the key
+            Register-Roots
             $null = $resource | Add-ClusterCheckpoint -RegistryCheckpoint $text
         }
         'CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT' {
@@ -376,6 +400,7 @@ function Invoke-NodeCrash($Parameters) {
     if ($Parameters.node -eq $env:COMPUTERNAME) {
         Stop-Unsupported 'cannot crash the node that the adapter runs on'
     }
+    Assert-Crashable $Parameters.node
     Save-Node $Parameters.node
     # Disable the service first, or its recovery action would restart it immediately.
     Invoke-Command -Session (Get-NodeSession $Parameters.node) -ScriptBlock {
@@ -389,7 +414,9 @@ function Invoke-NodeCrash($Parameters) {
 }
 
 function Invoke-NodeJoin($Parameters) {
-    $type = if ((Read-Value $Parameters.node $Journal 'ClusSvc') -eq 'Manual') { 'Manual' } else { 'Automatic' }
+    Assert-NodeAvailable $Parameters.node
+    $type = Read-Value $Parameters.node $Journal 'ClusSvc'
+    if (-not $type) { return $null } # the node is up, and the adapter did not disable its service
     Invoke-Command -Session (Get-NodeSession $Parameters.node) -ArgumentList $type -ScriptBlock {
         param($Type)
         Set-Service -Name ClusSvc -StartupType $Type
@@ -458,21 +485,9 @@ function Remove-OwnGroups {
     }
 }
 
-# The node lists must match, or a group could fail over to a node that clusckpt does not know.
-function Reset-Nodes([string[]] $Wanted) {
-    $names = @(Get-ClusterNode | ForEach-Object { $_.Name })
-    if ("$($names | Sort-Object)" -ne "$($Wanted | Sort-Object)") {
-        Stop-Unsupported "the requested nodes differ from the cluster's nodes: $names"
-    }
-    foreach ($node in $names) {
-        if (@(Get-UpNode) -notcontains $node) { $null = Invoke-NodeJoin @{ node = $node } }
-    }
-}
-
 function Reset-Registry($Registry, [string[]] $Nodes) {
     foreach ($node in $Nodes) {
         Invoke-RegistryWork $node 'closeall' '' 'native'
-        Save-Registry $node
         foreach ($root in $AllowedRoots) {
             foreach ($view in '64', '32') { $null = Invoke-RegistryWork $node 'deletetree' $root $view }
         }
@@ -519,6 +534,71 @@ function Reset-Resource($Resource) {
 }
 
 #endregion
+#region Checks that come before any change
+
+# clusckpt shows only the start of a message, so the cause and the remedy come first.
+
+function Assert-NodeAvailable([string] $Node) {
+    $state = "$((Get-Named (Get-ClusterNode) $Node 5042).State)" # ERROR_CLUSTER_NODE_NOT_FOUND
+    if ($state -eq 'Up') { return }
+    $crashed = try { Read-Value $Node $Journal 'ClusSvc' } catch { $null } # it may be switched off
+    if (-not $crashed) {
+        throw "$Node is $state. Start or resume it yourself: no journal shows that this adapter stopped it."
+    }
+}
+
+function Assert-Crashable([string] $Node) {
+    if (@(Get-UpNode) -notcontains $Node) { Stop-Unsupported "cannot crash $Node, which is not up. Start or resume it first." }
+    if ((Get-StartType $Node) -eq 'Disabled') {
+        Stop-Unsupported "cannot crash ${Node}: its cluster service is disabled. Enable it first."
+    }
+    $roles = @(Get-ForeignGroup $Node | ForEach-Object { $_.Name })
+    if ($roles.Count -gt 0 -and -not $AllowRoleFailover) {
+        Stop-Unsupported "pass -AllowRoleFailover to crash $Node, or move its other groups to ${env:COMPUTERNAME}: $($roles -join ', ')"
+    }
+}
+
+function Assert-Testable {
+    $names = @(Get-ClusterNode | ForEach-Object { $_.Name })
+    foreach ($node in $names) { Assert-NodeAvailable $node }
+    # The cluster would capture the deletion of a key that another resource checkpoints.
+    foreach ($resource in Get-ForeignResource) {
+        foreach ($checkpoint in @($resource | Get-ClusterCheckpoint -RegistryCheckpoint)) {
+            foreach ($root in $AllowedRoots) {
+                if ((Test-Under $checkpoint.Name $root) -or (Test-Under $root $checkpoint.Name)) {
+                    throw "choose other AllowedRoots: the resource $resource checkpoints $($checkpoint.Name)"
+                }
+            }
+        }
+    }
+    if ($RootsClaimed) { return }
+    foreach ($node in $names) {
+        foreach ($root in Get-SavedRoot) {
+            if (Read-Value $node $Journal $root.Entry) { continue }
+            if (Invoke-RegistryWork $node 'read' $root.Key $root.View @()) {
+                throw "choose other AllowedRoots: $($root.Key) already exists on $node ($($root.View)-bit view), and each reset would delete it"
+            }
+        }
+    }
+}
+
+function Assert-NamesUnused($Wanted, $Foreign, [string] $Kind) {
+    $names = @($Wanted | ForEach-Object { $_.name })
+    foreach ($item in @($Foreign | Where-Object { $names -contains $_.Name })) {
+        throw "rename the $Kind $($item.Name): the test needs its name, and this adapter did not create it"
+    }
+}
+
+function Get-ForeignGroup([string] $Node) {
+    Get-ClusterGroup | Where-Object { $_.Description -ne $OwnGroup -and $Node -in '', "$($_.OwnerNode)" }
+}
+
+function Get-ForeignResource {
+    $own = @(Get-ClusterGroup | Where-Object { $_.Description -eq $OwnGroup } | ForEach-Object { $_.Name })
+    Get-ClusterResource | Where-Object { $own -notcontains "$($_.OwnerGroup)" }
+}
+
+#endregion
 #region Saving and restoring the cluster
 
 function Read-Value([string] $Node, [string] $Key, [string] $Name) {
@@ -539,30 +619,16 @@ function Get-SavedRoot {
     }
 }
 
-# The cluster would capture the deletion of a key that another resource checkpoints.
-function Assert-RootsUnused {
-    foreach ($resource in Get-ClusterResource) {
-        foreach ($checkpoint in @($resource | Get-ClusterCheckpoint -RegistryCheckpoint)) {
-            foreach ($root in $AllowedRoots) {
-                if ((Test-Under $checkpoint.Name $root) -or (Test-Under $root $checkpoint.Name)) {
-                    throw "the resource $resource checkpoints $($checkpoint.Name); choose other AllowedRoots"
-                }
-            }
+# Records on every node that the roots belong to the adapter. A failover can copy them to any node.
+function Register-Roots {
+    if ($RootsClaimed) { return }
+    Assert-Testable
+    foreach ($node in Get-ClusterNode) {
+        foreach ($root in Get-SavedRoot) {
+            if (-not (Read-Value $node.Name $Journal $root.Entry)) { Write-Journal $node.Name $root.Entry 'absent' }
         }
     }
-}
-
-function Save-Registry([string] $Node) {
-    foreach ($root in Get-SavedRoot) {
-        if (Read-Value $Node $Journal $root.Entry) { continue }
-        $state = 'absent'
-        if (Invoke-RegistryWork $Node 'read' $root.Key $root.View @()) {
-            $null = Invoke-RegistryWork $Node 'deletetree' $root.Copy $root.View
-            Invoke-RegistryWork $Node 'copy' $root.Key $root.View $root.Copy
-            $state = 'copied'
-        }
-        Write-Journal $Node $root.Entry $state
-    }
+    $script:RootsClaimed = $true
 }
 
 function Restore-Registry([string] $Node) {
@@ -571,6 +637,7 @@ function Restore-Registry([string] $Node) {
         $state = Read-Value $Node $Journal $root.Entry
         if (-not $state) { continue }
         $null = Invoke-RegistryWork $Node 'deletetree' $root.Key $root.View
+        # The journal of an older adapter can hold a copy of a key that existed.
         if ($state -eq 'copied') { Invoke-RegistryWork $Node 'copy' $root.Copy $root.View $root.Key }
         $null = Invoke-RegistryWork $Node 'deletevalue' $Journal '64' $root.Entry
     }
@@ -580,12 +647,18 @@ function Restore-Registry([string] $Node) {
     }
 }
 
+function Get-StartType([string] $Node) {
+    switch ("$(Read-Value $Node 'System\CurrentControlSet\Services\ClusSvc' 'Start')") {
+        '3' { 'Manual' }
+        '4' { 'Disabled' }
+        default { 'Automatic' }
+    }
+}
+
 function Save-Node([string] $Node) {
-    $start = Read-Value $Node 'System\CurrentControlSet\Services\ClusSvc' 'Start'
-    Write-Journal $Node 'ClusSvc' $(if ($start -eq 3) { 'Manual' } else { 'Automatic' })
-    foreach ($group in Get-ClusterGroup) {
-        $isForeign = $group.Description -ne $OwnGroup -and "$($group.OwnerNode)" -eq $Node
-        if ($isForeign -and -not $Displaced.ContainsKey($group.Name)) { $Displaced[$group.Name] = $Node }
+    Write-Journal $Node 'ClusSvc' (Get-StartType $Node)
+    foreach ($group in Get-ForeignGroup $Node) {
+        if (-not $Displaced.ContainsKey($group.Name)) { $Displaced[$group.Name] = $Node }
     }
 }
 
@@ -628,6 +701,7 @@ $Calls = @(
 $Observes = @('states', 'owners', 'registry', 'checkpoints', 'groups')
 
 function Get-Capabilities {
+    Assert-Testable
     $cluster = Get-Cluster
     [ordered] @{
         protocol = 'clusckpt-adapter/1'
@@ -650,9 +724,16 @@ function Reset-Cluster($Parameters) {
     if ((Get-Field $cluster 'platform' 'x64') -ne 'x64') {
         Stop-Unsupported 'this adapter cannot set up 32-bit Windows'
     }
-    Reset-Nodes $cluster.nodes
+    # The node lists must match, or a group could fail over to a node that clusckpt does not know.
+    $names = @(Get-ClusterNode | ForEach-Object { $_.Name })
+    if ("$($names | Sort-Object)" -ne "$($cluster.nodes | Sort-Object)") {
+        Stop-Unsupported "the requested nodes differ from the cluster's nodes: $names"
+    }
+    Assert-NamesUnused $cluster.groups (Get-ForeignGroup) 'group'
+    Assert-NamesUnused $cluster.resources (Get-ForeignResource) 'resource'
+    if ($RootsClaimed) { Assert-Testable } else { Register-Roots }
+    foreach ($node in $names) { $null = Invoke-NodeJoin @{ node = $node } }
     Remove-OwnGroups
-    Assert-RootsUnused
     Reset-Registry (Get-Field $Parameters 'registry' ([pscustomobject] @{})) $cluster.nodes
     foreach ($group in $cluster.groups) { Reset-Group $group }
     foreach ($resource in $cluster.resources) { Reset-Resource $resource }
