@@ -3,10 +3,14 @@
 import re
 import shlex
 import sys
+from copy import deepcopy
 from pathlib import Path
 
 import pytest
 
+import clusckpt
+from clusckpt.cli.demo_replicator import MergingReplicator
+from clusckpt.stateful.coverage import UNREPORTED
 from tests.commands import run
 from tests.documents import DOCS, page
 
@@ -58,11 +62,32 @@ def test_the_pytest_example(pytester, port, outcome):
     pytester.runpytest_inprocess().assert_outcomes(**{outcome: 1})
 
 
-def test_the_demo_fits_two_screens(tmp_path):
-    """The proofs add ten lines."""
-    done = run("demo", "--quick", "--output", tmp_path / "demo.txt")
-    lines = Path(tmp_path / "demo.txt").read_text(encoding="utf-8").splitlines()
+def test_the_demo_shows_a_collision_and_a_shrunk_bug(tmp_path, monkeypatch):
+    """It announces both, prints no installation path and leaves no file. The proofs add ten lines."""
+    monkeypatch.chdir(tmp_path)
+    done = run("demo", "--quick")
+    lines = done.stdout.splitlines()
 
-    assert done.returncode == 0
-    assert "27 of 28 traces conform." in lines
-    assert len(lines) <= 60
+    assert (done.returncode, done.stderr, list(tmp_path.iterdir())) == (0, "", [])
+    assert "are expected" in lines[0]
+    assert "A[0] and A[1] both checkpoint Software\\A" in done.stdout
+    assert "CKPT-OFFLINE-OVERWRITTEN is violated, as expected" in done.stdout
+    assert lines[-1].startswith("Next: clusckpt review")
+    assert str(Path(clusckpt.__file__).parent) not in done.stdout
+    assert len(lines) <= 38
+
+
+def test_the_demo_fails_if_its_replicator_has_no_bug(monkeypatch):
+    """The violation comes from the planted bug: with a restore that replaces, none is found."""
+
+    def replace_tree(system, keys):
+        for key in [key for key in keys if f"{key}\\".startswith(f"{system.root}\\")]:
+            del keys[key]
+        keys.update(deepcopy(system.copy))
+
+    monkeypatch.setattr(MergingReplicator, "restore", replace_tree)
+    done = run("demo", "--quick")
+    UNREPORTED.clear()
+
+    assert done.returncode == 1
+    assert "Unexpected: it is not true that the bug was found" in done.stdout

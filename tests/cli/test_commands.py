@@ -355,12 +355,12 @@ def test_nothing_proved_is_no_pass() -> None:
 
 
 def test_demo_shows_all_three() -> None:
-    """The demo reviews, checks and proves, and ends well."""
+    """The demo has one line for each rule, and fits two screens."""
     result = _run("demo")
 
     assert result.exit_code == 0
-    for part in ("clusckpt review", "clusckpt check", "clusckpt prove", "obligations in"):
-        assert part in result.stdout
+    assert result.stdout.count("\n   proved  ") == 7
+    assert len(result.stdout.splitlines()) <= 48
 
 
 @pytest.mark.parametrize(

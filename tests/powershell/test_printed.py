@@ -29,7 +29,8 @@ TYPED = re.compile(r"(?:\$\w+ = |\breg (?:add|delete) |[A-Z][a-z]+-Cluster\w+).*
 """Where the command begins in what a person is told to do."""
 
 MENTIONED = re.compile(
-    r"\b(?:Add|Get|Move|Remove|Set|Start|Stop|Test)-Cluster\w*"
+    # Add-ClusterGeneric is a prefix in the importers' patterns, not a cmdlet.
+    r"\b(?:Add|Get|Move|Remove|Set|Start|Stop|Test)-Cluster(?!Generic\b)\w*"
     r"""(?: +-\w+(?:[ :]+(?:'[^'\n]*'|"[^"\n]*"|[\w$.{}\\]+))?)*"""
 )
 """A cmdlet with the parameters that follow it, in any text."""

@@ -30,7 +30,7 @@ from clusckpt_spec.register import UnknownRule
 
 TASKS: Final = {
     "Get started": {
-        "demo": "Run review, check and prove on the bundled examples.",
+        "demo": "Find a collision, shrink a bug and prove the seven rules.",
     },
     "Review and troubleshoot a cluster": {
         "review": "Find checkpoint key collisions in a cluster design or export.",

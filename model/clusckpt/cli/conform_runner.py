@@ -241,7 +241,7 @@ def _run_suite(system: SystemUnderTest, plan: Plan, options: RunOptions) -> Resu
     """Run the tests, and close the implementation even if they fail."""
     try:
         capabilities = _initialize(system)
-        with _temporary_hypothesis_home(), ExitStack() as stack:
+        with temporary_hypothesis_home(), ExitStack() as stack:
             work = partial(run, system, capabilities, plan)
             if options.quick:
                 quick_options = QuickOptions(options.allow, options.artifacts, options.shrink)
@@ -273,7 +273,7 @@ def _initialize(system: SystemUnderTest) -> Capabilities:
 
 
 @contextmanager
-def _temporary_hypothesis_home() -> Iterator[None]:
+def temporary_hypothesis_home() -> Iterator[None]:
     """Keep Hypothesis's own files in a temporary directory."""
     with tempfile.TemporaryDirectory(prefix="clusckpt-") as directory:
         set_hypothesis_home_dir(directory)

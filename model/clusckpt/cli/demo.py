@@ -1,25 +1,29 @@
-"""`clusckpt demo`: run review, check and prove on bundled examples."""
+"""`clusckpt demo`: one example each of the graph analysis, the stateful test and the proofs."""
 
+import warnings
 from importlib import resources
-from pathlib import Path
-from time import perf_counter
+from textwrap import fill
 from typing import Annotated
 
+import hypothesis
 import typer
+from hypothesis.stateful import run_state_machine_as_test
 from rich.console import Console
 
-from clusckpt.checking.api import check
-from clusckpt.checking.text import show_verdict
 from clusckpt.cli import prove
+from clusckpt.cli.conform_runner import temporary_hypothesis_home
+from clusckpt.cli.demo_replicator import ReplicatorMachine
 from clusckpt.cli.options import OutputOption
 from clusckpt.cli.output import open_output
-from clusckpt.cli.prove_report import print_totals
-from clusckpt.design.review import document_of, read_design, review_design, show_review
-from clusckpt_spec.readings import WINDOWS_OBSERVED
+from clusckpt.design.api import review
+from clusckpt.design.review.descriptions import SEVERITY_TEXT
+from clusckpt.oracle.verdict import RuleBroken
+from clusckpt.stateful.coverage import CoverageWarning
+from clusckpt_spec.readings import MSCS_PAGE
+from clusckpt_spec.register import rule
 
 DESIGN = "page-example.yaml"
-VIOLATING_TRACE = "rc11-login-mode-flips.jsonl"
-"""The only bundled incident in which the cluster violated a rule."""
+WIDTH = 100
 
 Quick = Annotated[bool, typer.Option("--quick", help="Skip the proofs.")]
 
@@ -28,43 +32,95 @@ def demo(
     quick: Quick = False,  # noqa: FBT002 - a command-line switch
     output: OutputOption = None,
 ) -> None:
-    """Run review, check and prove on bundled examples.
+    """Find a key collision, find and shrink a bug, and prove the seven rules.
 
-    The exit status is 0 if each gives its expected result: the review finds the key collision,
-    exactly one incident violates a rule, and every proof obligation holds.
+    The exit status is 0 if each step gives its expected result.
 
     Example: clusckpt demo --quick
     """
-    with (
-        resources.as_file(resources.files("clusckpt").joinpath("data")) as data,
-        open_output(output) as console,
-    ):
-        as_expected = [_review(console, data), _check(console, data)]
-        if not quick:
-            as_expected.append(_prove(console))
-    raise typer.Exit(0 if all(as_expected) else 1)
+    steps = {"the collision was found": _review, "the bug was found and shrunk": _test}
+    if not quick:
+        steps["the seven rules are proved"] = _prove
+    with open_output(output) as console:
+        _print(
+            console, "Steps 1 and 2 use faulty examples: a collision and a violation are expected."
+        )
+        missed = [result for result, step in steps.items() if not step(console)]
+        if missed:
+            _print(console, "", f"Unexpected: it is not true that {' or that '.join(missed)}.")
+        else:
+            _print(console, "", f"All as expected: {', '.join(steps)}.")
+        _print(console, "Next: clusckpt review YOUR-DESIGN.yaml, or follow docs/tutorial.md.")
+    raise typer.Exit(1 if missed else 0)
 
 
-def _review(console: Console, data: Path) -> bool:
-    console.rule("1. clusckpt review: find key collisions in a cluster design")
-    review = review_design(read_design([data / "clusters" / DESIGN]))
-    show_review(console, document_of(review))
-    return review.status == 1
+def _print(console: Console, *lines: str) -> None:
+    for line in lines:
+        indent = " " * (len(line) - len(line.lstrip()) + 2) if line.startswith(" ") else ""
+        console.print(fill(line, min(console.width, WIDTH), subsequent_indent=indent), markup=False)
 
 
-def _check(console: Console, data: Path) -> bool:
-    console.rule("2. clusckpt check: check traces of published incidents against the rules")
-    report = check(sorted((data / "incidents").glob("*.jsonl")), other_readings=False)
-    failed = [trace for trace in report.traces if trace.verdict != "conforms"]
-    console.print(f"{len(report.traces) - len(failed)} of {len(report.traces)} traces conform.")
-    for trace in failed:
-        show_verdict(console, trace)
-    return report.status == 1 and [Path(trace.trace).name for trace in failed] == [VIOLATING_TRACE]
+def _review(console: Console) -> bool:
+    _print(console, "", "1. Graph analysis (networkx): the design in Microsoft's own example")
+    with resources.as_file(resources.files("clusckpt") / "data" / "clusters" / DESIGN) as path:
+        document = review(path, witness=True)
+    for finding in document.findings:
+        names, nodes = " and ".join(finding.resources), " or ".join(finding.nodes)
+        _print(console, f"   {names} both checkpoint {finding.roots[0]}, and can run on {nodes}.")
+        if witness := finding.witness:
+            _print(console, f"   This key collision {SEVERITY_TEXT[finding.severity]}. Example:")
+            for number, step in enumerate(witness.steps, 1):
+                _print(console, f"     {number}. {step.call}")
+            _print(
+                console, f"   {witness.replacing} has overwritten the data of {witness.replaced}."
+            )
+        for name in finding.repair.names if finding.repair else ():
+            _print(console, f"   Repair: give {name.resource} its own key, {name.after}.")
+    return document.status == 1
+
+
+def _test(console: Console) -> bool:
+    _print(console, "", "2. Stateful test (Hypothesis): a replicator whose restore merges keys")
+    settings = hypothesis.settings(
+        derandomize=True,
+        database=None,
+        deadline=None,
+        stateful_step_count=20,
+        report_multiple_bugs=False,
+        phases=(hypothesis.Phase.generate, hypothesis.Phase.shrink),
+        suppress_health_check=list(hypothesis.HealthCheck),
+    )
+    try:
+        with (
+            temporary_hypothesis_home(),
+            warnings.catch_warnings(action="ignore", category=CoverageWarning),
+        ):
+            run_state_machine_as_test(ReplicatorMachine, settings=settings)
+    except RuleBroken as violation:
+        # The last line has the sources of the rule.
+        headline, *lines, _ = str(violation).splitlines()
+        _print(console, f"   {headline}, as expected. Shrunk counterexample:")
+        _print(console, *(f"    {line}" for line in lines))
+        return True
+    return False
 
 
 def _prove(console: Console) -> bool:
-    console.rule("3. clusckpt prove: prove the invariants with Z3 for any cluster size")
-    started = perf_counter()
-    verdicts = list(prove.run_proofs([WINDOWS_OBSERVED], None))
-    print_totals(console, verdicts, perf_counter() - started)
-    return prove.exit_status(verdicts) == 0
+    from clusckpt_spec.system.rule_theorems import PUBLISHED  # noqa: PLC0415 - imports z3
+
+    _print(console, "", "3. Proofs (Z3): Microsoft's seven rules, for a cluster of any size")
+    verdicts = list(prove.run_proofs([MSCS_PAGE], None))
+    # Each rule's proof assumes the shared invariants, so it counts only if they all hold.
+    is_sound = prove.exit_status(verdicts) == 0
+    proved = [
+        is_sound and any(published.formula.name in verdict.name for verdict in verdicts)
+        for published in PUBLISHED
+    ]
+    for number, (published, is_proved) in enumerate(zip(PUBLISHED, proved, strict=True), 1):
+        result = "proved" if is_proved else "NOT PROVED"
+        _print(console, f"   {result}  {number}. {rule(published.id).title}")
+    _print(
+        console,
+        "   This is for the rules as published. spec/README.md shows where field reports differ.",
+    )
+    return all(proved)
