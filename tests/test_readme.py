@@ -63,7 +63,7 @@ def test_the_pytest_example(pytester, port, outcome):
 
 
 def test_the_demo_shows_a_collision_and_a_shrunk_bug(tmp_path, monkeypatch):
-    """It announces both, prints no installation path and leaves no file. The proofs add ten lines."""
+    """It announces both, prints no installation path and leaves no file."""
     monkeypatch.chdir(tmp_path)
     done = run("demo", "--quick")
     lines = done.stdout.splitlines()
