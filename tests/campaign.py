@@ -22,7 +22,7 @@ from rich.table import Table
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
-from clusckpt_proofs.agreement import Carrier
+from clusckpt_proofs.agreement import FiniteScope
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS
 from tests.machines import RuleBroken, check_agreement, check_model
@@ -87,8 +87,8 @@ def _model(batch: Batch, events: Iterator[int]) -> None:
 def _agreement(batch: Batch, _events: Iterator[int]) -> None:
     reading = READINGS[batch.reading]
     impossible = frozenset({(0, 2), (1, 0)})
-    carrier = Carrier("campaign", 3, 3, _KEYS, 3, reading=reading, impossible=impossible)
-    check_agreement(carrier, _settings(batch), first=batch.seed)
+    scope = FiniteScope("campaign", 3, 3, _KEYS, 3, reading=reading, impossible=impossible)
+    check_agreement(scope, _settings(batch), first=batch.seed)
 
 
 def _settings(batch: Batch) -> settings:

@@ -21,7 +21,7 @@ from clusckpt.core.names import FoldedPath, fold, join_path
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import STOPPED, Checkpoint, ClusterState, Quorum
 from clusckpt.core.steps import internal_events, step
-from clusckpt_proofs.agreement import Carrier, explained
+from clusckpt_proofs.agreement import FiniteScope, explained
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats import events
@@ -453,16 +453,16 @@ class ModelMachine(RuleBasedStateMachine):
 class AgreementMachine(RuleBasedStateMachine):
     """Runs the model and the transition system in lockstep, in a scope too large to enumerate."""
 
-    def __init__(self, carrier: Carrier, rulebook: Rulebook) -> None:
-        """Start both at the carrier's start; the rulebook is that of the model."""
+    def __init__(self, scope: FiniteScope, rulebook: Rulebook) -> None:
+        """Start both at the scope's start; the rulebook is that of the model."""
         super().__init__()
-        self.carrier, self.rulebook, self.abstraction = carrier, rulebook, Abstraction(carrier)
-        self.state = carrier.start
+        self.scope, self.rulebook, self.abstraction = scope, rulebook, Abstraction(scope)
+        self.state = scope.start
 
     @rule(event=st.integers(0, 10_000), choice=choices)
     def model_moves(self, event: int, choice: int) -> None:
         """Whatever the model allows, the system does."""
-        happened = _pick(self.carrier.events, event)
+        happened = _pick(self.scope.events, event)
         outcomes = sorted(step(self.state, happened, self.rulebook), key=lambda one: one.status)
         for outcome in outcomes:
             after, reason = explained(self.abstraction, self.state, outcome)
@@ -477,15 +477,15 @@ class AgreementMachine(RuleBasedStateMachine):
 
         The system knows no persistent states, so the model may have whichever it needs for that;
         nor does it know why a key is blocked, and only open handles are gone after a crash.
-        On some carriers it allows more than the model does, and nothing is asked there.
+        On some scopes it allows more than the model does, and nothing is asked there.
         """
-        if self.carrier.only_forward:
+        if self.scope.only_forward:
             return
         before = self.abstraction.state(self.state)
-        instance, after = _pick(list(self.carrier.program.steps(before)), number)
+        instance, after = _pick(list(self.scope.program.steps(before)), number)
         kinds = EVENTS_OF[instance[0]]
         for state in (self.state, *_alike(self.state)):
-            for event in self.carrier.events:
+            for event in self.scope.events:
                 for outcome in (
                     step(state, event, self.rulebook) if isinstance(event, kinds) else ()
                 ):
@@ -513,13 +513,13 @@ def check_model(
 
 
 def check_agreement(
-    carrier: Carrier, how: settings, rulebook: Rulebook | None = None, first: int | None = None
+    scope: FiniteScope, how: settings, rulebook: Rulebook | None = None, first: int | None = None
 ) -> None:
-    """Run the agreement machine on a carrier, by its own rulebook or by another."""
+    """Run the agreement machine on a scope, by its own rulebook or by another."""
 
     class Machine(AgreementMachine):
         def __init__(self) -> None:
-            super().__init__(carrier, rulebook or carrier.rules)
+            super().__init__(scope, rulebook or scope.rules)
 
     _run(Machine, how, first)
 

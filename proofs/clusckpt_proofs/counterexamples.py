@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 
-from clusckpt_proofs.agreement import Carrier, retold
+from clusckpt_proofs.agreement import FiniteScope, retold
 from clusckpt_proofs.decode import instance_name
 from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
 from clusckpt_proofs.recheck.records import Breaks
@@ -82,9 +82,9 @@ class Violation:
         return run(program, first_state(program), self.schedule)
 
 
-def counterexample_cluster(reading: Reading) -> Carrier:
+def counterexample_cluster(reading: Reading) -> FiniteScope:
     """Return the cluster that the runs use: two nodes, one resource and one key."""
-    return Carrier(f"counterexamples, {reading.name}", 2, 1, ("A",), 3, reading)
+    return FiniteScope(f"counterexamples, {reading.name}", 2, 1, ("A",), 3, reading)
 
 
 @cache

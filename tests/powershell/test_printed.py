@@ -75,7 +75,7 @@ def test_shipped_scripts(script: Path) -> None:
 @pytest.mark.parametrize("name", NAMES)
 def test_commands_for_a_person(name: str) -> None:
     """Whatever a person is told to type has no fault, whatever things are called."""
-    cast = ScenarioParams(
+    params = ScenarioParams(
         resource=name,
         other=f"{name} 2",
         group=f"G {name}",
@@ -89,7 +89,7 @@ def test_commands_for_a_person(name: str) -> None:
         spare=f"{name} 9",
         roots=tuple(rf"Software\{name}{end}" for end in ("", r"\Sub", " 1", " 2", " later")),
     )
-    events = [event for scenario in CATALOGUE for event in scenario.pattern(cast)]
+    events = [event for scenario in CATALOGUE for event in scenario.pattern(params)]
     lines = [command_line(event) for event in events if type(event).__name__ in MANUAL_CALLS]
     commands = {found[0] for line in lines if (found := TYPED.search(line))}
 

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import Phase, settings
 
 from clusckpt.testkit.planted import GALLERY, PlantedBug
-from clusckpt_proofs.agreement import Carrier, compare
+from clusckpt_proofs.agreement import FiniteScope, compare
 from clusckpt_proofs.agreement.scope import COPIES, CREATION, DATABASE, ENDS, HANDLES, NODES
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
@@ -14,28 +14,28 @@ from tests.machines import RuleBroken, bounded, check_model
 from tests.monitors.run import shrink_run, start_run
 
 
-def one_key(reading: Reading) -> Carrier:
+def one_key(reading: Reading) -> FiniteScope:
     """A resource on one node, and a key with a value."""
-    return Carrier("one key", 1, 1, ("A",), 2, reading, left_out=DATABASE | NODES)
+    return FiniteScope("one key", 1, 1, ("A",), 2, reading, left_out=DATABASE | NODES)
 
 
-def nested_keys(reading: Reading) -> Carrier:
+def nested_keys(reading: Reading) -> FiniteScope:
     """A resource on one node, and a key in another."""
-    return Carrier("nested keys", 1, 1, ("A", "A\\B"), 1, reading, left_out=DATABASE | NODES)
+    return FiniteScope("nested keys", 1, 1, ("A", "A\\B"), 1, reading, left_out=DATABASE | NODES)
 
 
-def two_nodes(reading: Reading) -> Carrier:
+def two_nodes(reading: Reading) -> FiniteScope:
     """A resource that two nodes can host, and every event."""
-    return Carrier("two nodes", 2, 1, ("A",), 2, reading)
+    return FiniteScope("two nodes", 2, 1, ("A",), 2, reading)
 
 
-def two_resources(reading: Reading) -> Carrier:
+def two_resources(reading: Reading) -> FiniteScope:
     """Two resources that share a key."""
     left_out = DATABASE | NODES | HANDLES | COPIES | CREATION | ENDS
-    return Carrier("two resources", 1, 2, ("A",), 2, reading, left_out=left_out)
+    return FiniteScope("two resources", 1, 2, ("A",), 2, reading, left_out=left_out)
 
 
-DISAGREEING: dict[str, Callable[[Reading], Carrier]] = {
+DISAGREEING: dict[str, Callable[[Reading], FiniteScope]] = {
     "skip capture": one_key,
     "capture without subkeys": nested_keys,
     "capture while offline": one_key,
@@ -84,9 +84,9 @@ SEARCH = settings(bounded(1500, 40), phases=(Phase.generate,))
 def test_the_transition_system_disagrees_with_a_bug(name: str) -> None:
     """A model with the bug takes a step that the transition system does not."""
     (bug,) = (one for one in GALLERY if one.name == name)
-    carrier = DISAGREEING[name](bug.judged_by)
+    scope = DISAGREEING[name](bug.judged_by)
 
-    assert compare(carrier, bug.rulebook, behaviour=bug.behaviour).disagreement is not None
+    assert compare(scope, bug.rulebook, behaviour=bug.behaviour).disagreement is not None
 
 
 @pytest.mark.parametrize(

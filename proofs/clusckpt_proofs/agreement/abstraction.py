@@ -22,7 +22,7 @@ from clusckpt.core.state import (
     Copies,
     Resource,
 )
-from clusckpt_proofs.agreement.scope import BACKUP_PATH, Carrier
+from clusckpt_proofs.agreement.scope import BACKUP_PATH, FiniteScope
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.system.compiler import Concrete, Instance, Table
 
@@ -42,12 +42,12 @@ _MAX_CACHED_STATES = 4096
 class Abstraction:
     """The abstraction function for one finite scope."""
 
-    def __init__(self, carrier: Carrier) -> None:
+    def __init__(self, scope: FiniteScope) -> None:
         """Number the scope's names and key contents as the transition system does."""
-        self.carrier = carrier
-        self._data = {content: number for number, content in enumerate(carrier.data)}
-        self._resources = [fold(name) for name in carrier.resource_names]
-        self._names = [CheckpointName(CheckpointKind.REGISTRY, fold(key)) for key in carrier.keys]
+        self.scope = scope
+        self._data = {content: number for number, content in enumerate(scope.data)}
+        self._resources = [fold(name) for name in scope.resource_names]
+        self._names = [CheckpointName(CheckpointKind.REGISTRY, fold(key)) for key in scope.keys]
         self._cached_tables = lru_cache(_MAX_CACHED_STATES)(self._tables)
 
     def state(self, state: ClusterState) -> Concrete:
@@ -62,10 +62,10 @@ class Abstraction:
             for name, resource in state.resources.items()
             for root, tree in resource.snapshots.items()
         }
-        return self.carrier.program.concrete(
-            up=tuple(state.nodes[node].up for node in self.carrier.folded_nodes),
+        return self.scope.program.concrete(
+            up=tuple(state.nodes[node].up for node in self.scope.folded_nodes),
             registry=tuple(
-                self._tree(state.nodes[node].registry) for node in self.carrier.folded_nodes
+                self._tree(state.nodes[node].registry) for node in self.scope.folded_nodes
             ),
             status=tuple(self._status(state.resources.get(name)) for name in self._resources),
             owner=tuple(self._owner(state, name) for name in self._resources),
@@ -73,8 +73,8 @@ class Abstraction:
             stored=self._stored(state.copies),
             copy=self._copies(state.copies),
             blocked=tuple(
-                tuple(is_blocked(state.nodes[node], path) for path in self.carrier.paths)
-                for node in self.carrier.folded_nodes
+                tuple(is_blocked(state.nodes[node], path) for path in self.scope.paths)
+                for node in self.scope.folded_nodes
             ),
             restored=self._root_flags(state, lambda resource: resource.restored),
             saved=self._root_flags(state, lambda resource: resource.saved),
@@ -98,7 +98,7 @@ class Abstraction:
         group, node = move.arguments
         return [
             (move.action, (resource, self._number(node)))
-            for resource in self.carrier.members(Folded(str(group)))
+            for resource in self.scope.members(Folded(str(group)))
         ]
 
     def _number(self, argument: object) -> int:
@@ -107,13 +107,13 @@ class Abstraction:
         if isinstance(argument, RegistryKey):
             return self._data[argument]
         if isinstance(argument, tuple):
-            return self.carrier.paths.index(argument)
-        if argument in self.carrier.folded_nodes:
-            return self.carrier.folded_nodes.index(Folded(str(argument)))
+            return self.scope.paths.index(argument)
+        if argument in self.scope.folded_nodes:
+            return self.scope.folded_nodes.index(Folded(str(argument)))
         return self._resources.index(Folded(str(argument)))
 
     def _tree(self, registry: RegistryKey) -> Table:
-        return tuple(self._content(registry, path) for path in self.carrier.paths)
+        return tuple(self._content(registry, path) for path in self.scope.paths)
 
     def _content(self, tree: RegistryKey, path: FoldedPath) -> int:
         key = find(tree, path)
@@ -123,8 +123,8 @@ class Abstraction:
         return _DELETED if resource is None else _STATUS[resource.state]
 
     def _owner(self, state: ClusterState, resource: Folded) -> int:
-        group = self.carrier.groups[self._resources.index(resource)]
-        return self.carrier.folded_nodes.index(state.groups[fold(group)].owner)
+        group = self.scope.groups[self._resources.index(resource)]
+        return self.scope.folded_nodes.index(state.groups[fold(group)].owner)
 
     def _lists(self, resources: "HashTrieMap[Folded, Resource]") -> Table:
         def listed(name: Folded, key: CheckpointName) -> bool:
@@ -140,7 +140,7 @@ class Abstraction:
     def _copies(self, copies: Copies) -> Table:
         return tuple(
             tuple(
-                tuple(self._copy_content(copies, name, root, path) for path in self.carrier.paths)
+                tuple(self._copy_content(copies, name, root, path) for path in self.scope.paths)
                 for root in range(len(self._names))
             )
             for name in self._resources
@@ -148,7 +148,7 @@ class Abstraction:
 
     def _copy_content(self, copies: Copies, name: Folded, root: int, path: FoldedPath) -> int:
         copy = copies.get((name, self._names[root]))
-        top = self.carrier.paths[root]
+        top = self.scope.paths[root]
         if not isinstance(copy, RegistryKey) or path[: len(top)] != top:
             return self._data[None]
         return self._content(copy, path[len(top) :])

@@ -9,7 +9,7 @@ from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
 from clusckpt.testkit.systems.model import Behaviour
 from clusckpt_proofs.agreement.abstraction import Abstraction
-from clusckpt_proofs.agreement.scope import Carrier
+from clusckpt_proofs.agreement.scope import FiniteScope
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.system.compiler import Concrete, Instance
 
@@ -46,16 +46,16 @@ class Reached:
     """Each action instance that the model executed, with its pre-state."""
 
 
-def reached(carrier: Carrier) -> Reached:
+def reached(scope: FiniteScope) -> Reached:
     """Explore the model in a scope in which it agrees with the transition system."""
-    explorer = _Explorer(carrier, carrier.rules)
+    explorer = _Explorer(scope, scope.rules)
     explorer.explore()
     successors = {state: frozenset(targets) for state, targets in explorer.reached.items()}
     return Reached(successors, frozenset(explorer.done))
 
 
 def compare(
-    carrier: Carrier,
+    carrier: FiniteScope,
     rules: Rulebook | None = None,
     progress: Callable[[int], None] = lambda _: None,
     behaviour: Behaviour = step,
@@ -84,7 +84,7 @@ def explained(
     """
     current = abstraction.state(before)
     for instance in [action for move in outcome.moves for action in abstraction.instances(move)]:
-        successor = abstraction.carrier.program.step(current, instance)
+        successor = abstraction.scope.program.step(current, instance)
         if successor is None:
             return current, f"the transition system does not allow {instance}"
         done((current, instance))
@@ -99,14 +99,14 @@ class _Explorer:
 
     def __init__(
         self,
-        carrier: Carrier,
+        scope: FiniteScope,
         rules: Rulebook,
         progress: Callable[[int], None] = lambda _: None,
         behaviour: Behaviour = step,
     ) -> None:
-        self.carrier, self.rules, self.progress = carrier, rules, progress
+        self.scope, self.rules, self.progress = scope, rules, progress
         self.behaviour = behaviour
-        self.abstraction = Abstraction(carrier)
+        self.abstraction = Abstraction(scope)
         self.reached: dict[Concrete, set[Concrete]] = defaultdict(set)
         self.done: set[tuple[Concrete, Instance]] = set()
         self.model_steps = 0
@@ -115,7 +115,7 @@ class _Explorer:
         """Check model steps during the search, and system steps once all states are known."""
         model_states, forward = self.explore()
         system_steps, backward = (0, None)
-        if forward is None and not self.carrier.only_forward:
+        if forward is None and not self.scope.only_forward:
             system_steps, backward = self._backward()
         return Comparison(
             model_states, len(self.reached), self.model_steps, system_steps, forward or backward
@@ -123,7 +123,7 @@ class _Explorer:
 
     def explore(self) -> tuple[int, Disagreement | None]:
         """Return the number of model states, and the first model step that the system rejects."""
-        seen, stack = {self.carrier.start}, [self.carrier.start]
+        seen, stack = {self.scope.start}, [self.scope.start]
         disagreement = None
         while stack and disagreement is None:
             state = stack.pop()
@@ -137,7 +137,7 @@ class _Explorer:
         """Check that every outcome of every event in `state` is a run of the system."""
         before = self.abstraction.state(state)
         successors = self.reached[before]
-        for event in self.carrier.events:
+        for event in self.scope.events:
             for outcome in self.behaviour(state, event, self.rules):
                 self.model_steps += 1
                 after, reason = explained(self.abstraction, state, outcome, self.done.add)
@@ -152,9 +152,9 @@ class _Explorer:
     def _backward(self) -> tuple[int, Disagreement | None]:
         """Check that every system step is the outcome of an event in a matching model state."""
         steps = 0
-        missing = self.carrier.missing_actions
+        missing = self.scope.missing_actions
         for before, successors in self.reached.items():
-            for instance, after in self.carrier.program.steps(before):
+            for instance, after in self.scope.program.steps(before):
                 if instance[0] in missing:
                     continue
                 steps += 1

@@ -63,7 +63,7 @@ _ACTIONS = {
 
 
 @dataclass(frozen=True)
-class Carrier:
+class FiniteScope:
     """A finite scope: a small cluster, by default with each resource in its own group.
 
     `contents` is the number of values that an existing key can have: empty, then 1, 2 and so on.
@@ -247,10 +247,10 @@ _BEYOND_LIFECYCLE = DATABASE | NODES | _RARE
 _AT_REST = _BEYOND_LIFECYCLE | ONLINE | ENDS
 """The events left out of a scope whose resources stay offline."""
 
-CARRIERS: tuple[Carrier, ...] = (
-    Carrier("one node, backup", 1, 1, ("A",), 2, left_out=_RARE),
-    Carrier("two nodes, one key", 2, 1, ("A",), 2, left_out=DATABASE | _RARE),
-    Carrier(
+FINITE_SCOPES: tuple[FiniteScope, ...] = (
+    FiniteScope("one node, backup", 1, 1, ("A",), 2, left_out=_RARE),
+    FiniteScope("two nodes, one key", 2, 1, ("A",), 2, left_out=DATABASE | _RARE),
+    FiniteScope(
         "one possible owner",
         2,
         1,
@@ -259,20 +259,22 @@ CARRIERS: tuple[Carrier, ...] = (
         impossible=frozenset({(0, 1)}),
         left_out=_RARE | ENDS,
     ),
-    Carrier("nested roots", 1, 1, ("A", "A\\B"), 1, left_out=DATABASE | _RARE),
-    Carrier(
+    FiniteScope("nested roots", 1, 1, ("A", "A\\B"), 1, left_out=DATABASE | _RARE),
+    FiniteScope(
         "a key beside nested ones", 1, 1, ("A", "A\\B", "C"), 1, left_out=_BEYOND_LIFECYCLE | ENDS
     ),
-    Carrier("nested roots on two nodes", 2, 1, ("A", "A\\B"), 1, left_out=_BEYOND_LIFECYCLE),
-    Carrier("nested roots, saved", 1, 1, ("A", "A\\B"), 2, KB174070, left_out=_BEYOND_LIFECYCLE),
-    Carrier("shared root", 1, 2, ("A",), 2, left_out=_BEYOND_LIFECYCLE),
-    Carrier(
+    FiniteScope("nested roots on two nodes", 2, 1, ("A", "A\\B"), 1, left_out=_BEYOND_LIFECYCLE),
+    FiniteScope(
+        "nested roots, saved", 1, 1, ("A", "A\\B"), 2, KB174070, left_out=_BEYOND_LIFECYCLE
+    ),
+    FiniteScope("shared root", 1, 2, ("A",), 2, left_out=_BEYOND_LIFECYCLE),
+    FiniteScope(
         "nested roots of two resources", 1, 2, ("A", "A\\B"), 1, left_out=_BEYOND_LIFECYCLE | ENDS
     ),
-    Carrier("open handles", 1, 1, ("A", "A\\B"), 1, left_out=_BEYOND_LIFECYCLE - HANDLES),
-    Carrier("lost copies", 2, 1, ("A",), 2, left_out=_BEYOND_LIFECYCLE - COPIES - CREATION),
-    Carrier("open handles on two nodes", 2, 1, ("A",), 2, left_out=_AT_REST - HANDLES),
-    Carrier(
+    FiniteScope("open handles", 1, 1, ("A", "A\\B"), 1, left_out=_BEYOND_LIFECYCLE - HANDLES),
+    FiniteScope("lost copies", 2, 1, ("A",), 2, left_out=_BEYOND_LIFECYCLE - COPIES - CREATION),
+    FiniteScope("open handles on two nodes", 2, 1, ("A",), 2, left_out=_AT_REST - HANDLES),
+    FiniteScope(
         "lost copies of nested roots",
         1,
         1,
@@ -280,15 +282,17 @@ CARRIERS: tuple[Carrier, ...] = (
         1,
         left_out=_AT_REST - COPIES - CREATION - NODES,
     ),
-    Carrier("lost copies of two resources", 1, 2, ("A",), 1, left_out=_AT_REST - COPIES),
-    Carrier("failover of two resources", 2, 2, ("A",), 1, left_out=(_AT_REST | WRITES) - NODES),
-    Carrier("one group", 2, 2, ("A",), 1, left_out=_BEYOND_LIFECYCLE, one_group=True),
-    Carrier("ms-cmrp, one key", 2, 1, ("A",), 2, MS_CMRP, left_out=DATABASE | _RARE),
-    Carrier("ms-cmrp, hindrances", 1, 1, ("A",), 2, MS_CMRP, left_out=DATABASE | NODES),
-    Carrier("ms-cmrp, shared root", 1, 2, ("A",), 1, MS_CMRP, left_out=_BEYOND_LIFECYCLE),
-    Carrier("observed, one key", 2, 1, ("A",), 2, WINDOWS_OBSERVED, left_out=DATABASE | _RARE),
-    Carrier("observed, hindrances", 1, 1, ("A",), 2, WINDOWS_OBSERVED, left_out=DATABASE | NODES),
-    Carrier(
+    FiniteScope("lost copies of two resources", 1, 2, ("A",), 1, left_out=_AT_REST - COPIES),
+    FiniteScope("failover of two resources", 2, 2, ("A",), 1, left_out=(_AT_REST | WRITES) - NODES),
+    FiniteScope("one group", 2, 2, ("A",), 1, left_out=_BEYOND_LIFECYCLE, one_group=True),
+    FiniteScope("ms-cmrp, one key", 2, 1, ("A",), 2, MS_CMRP, left_out=DATABASE | _RARE),
+    FiniteScope("ms-cmrp, hindrances", 1, 1, ("A",), 2, MS_CMRP, left_out=DATABASE | NODES),
+    FiniteScope("ms-cmrp, shared root", 1, 2, ("A",), 1, MS_CMRP, left_out=_BEYOND_LIFECYCLE),
+    FiniteScope("observed, one key", 2, 1, ("A",), 2, WINDOWS_OBSERVED, left_out=DATABASE | _RARE),
+    FiniteScope(
+        "observed, hindrances", 1, 1, ("A",), 2, WINDOWS_OBSERVED, left_out=DATABASE | NODES
+    ),
+    FiniteScope(
         "observed, nested roots",
         1,
         1,
@@ -297,9 +301,11 @@ CARRIERS: tuple[Carrier, ...] = (
         WINDOWS_OBSERVED,
         left_out=_BEYOND_LIFECYCLE,
     ),
-    Carrier("observed, shared root", 1, 2, ("A",), 1, WINDOWS_OBSERVED, left_out=_BEYOND_LIFECYCLE),
-    Carrier("observed, backup", 1, 1, ("A",), 1, WINDOWS_OBSERVED, left_out=_RARE),
-    Carrier("vcs-regrep", 2, 1, ("A",), 1, VCS_REGREP, left_out=_BEYOND_LIFECYCLE - HANDLES),
-    Carrier("live-pair", 2, 1, ("A",), 2, LIVE_PAIR, left_out=_BEYOND_LIFECYCLE),
+    FiniteScope(
+        "observed, shared root", 1, 2, ("A",), 1, WINDOWS_OBSERVED, left_out=_BEYOND_LIFECYCLE
+    ),
+    FiniteScope("observed, backup", 1, 1, ("A",), 1, WINDOWS_OBSERVED, left_out=_RARE),
+    FiniteScope("vcs-regrep", 2, 1, ("A",), 1, VCS_REGREP, left_out=_BEYOND_LIFECYCLE - HANDLES),
+    FiniteScope("live-pair", 2, 1, ("A",), 2, LIVE_PAIR, left_out=_BEYOND_LIFECYCLE),
 )
 """The scopes in which agreement is checked in every test run."""

@@ -14,7 +14,7 @@ from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_proofs.agreement.comparison import explained
-from clusckpt_proofs.agreement.scope import VALUE_NAME, Carrier
+from clusckpt_proofs.agreement.scope import VALUE_NAME, FiniteScope
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent
@@ -22,7 +22,7 @@ from clusckpt_spec.formats.trace import Observation, ObservedKey, Trace, TraceLi
 from clusckpt_spec.system.compiler import Instance, Table
 
 
-def retold(carrier: Carrier, schedule: Iterable[Instance], title: str) -> Trace:
+def retold(carrier: FiniteScope, schedule: Iterable[Instance], title: str) -> Trace:
     """Return the trace of a run from the scope's initial state, with statuses and observations.
 
     Raises:
@@ -32,7 +32,7 @@ def retold(carrier: Carrier, schedule: Iterable[Instance], title: str) -> Trace:
 
 
 def replay_on_model(
-    carrier: Carrier, schedule: Iterable[Instance], title: str, *, exactly: bool
+    scope: FiniteScope, schedule: Iterable[Instance], title: str, *, exactly: bool
 ) -> tuple[Trace, tuple[Instance, ...]]:
     """Return the trace of a run, and the steps that its events took.
 
@@ -42,7 +42,7 @@ def replay_on_model(
     Raises:
         ValueError: if the reference model has no event for a step of the run.
     """
-    abstraction, state = Abstraction(carrier), carrier.start
+    abstraction, state = Abstraction(scope), scope.start
     lines: list[TraceLine] = []
     remaining, taken = list(schedule), list[Instance]()
     while remaining:
@@ -54,7 +54,7 @@ def replay_on_model(
                 remaining.remove(instance)
         status = None if outcome.status is Status.UNSPECIFIED_FAILURE else outcome.status.name
         lines.append(TraceLine(len(lines) + 2, event, status, _observe(abstraction, state)))
-    return Trace(replace(carrier.header, title=title), tuple(lines)), tuple(taken)
+    return Trace(replace(scope.header, title=title), tuple(lines)), tuple(taken)
 
 
 def _matching_event(
@@ -62,8 +62,8 @@ def _matching_event(
 ) -> tuple[AnyEvent, Outcome, list[Instance]]:
     """Return the first event that performs the next step, or the next few steps at once."""
     inexact = []
-    for event in abstraction.carrier.events:
-        for outcome in step(state, event, abstraction.carrier.rules):
+    for event in abstraction.scope.events:
+        for outcome in step(state, event, abstraction.scope.rules):
             instances = [
                 instance for move in outcome.moves for instance in abstraction.instances(move)
             ]
@@ -79,30 +79,30 @@ def _matching_event(
 
 def _observe(abstraction: Abstraction, state: ClusterState) -> Observation:
     """Return an observation of every resource state, registry key and stored copy."""
-    carrier = abstraction.carrier
+    scope = abstraction.scope
     tables: Mapping[str, Any] = dict(
         zip(
-            (entry.name for entry in carrier.program.symbols),
+            (entry.name for entry in scope.program.symbols),
             abstraction.state(state),
             strict=True,
         )
     )
-    trees = zip(carrier.node_names, tables["registry"], strict=True)
-    names = enumerate(carrier.resource_names)
+    trees = zip(scope.node_names, tables["registry"], strict=True)
+    names = enumerate(scope.resource_names)
     return Observation(
         states={
             resource.name: state_label(resource.state) for resource in state.resources.values()
         },
         registry={
-            node: {key: _observed_key(data) for key, data in zip(carrier.keys, tree, strict=True)}
+            node: {key: _observed_key(data) for key, data in zip(scope.keys, tree, strict=True)}
             for node, tree in trees
         },
         stored={
             name: {
                 root: _observed_copy(
-                    carrier, tables["stored"][number][index], tables["copy"][number][index], root
+                    scope, tables["stored"][number][index], tables["copy"][number][index], root
                 )
-                for index, root in enumerate(carrier.keys)
+                for index, root in enumerate(scope.keys)
             }
             for number, name in names
         },
@@ -110,13 +110,13 @@ def _observe(abstraction: Abstraction, state: ClusterState) -> Observation:
 
 
 def _observed_copy(
-    carrier: Carrier, stored: Table, copy: Table, root: str
+    scope: FiniteScope, stored: Table, copy: Table, root: str
 ) -> dict[str, ObservedKey] | None:
     """Return the stored copy of a root, key by key, or None if there is none."""
     if not stored:
         return None
-    below = [index for index, key in enumerate(carrier.keys) if f"{key}\\".startswith(f"{root}\\")]
-    return {carrier.keys[index]: _observed_key(copy[index]) for index in below}
+    below = [index for index, key in enumerate(scope.keys) if f"{key}\\".startswith(f"{root}\\")]
+    return {scope.keys[index]: _observed_key(copy[index]) for index in below}
 
 
 def _observed_key(data: Table) -> ObservedKey:

@@ -36,7 +36,7 @@ class Fate(StrEnum):
 class Classification:
     """The outcome for a mutant, with its evidence.
 
-    `killers` are the claims that fail. `carrier` names a scope in which the reference model
+    `killers` are the claims that fail. `scope` names a scope in which the reference model
     disagrees. `moments` gives, by reading, the first execution of the action in the witness run
     that the mutant disables. `otherwise` is the outcome if nothing kills the mutant, and `case` is
     a state in which it differs from the original.
@@ -45,7 +45,7 @@ class Classification:
     mutant: Mutant
     otherwise: Fate
     killers: tuple[str, ...] = ()
-    carrier: str | None = None
+    scope: str | None = None
     moments: Mapping[str, int] = field(default_factory=dict)
     case: Case | None = None
     reason: str = ""
@@ -54,7 +54,7 @@ class Classification:
         """Return the outcome under one reading. Only the witness run depends on the reading."""
         if self.killers:
             return Fate.PROOF
-        if self.carrier is not None:
+        if self.scope is not None:
             return Fate.AGREEMENT
         return Fate.WITNESS if reading in self.moments else self.otherwise
 
@@ -66,7 +66,7 @@ class Classifier:
     Unless `thorough` is set, no failing claim is sought for a mutant that is already killed.
     """
 
-    bench: Harness
+    harness: Harness
     wide: Harness | None = None
     thorough: bool = True
     timeout_milliseconds: int = 10_000
@@ -81,49 +81,51 @@ class Classifier:
             )
 
     def _classify(self, mutant: Mutant) -> Classification:
-        moments = self.bench.disabled_witness_steps(mutant.clause)
-        killers = self.bench.known_broken(mutant.clause)
-        carrier = None if killers else self._agreement.disagreement(mutant.clause)
+        moments = self.harness.disabled_witness_steps(mutant.clause)
+        killers = self.harness.known_broken(mutant.clause)
+        scope = None if killers else self._agreement.disagreement(mutant.clause)
         case = None
-        if not killers and not moments and carrier is None:
-            case = _difference(self.bench, mutant.clause)
+        if not killers and not moments and scope is None:
+            case = _difference(self.harness, mutant.clause)
             if case is None and self._equivalent(mutant):
                 return Classification(mutant, Fate.EQUIVALENT)
             if case is None and self.wide is not None:
                 case = _difference(self.wide, mutant.clause)
             if case is None:
                 return Classification(mutant, Fate.UNKNOWN, reason=_UNDECIDED)
-        killed = carrier is not None or len(moments) == len(self.bench.witness_runs) > 0
+        killed = scope is not None or len(moments) == len(self.harness.witness_runs) > 0
         if not killers and (self.thorough or not killed):
             killers = self._killers(mutant.clause)
-        return Classification(mutant, Fate.SURVIVED, killers, carrier, moments, case)
+        return Classification(mutant, Fate.SURVIVED, killers, scope, moments, case)
 
     @cached_property
     def _agreement(self) -> AgreementCheck:
-        return AgreementCheck(self.bench.clause)
+        return AgreementCheck(self.harness.clause)
 
     def _equivalent(self, mutant: Mutant) -> bool:
-        bench = self.bench
-        return equivalent(bench.instance.system, bench.clause, mutant, self.timeout_milliseconds)
+        harness = self.harness
+        return equivalent(
+            harness.instance.system, harness.clause, mutant, self.timeout_milliseconds
+        )
 
     def _killers(self, mutant: Clause) -> tuple[str, ...]:
         """Return the claims that fail in a counterexample found by the solver, if there is one."""
-        for bench in self._benches():
-            example = bench.example(bench.broken(bench.terms, mutant))
+        for harness in self._benches():
+            example = harness.example(harness.broken(harness.terms, mutant))
             if example is not None:
                 return example.holding
         return ()
 
     def _benches(self) -> Iterator[Harness]:
-        yield self.bench
+        yield self.harness
         if self.wide is not None:
             yield self.wide
 
 
-def _difference(bench: Harness, mutant: Clause) -> Case | None:
+def _difference(harness: Harness, mutant: Clause) -> Case | None:
     """Return a known or new case in which the mutant differs from the original, or None."""
-    known = bench.known_differences(mutant)
+    known = harness.known_differences(mutant)
     if known:
-        return bench.cases[known[0]]
-    example = bench.example({"differs": bench.differs(bench.terms, mutant)})
+        return harness.cases[known[0]]
+    example = harness.example({"differs": harness.differs(harness.terms, mutant)})
     return None if example is None else example.case

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
 
-from clusckpt_proofs.agreement import CARRIERS, Carrier, Reached, reached
+from clusckpt_proofs.agreement import FINITE_SCOPES, FiniteScope, Reached, reached
 from clusckpt_proofs.mutation.clause import FREE, Clause, straight_line
 from clusckpt_proofs.mutation.conditions import Condition
 from clusckpt_proofs.mutation.evaluation import Reader, Value
@@ -31,7 +31,7 @@ _reached = lru_cache(maxsize=None)(reached)
 class ScopeCheck:
     """One action in one scope: every reachable state with every choice of arguments."""
 
-    carrier: Carrier
+    scope: FiniteScope
     clause: Clause
 
     def disagrees(self, mutant: Clause) -> bool:
@@ -51,7 +51,7 @@ class ScopeCheck:
         is_free = any(name.endswith(FREE) for name in mutant.final.values())
         if self._done & (refused | (0 if is_free else changed)):
             return True
-        if self.carrier.only_forward or self.clause.action.name in self.carrier.missing_actions:
+        if self.scope.only_forward or self.clause.action.name in self.scope.missing_actions:
             return False
         return any(
             self._after(world, index) not in self._reached.successors[self._steps[index][0]]
@@ -60,12 +60,12 @@ class ScopeCheck:
 
     @cached_property
     def _reached(self) -> Reached:
-        return _reached(self.carrier)
+        return _reached(self.scope)
 
     @cached_property
     def _steps(self) -> list[tuple[Concrete, Instance]]:
         name = self.clause.action.name
-        instances = [instance for instance in self.carrier.program.instances if instance[0] == name]
+        instances = [instance for instance in self.scope.program.instances if instance[0] == name]
         return [(state, instance) for state in self._reached.successors for instance in instances]
 
     @cached_property
@@ -76,7 +76,7 @@ class ScopeCheck:
 
     @cached_property
     def _rows(self) -> Interpretation:
-        program = self.carrier.program
+        program = self.scope.program
         symbols = [entry.name for entry in program.symbols]
         parameters = [name for name, _ in self.clause.action.parameters]
         cases = [
@@ -98,14 +98,14 @@ class ScopeCheck:
         """Return the cases in which the post-state differs, ignoring history variables."""
         return world.logic.some(
             world.logic.no(same_entry(original, world, entry.name + "_next", _sort(entry), place))
-            for entry in self.carrier.program.symbols
+            for entry in self.scope.program.symbols
             if entry.name + "_next" in world.changed
-            for place in argument_tuples(entry.domain, self.carrier.program.scope)
+            for place in argument_tuples(entry.domain, self.scope.program.scope)
         )
 
     def _after(self, world: Interpretation, index: int) -> Concrete:
         """Return the mutant's post-state in one case."""
-        return tuple(self._table(world, entry, index) for entry in self.carrier.program.symbols)
+        return tuple(self._table(world, entry, index) for entry in self.scope.program.symbols)
 
     def _table(
         self, world: Interpretation, entry: Declaration, index: int, chosen: tuple[int, ...] = ()
@@ -130,7 +130,7 @@ class AgreementCheck:
         """Return the name of a scope in which the model disagrees with the mutant, or None."""
         if not self._is_observable(mutant):
             return None
-        names = (check.carrier.name for check in self._checks if check.disagrees(mutant))
+        names = (check.scope.name for check in self._checks if check.disagrees(mutant))
         return next(names, None)
 
     def _is_observable(self, mutant: Clause) -> bool:
@@ -149,12 +149,12 @@ class AgreementCheck:
         if action not in CHECKPOINTS.actions:
             return ()
         has_same_clause = {}
-        for reading in {carrier.reading.name: carrier.reading for carrier in CARRIERS}.values():
+        for reading in {scope.reading.name: scope.reading for scope in FINITE_SCOPES}.values():
             system = TransitionSystem(CHECKPOINTS, reading, unbounded())
             exists = action.when(reading)
             has_same_clause[reading.name] = exists and straight_line(system, action).text == text
-        chosen = (carrier for carrier in CARRIERS if has_same_clause[carrier.reading.name])
-        return tuple(ScopeCheck(carrier, self.clause) for carrier in chosen)
+        chosen = (scope for scope in FINITE_SCOPES if has_same_clause[scope.reading.name])
+        return tuple(ScopeCheck(scope, self.clause) for scope in chosen)
 
 
 def _sort(entry: Declaration) -> str:

@@ -18,7 +18,7 @@ _DEFAULT_VALUES = (False, "false", "absent", "offline")
 """The values that are omitted when a state is described."""
 
 
-def describe_difference(bench: Harness, mutant: Clause, case: Case) -> Iterator[str]:
+def describe_difference(harness: Harness, mutant: Clause, case: Case) -> Iterator[str]:
     """Yield lines that describe how the mutant differs from the original in one case.
 
     The state is limited to the symbols that the guard and the mutated update read, without entries
@@ -26,32 +26,32 @@ def describe_difference(bench: Harness, mutant: Clause, case: Case) -> Iterator[
     """
     arguments = ", ".join(
         element_name(sort, case.arguments[name], case.tables)
-        for name, sort in bench.action.parameters
+        for name, sort in harness.action.parameters
     )
-    original, mutated = _worlds(bench, mutant, case)
-    allowed, happens = original.formula(bench.clause.guard), mutated.formula(mutant.guard)
+    original, mutated = _worlds(harness, mutant, case)
+    allowed, happens = original.formula(harness.clause.guard), mutated.formula(mutant.guard)
     verb = {
         (True, True): "changes the effect of",
         (True, False): "disables",
         (False, True): "enables",
     }
     change = verb.get((allowed, happens), "differs in")
-    yield f"the mutant {change} {bench.action.name}({arguments})"
+    yield f"the mutant {change} {harness.action.name}({arguments})"
     if allowed and happens:
-        yield from _changed_entries(bench, original, mutated, case)
-    yield "where " + ", ".join(_facts(bench, mutant, case))
+        yield from _changed_entries(harness, original, mutated, case)
+    yield "where " + ", ".join(_facts(harness, mutant, case))
 
 
-def _worlds(bench: Harness, mutant: Clause, case: Case) -> tuple[Interpretation, Interpretation]:
+def _worlds(harness: Harness, mutant: Clause, case: Case) -> tuple[Interpretation, Interpretation]:
     scope = sizes(case.scope)
-    original = rows([case], scope, bench.instance.terms.reader).mutated(bench.clause)
+    original = rows([case], scope, harness.instance.terms.reader).mutated(harness.clause)
     return original, original.mutated(mutant)
 
 
 def _changed_entries(
-    bench: Harness, original: Interpretation, mutated: Interpretation, case: Case
+    harness: Harness, original: Interpretation, mutated: Interpretation, case: Case
 ) -> Iterator[str]:
-    for entry in mutable_symbols(bench.instance.system.specification.state_type):
+    for entry in mutable_symbols(harness.instance.system.specification.state_type):
         for place in argument_tuples(entry.domain, case.scope):
             old, new = (
                 _number(world.cell(entry.name + "_next", entry.range.capitalize(), place))
@@ -62,13 +62,13 @@ def _changed_entries(
                 yield f"  {_applied(entry, place, case)} becomes {now} instead of {was}"
 
 
-def _facts(bench: Harness, mutant: Clause, case: Case) -> Iterator[str]:
+def _facts(harness: Harness, mutant: Clause, case: Case) -> Iterator[str]:
     """Yield the entries of the state that the difference depends on."""
-    relevant = set(function_names(bench.clause.guard) | function_names(mutant.guard))
-    for old, new in zip(bench.clause.definitions, mutant.definitions, strict=True):
+    relevant = set(function_names(harness.clause.guard) | function_names(mutant.guard))
+    for old, new in zip(harness.clause.definitions, mutant.definitions, strict=True):
         if old is not new:
-            relevant |= bench.clause.depends(old) | mutant.depends(new)
-    for entry in declarations(bench.instance.system.specification.state_type):
+            relevant |= harness.clause.depends(old) | mutant.depends(new)
+    for entry in declarations(harness.instance.system.specification.state_type):
         if entry.name not in relevant or (entry.role is Role.RIGID and not entry.domain):
             continue
         for place in argument_tuples(entry.domain, case.scope):
@@ -99,7 +99,7 @@ _EXPLAINED_FATES = (Fate.EQUIVALENT, Fate.SURVIVED, Fate.UNKNOWN)
 class Finding:
     """The result for one mutant under one reading.
 
-    `slip` shows the replaced term. `killers` are the claims that fail, and `carrier` is the scope
+    `slip` shows the replaced term. `killers` are the claims that fail, and `scope` is the scope
     in which the reference model disagrees. `moment` is the first execution of the action in the
     witness run that the mutant disables. `story` describes a mutant that was not killed.
     """
@@ -112,7 +112,7 @@ class Finding:
     slip: str
     fate: Fate
     killers: tuple[str, ...] = ()
-    carrier: str | None = None
+    scope: str | None = None
     moment: int | None = None
     story: tuple[str, ...] = ()
 
@@ -125,11 +125,13 @@ class Finding:
 def run_task(task: Task) -> list[Finding]:
     """Test the mutants of a task, and return a finding for each mutant and reading."""
     classifier = classifier_for(task)
-    results = [classifier.classify(mutant) for mutant in select_mutants(task, classifier.bench)]
-    return [finding for result in results for finding in _findings(task, classifier.bench, result)]
+    results = [classifier.classify(mutant) for mutant in select_mutants(task, classifier.harness)]
+    return [
+        finding for result in results for finding in _findings(task, classifier.harness, result)
+    ]
 
 
-def _findings(task: Task, bench: Harness, result: Classification) -> Iterator[Finding]:
+def _findings(task: Task, harness: Harness, result: Classification) -> Iterator[Finding]:
     mutant = result.mutant
     for reading in task.readings:
         fate = result.fate(reading)
@@ -143,20 +145,20 @@ def _findings(task: Task, bench: Harness, result: Classification) -> Iterator[Fi
             f"{_line(mutant.old)}  ->  {_line(mutant.new)}" if explain else "",
             fate,
             result.killers,
-            result.carrier,
+            result.scope,
             result.moments.get(reading),
-            _explanation(bench, result) if explain else (),
+            _explanation(harness, result) if explain else (),
         )
 
 
-def _explanation(bench: Harness, result: Classification) -> tuple[str, ...]:
+def _explanation(harness: Harness, result: Classification) -> tuple[str, ...]:
     case = result.case
     if case is None:
-        differing = bench.known_differences(result.mutant.clause)
-        case = bench.cases[differing[0]] if differing else None
+        differing = harness.known_differences(result.mutant.clause)
+        case = harness.cases[differing[0]] if differing else None
     if case is None:
         return (result.reason,) if result.reason else ()
-    return tuple(describe_difference(bench, result.mutant.clause, case))
+    return tuple(describe_difference(harness, result.mutant.clause, case))
 
 
 def _line(term: Term | None) -> str:

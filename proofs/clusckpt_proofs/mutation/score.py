@@ -42,7 +42,7 @@ class Score:
     @property
     def kills(self) -> Counter[str]:
         """A lower bound on the mutants that each claim kills, or each scope if no claim does."""
-        names = (finding.killers or (finding.carrier,) for finding in self.findings)
+        names = (finding.killers or (finding.scope,) for finding in self.findings)
         return Counter(name for group in names for name in group if name is not None)
 
 

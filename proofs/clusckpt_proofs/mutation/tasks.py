@@ -69,15 +69,15 @@ def classifier_for(task: Task) -> Classifier:
     witness_runs = {name: tuple(_cases(witness_run, action)) for name, witness_run in runs.items()}
     scope = runs[task.readings[0]].program.scope
     small, large = (_instance(task, size) for size in (_narrowed(specification, scope), WIDE))
-    bench = Harness(small, action, witness_runs)
+    harness = Harness(small, action, witness_runs)
     return Classifier(
-        bench, None if task.quick else Harness(large, action), thorough=not task.quick
+        harness, None if task.quick else Harness(large, action), thorough=not task.quick
     )
 
 
-def select_mutants(task: Task, bench: Harness) -> list[Mutant]:
+def select_mutants(task: Task, harness: Harness) -> list[Mutant]:
     """Return all mutants of a task, or a random sample drawn with its seed."""
-    candidates = list(mutants(bench.instance.system, bench.clause))
+    candidates = list(mutants(harness.instance.system, harness.clause))
     if not 0 < task.sample < len(candidates):
         return candidates
     generator = random.Random(f"{task.seed}/{task.action}")  # noqa: S311 - a sample, no secret
@@ -86,13 +86,13 @@ def select_mutants(task: Task, bench: Harness) -> list[Mutant]:
 
 def fingerprint(task: Task) -> str:
     """Return a hash that is equal for tasks with the same clause, claims and options."""
-    bench = classifier_for(task).bench
-    system, clause = bench.instance.system, bench.clause
+    harness = classifier_for(task).harness
+    system, clause = harness.instance.system, harness.clause
     invariants = system.specification.invariants_under(system.reading)
     parts = [
         *(term.sexpr() for term in system.axioms.values()),
         *(entry.formula(system.before).sexpr() for entry in invariants),
-        *(f"{name} {term.sexpr()}" for name, term in bench.claims.items()),
+        *(f"{name} {term.sexpr()}" for name, term in harness.claims.items()),
         clause.text,
         repr(replace(task, readings=())),
     ]

@@ -9,7 +9,7 @@ import msgspec
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle.api import checked_header
-from clusckpt_proofs.agreement.scope import VALUE_NAME, Carrier
+from clusckpt_proofs.agreement.scope import VALUE_NAME, FiniteScope
 from clusckpt_proofs.agreement.traces import replay_on_model
 from clusckpt_proofs.decode import argument_names, differences, instance_name
 from clusckpt_proofs.explanation import facts
@@ -87,7 +87,7 @@ def trace_of(run: FiniteRun, formula: Term, title: str, *, is_step: bool = False
 
 
 def violating_trace(
-    cluster: Carrier, run: FiniteRun, formula: Term, title: str, *, is_step: bool
+    cluster: FiniteScope, run: FiniteRun, formula: Term, title: str, *, is_step: bool
 ) -> Trace | None:
     """Replay a run on the reference model, and return its trace if that violates the formula."""
     try:
@@ -99,7 +99,7 @@ def violating_trace(
 
 
 @dataclass(frozen=True)
-class StartedCluster(Carrier):
+class StartedCluster(FiniteScope):
     """A small cluster with the owners and registries that the solver chose."""
 
     owners: Table = ()

@@ -8,7 +8,7 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt.core.rules.removal import delete_with_copies
 from clusckpt.core.state import ClusterState
-from clusckpt_proofs.agreement import CARRIERS, Carrier, Comparison, compare
+from clusckpt_proofs.agreement import FINITE_SCOPES, Comparison, FiniteScope, compare
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.readings import READINGS
 
@@ -42,18 +42,18 @@ PINNED = {
 }
 """States of model and system, then steps of both; a change here is a change of the rules."""
 
-SMALLEST = next(carrier for carrier in CARRIERS if carrier.name == "nested roots")
+SMALLEST = next(scope for scope in FINITE_SCOPES if scope.name == "nested roots")
 
 
-@pytest.mark.parametrize("carrier", CARRIERS, ids=lambda one: one.name)
-def test_the_two_readings_agree(carrier: Carrier) -> None:
-    """On every state of a carrier each step of one is a step of the other, and none is new."""
-    assert compare(carrier) == Comparison(*PINNED[carrier.name], disagreement=None)
+@pytest.mark.parametrize("scope", FINITE_SCOPES, ids=lambda one: one.name)
+def test_the_two_readings_agree(scope: FiniteScope) -> None:
+    """On every state of a scope each step of one is a step of the other, and none is new."""
+    assert compare(scope) == Comparison(*PINNED[scope.name], disagreement=None)
 
 
 def test_every_carrier_is_pinned() -> None:
-    """No carrier is left out, and none is pinned that is not there."""
-    assert {carrier.name for carrier in CARRIERS} == set(PINNED)
+    """No scope is left out, and none is pinned that is not there."""
+    assert {scope.name for scope in FINITE_SCOPES} == set(PINNED)
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
@@ -91,7 +91,7 @@ def test_a_model_that_keeps_copies_disagrees() -> None:
 
 
 def test_a_step_that_the_model_lacks_is_found() -> None:
-    """A carrier without an event that it should have is missing a step of the system."""
+    """A scope without an event that it should have is missing a step of the system."""
     without = replace(SMALLEST, left_out=SMALLEST.left_out | {"RestoreCheckpoint"})
     found = compare(without).disagreement
 
@@ -114,14 +114,14 @@ def test_the_abstraction_forgets_only_what_it_says() -> None:
 
 def test_every_shipped_reading_has_a_carrier() -> None:
     """Agreement is checked under each reading that ships, no matter whose product it is about."""
-    assert {carrier.reading.name for carrier in CARRIERS} == set(READINGS)
+    assert {scope.reading.name for scope in FINITE_SCOPES} == set(READINGS)
 
 
 def test_a_model_that_forgets_what_is_due_disagrees() -> None:
     """Under delayed capture, a model that notices no change has no later capture to offer."""
-    carrier = next(one for one in CARRIERS if one.name == "observed, hindrances")
+    scope = next(one for one in FINITE_SCOPES if one.name == "observed, hindrances")
     deaf = replace(WINDOWS_OBSERVED_RULES, capture=lambda transition, _node, _changed: transition)
-    found = compare(carrier, deaf).disagreement
+    found = compare(scope, deaf).disagreement
 
     assert found is not None
     assert found.reason == "the transition system reaches a different state"

@@ -2,17 +2,17 @@
 
 import pytest
 
-from clusckpt_proofs.agreement import Carrier, retold
+from clusckpt_proofs.agreement import FiniteScope, retold
 from clusckpt_spec.formats.events import OnlineClusterResource, RegCreateKeyEx, RegSetValueEx
 from clusckpt_spec.readings import LIVE_PAIR, WINDOWS_OBSERVED
 
-CARRIER = Carrier("one resource", 2, 1, ("A",), 2, WINDOWS_OBSERVED)
+SCOPE = FiniteScope("one resource", 2, 1, ("A",), 2, WINDOWS_OBSERVED)
 SET_UP = (("write", (0, 0, 1)), ("write", (0, 0, 2)), ("add_checkpoint", (0, 0)))
 
 
 def test_each_step_is_an_event_with_what_is_seen() -> None:
     """The trace has one event a step, what it returned, and what is seen after it."""
-    trace = retold(CARRIER, (*SET_UP, ("begin_online", (0,))), "a title")
+    trace = retold(SCOPE, (*SET_UP, ("begin_online", (0,))), "a title")
     created, written, added, online = trace.lines
 
     assert trace.header.title == "a title"
@@ -27,8 +27,8 @@ def test_each_step_is_an_event_with_what_is_seen() -> None:
 
 def test_several_steps_can_be_one_event() -> None:
     """Where a product replicates at once, an add and its replication are one event."""
-    carrier = Carrier("live", 2, 1, ("A",), 2, LIVE_PAIR)
-    trace = retold(carrier, (*SET_UP, ("replicate", (0, 0, 1))), "")
+    scope = FiniteScope("live", 2, 1, ("A",), 2, LIVE_PAIR)
+    trace = retold(scope, (*SET_UP, ("replicate", (0, 0, 1))), "")
 
     assert len(trace.lines) == len(SET_UP)
 
@@ -36,6 +36,6 @@ def test_several_steps_can_be_one_event() -> None:
 def test_what_the_model_does_not_do_is_refused() -> None:
     """A step that no event of the model does is no part of a trace."""
     with pytest.raises(ValueError, match="no event for") as refused:
-        retold(CARRIER, (("restore", (0, 0)),), "")
+        retold(SCOPE, (("restore", (0, 0)),), "")
 
     assert str(refused.value) == "the reference model has no event for ('restore', (0, 0))"

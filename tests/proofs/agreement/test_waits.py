@@ -12,7 +12,7 @@ from clusckpt_spec.system.compiler import Concrete, Program
 from tests.core.waits.wait_graph import EntryPoint, OrdinaryCode, closed_cycle, wait_for_graph
 from tests.proofs.agreement.wait_comparison import (
     USUAL,
-    Cast,
+    CallCodes,
     WaitComparison,
     calls_of,
     compare_waits,
@@ -37,7 +37,7 @@ def test_stuck_means_a_closed_cycle() -> None:
 @pytest.mark.parametrize(("inside", "code"), list(product(EntryPoint, ControlCode)))
 def test_any_entry_point_and_code(inside: EntryPoint, code: ControlCode) -> None:
     """They agree whichever entry point and checkpoint code a state stands for."""
-    compared = compare_waits(*calls(), Cast(inside, code))
+    compared = compare_waits(*calls(), CallCodes(inside, code))
 
     assert compared.disagreements == ()
 
@@ -45,7 +45,7 @@ def test_any_entry_point_and_code(inside: EntryPoint, code: ControlCode) -> None
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 def test_wrong_graph_is_noticed() -> None:
     """If checkpoint codes went to resource DLLs, the graph would have cycles that no state has."""
-    wrong = compare_waits(*calls(), Cast(checkpoint_code=OrdinaryCode.SET_PRIVATE_PROPERTIES))
+    wrong = compare_waits(*calls(), CallCodes(checkpoint_code=OrdinaryCode.SET_PRIVATE_PROPERTIES))
 
     assert len(wrong.disagreements) > 0
 

@@ -22,7 +22,7 @@ from tests.core.waits.wait_graph import (
 
 
 @dataclass(frozen=True)
-class Cast:
+class CallCodes:
     """What the transition system leaves open: the entry point that issues, and the codes."""
 
     inside: EntryPoint = EntryPoint.ONLINE
@@ -30,7 +30,7 @@ class Cast:
     other_code: Code = OrdinaryCode.GET_PRIVATE_PROPERTIES
 
 
-USUAL = Cast()
+USUAL = CallCodes()
 """Online, which adds a checkpoint or asks for properties."""
 
 
@@ -43,20 +43,20 @@ class WaitComparison:
     disagreements: tuple[Concrete, ...]
 
 
-def compare_waits(program: Program, start: Concrete, cast: Cast = USUAL) -> WaitComparison:
+def compare_waits(program: Program, start: Concrete, codes: CallCodes = USUAL) -> WaitComparison:
     """Compare every reachable state of the calls with the graph of the calls in it.
 
     Args:
         program: the transition system of calls on a small scope.
         start: its initial state.
-        cast: the entry point and the codes that stand for those of the system.
+        codes: the entry point and the codes that stand for those of the system.
     """
     steps = reachable(program, start)
     stuck = set(stuck_states(program, steps))
     cyclic = {
         state
         for state in steps
-        if closed_cycle(wait_for_graph(calls_of(program, state, cast))) is not None
+        if closed_cycle(wait_for_graph(calls_of(program, state, codes))) is not None
     }
     return WaitComparison(len(steps), len(stuck), tuple(sorted(stuck ^ cyclic)))
 
@@ -86,14 +86,14 @@ def stuck_states(program: Program, steps: "nx.DiGraph[Concrete]") -> Iterator[Co
     return (state for state in steps if state in stuck)
 
 
-def calls_of(program: Program, state: Concrete, cast: Cast) -> Iterator[ControlCall]:
+def calls_of(program: Program, state: Concrete, codes: CallCodes) -> Iterator[ControlCall]:
     """The calls that a state of the transition system stands for."""
     tables = _tables(program, state)
     for issuer, target in _issued(tables):
         about_checkpoints = tables["checkpoint_code"][issuer]
-        code = cast.checkpoint_code if about_checkpoints else cast.other_code
+        code = codes.checkpoint_code if about_checkpoints else codes.other_code
         on_its_way = about_checkpoints or tables["passed"][issuer][target]
-        yield ControlCall(f"R{issuer}", cast.inside, code, f"R{target}", on_its_way)
+        yield ControlCall(f"R{issuer}", codes.inside, code, f"R{target}", on_its_way)
 
 
 def _issued(tables: Mapping[str, Table]) -> Iterator[tuple[int, int]]:

@@ -6,7 +6,7 @@ from clusckpt_proofs.mutation.classification import Classifier, Fate
 from clusckpt_proofs.mutation.findings import describe_difference
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE
-from tests.proofs.mutation.toy import SYSTEM, bench, fates
+from tests.proofs.mutation.toy import SYSTEM, fates, harness
 
 
 def _of(fate: Fate, name: str, *, toured: bool) -> set[str]:
@@ -82,7 +82,7 @@ def test_a_survivor_has_a_story() -> None:
     name = "light/lit.1/drop-disjunct/0"
     judgement = fates("light")[name]
     assert judgement.case is not None
-    story = list(describe_difference(bench("light"), judgement.mutant.clause, judgement.case))
+    story = list(describe_difference(harness("light"), judgement.mutant.clause, judgement.case))
 
     assert story[0].startswith("the mutant changes the effect of light(R1)")
     assert "  lit(R2) becomes false instead of true" in story
@@ -93,7 +93,7 @@ def test_a_guard_has_a_story() -> None:
     """A mutant that happens where the action may not says so."""
     judgement = fates("light")["light/guard/drop-guard/0"]
     assert judgement.case is not None
-    story = list(describe_difference(bench("light"), judgement.mutant.clause, judgement.case))
+    story = list(describe_difference(harness("light"), judgement.mutant.clause, judgement.case))
 
     assert story[0] == "the mutant enables light(R1)"
 
@@ -101,7 +101,7 @@ def test_a_guard_has_a_story() -> None:
 @pytest.mark.parametrize("name", ["light", "dim"])
 def test_no_mutant_is_made_twice(name: str) -> None:
     """No two mutants of a clause are the same, and each has a name of its own."""
-    chosen = bench(name)
+    chosen = harness(name)
     every = list(mutants(SYSTEM, chosen.clause))
     said = [
         (one.clause.guard.sexpr(), tuple(entry.body.sexpr() for entry in one.clause.definitions))
@@ -115,7 +115,7 @@ def test_no_mutant_is_made_twice(name: str) -> None:
 
 def test_out_of_time_is_unknown() -> None:
     """A solver that gets no time decides nothing, and that is no kill."""
-    chosen = bench("dim", toured=False)
+    chosen = harness("dim", toured=False)
     chosen.instance.timeout_milliseconds = 1
     judge = Classifier(chosen, timeout_milliseconds=1)
     chosen.instance.solver.set("rlimit", 1)

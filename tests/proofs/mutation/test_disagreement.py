@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt_proofs.agreement import CARRIERS
+from clusckpt_proofs.agreement import FINITE_SCOPES
 from clusckpt_proofs.mutation.clause import Clause, straight_line
 from clusckpt_proofs.mutation.disagreement import AgreementCheck, ScopeCheck
 from clusckpt_proofs.mutation.mutants import Mutant, mutants
@@ -24,8 +24,8 @@ def clause() -> Clause:
 
 @pytest.fixture(scope="module")
 def ground(clause: Clause) -> ScopeCheck:
-    """The deletion on the smallest carrier."""
-    return ScopeCheck(next(one for one in CARRIERS if one.name == "nested roots"), clause)
+    """The deletion on the smallest scope."""
+    return ScopeCheck(next(one for one in FINITE_SCOPES if one.name == "nested roots"), clause)
 
 
 @pytest.fixture(scope="module")

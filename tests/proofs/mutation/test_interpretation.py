@@ -13,7 +13,7 @@ from clusckpt_proofs.witness_run import SCOPE, checkpoint_program, checkpoint_wi
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.symbols import Declaration
-from tests.proofs.mutation.toy import bench
+from tests.proofs.mutation.toy import harness
 
 
 def _after(world: Interpretation, entry: Declaration, place: tuple[int, ...], moment: int) -> int:
@@ -41,8 +41,8 @@ def test_clauses_do_what_the_witness_run_did(name: str) -> None:
     for task in plan_tasks([reading]):
         if task.specification == CALLS.name:
             continue
-        bench = classifier_for(task).bench
-        if bench.rows.formula(bench.clause.guard) is not True:
+        harness = classifier_for(task).harness
+        if harness.rows.formula(harness.clause.guard) is not True:
             wrong.append((task.action, "may not happen"))
         moments = [at for at, instance in enumerate(schedule) if instance[0] == task.action]
         for moment, at in enumerate(moments):
@@ -52,7 +52,7 @@ def test_clauses_do_what_the_witness_run_did(name: str) -> None:
                     for element in place:
                         value = value[element]
                     checked += 1
-                    if _after(bench.rows, entry, place, moment) != int(value):
+                    if _after(harness.rows, entry, place, moment) != int(value):
                         wrong.append((task.action, f"{entry.name}{place}"))
 
     assert checked
@@ -62,25 +62,28 @@ def test_clauses_do_what_the_witness_run_did(name: str) -> None:
 @pytest.mark.parametrize("action", ["delete", "move", "remove_checkpoint"])
 def test_originals_break_nothing(action: str) -> None:
     """In no lawful state of the small instance does an action of the rules break a claim."""
-    bench = classifier_for(Task(("mscs-page",), "checkpoints", action)).bench
+    harness = classifier_for(Task(("mscs-page",), "checkpoints", action)).harness
     # A guard of its own has every claim evaluated, as for a mutant.
-    clause = bench.clause.__class__(
-        bench.action, z3.And(bench.clause.guard), bench.clause.definitions, bench.clause.final
+    clause = harness.clause.__class__(
+        harness.action,
+        z3.And(harness.clause.guard),
+        harness.clause.definitions,
+        harness.clause.final,
     )
-    broken = bench.broken(bench.terms, clause)
+    broken = harness.broken(harness.terms, clause)
 
     assert broken
-    assert bench.example(broken) is None
+    assert harness.example(broken) is None
 
 
 def test_a_found_case_is_lawful() -> None:
     """A state that the solver finds satisfies the axioms and invariants when it is evaluated."""
-    bench = classifier_for(Task(("mscs-page",), "checkpoints", "delete")).bench
-    system = bench.instance.system
+    harness = classifier_for(Task(("mscs-page",), "checkpoints", "delete")).harness
+    system = harness.instance.system
     before: Any = system.before
-    entry = bench.clause.by_name["checkpoint.1"]
-    dropped = bench.clause.redefined(entry, before.checkpoint(*entry.variables))
-    example = bench.example(bench.broken(bench.terms, dropped))
+    entry = harness.clause.by_name["checkpoint.1"]
+    dropped = harness.clause.redefined(entry, before.checkpoint(*entry.variables))
+    example = harness.example(harness.broken(harness.terms, dropped))
     invariants = system.specification.invariants_under(system.reading)
     lawful = [*system.axioms.values(), *(one.formula(system.before) for one in invariants)]
 
@@ -89,12 +92,12 @@ def test_a_found_case_is_lawful() -> None:
         "deleted_leaves_no_checkpoint",
         "checkpoint_is_deleted_with_resource",
     )
-    assert all(bench.rows.formula(term) is True for term in lawful)
+    assert all(harness.rows.formula(term) is True for term in lawful)
 
 
 def test_rows_and_solver_agree() -> None:
     """Whatever the solver says that a mutant breaks, the same case evaluated breaks too."""
-    lamps = bench("dim", toured=False)
+    lamps = harness("dim", toured=False)
     entry = lamps.clause.by_name["lit.1"]
     mutant = lamps.clause.redefined(entry, z3.Not(entry.body))
     example = lamps.example(lamps.broken(lamps.terms, mutant))

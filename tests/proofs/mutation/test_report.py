@@ -46,7 +46,7 @@ def test_text() -> None:
 
 
 def test_document() -> None:
-    """Programs get the same counts, and what each claim and each carrier kills."""
+    """Programs get the same counts, and what each claim and each scope kills."""
     told = document(SCORE, seed=3)
 
     assert told["fates"] == {

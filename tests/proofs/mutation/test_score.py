@@ -62,12 +62,12 @@ def test_passing_on_a_checkpoint_code_is_caught(calls: Score) -> None:
 def test_a_rule_catches_its_slip(name: str, killer: str) -> None:
     """A slip that breaks one rule of the page is caught by the claim that says the rule."""
     judge = classifier_for(Task(("mscs-page",), "checkpoints", name.partition("/")[0]))
-    every = mutants(judge.bench.instance.system, judge.bench.clause)
+    every = mutants(judge.harness.instance.system, judge.harness.clause)
     mutant = next(one for one in every if one.name == name)
-    broken = judge.bench.broken(judge.bench.terms, mutant.clause)
+    broken = judge.harness.broken(judge.harness.terms, mutant.clause)
 
     assert judge.classify(mutant).fate("mscs-page") is Fate.PROOF
-    assert judge.bench.example({killer: broken[killer]}) is not None
+    assert judge.harness.example({killer: broken[killer]}) is not None
 
 
 def test_what_is_the_same_is_judged_once(calls: Score) -> None:
@@ -113,8 +113,8 @@ def test_quick_leaves_out_proofs_only() -> None:
 
 def test_each_reading_has_its_own_witness_run() -> None:
     """A witness run without the action does not catch what that of another reading does."""
-    bench = classifier_for(Task(("mscs-page",), "calls", "answer")).bench
-    two = replace(bench, witness_runs={**bench.witness_runs, "idle": ()})
+    harness = classifier_for(Task(("mscs-page",), "calls", "answer")).harness
+    two = replace(harness, witness_runs={**harness.witness_runs, "idle": ()})
     judge = Classifier(two)
     every = [judge.classify(one) for one in mutants(two.instance.system, two.clause)]
     caught = [one for one in every if one.fate("mscs-page") is Fate.WITNESS]
@@ -125,15 +125,15 @@ def test_each_reading_has_its_own_witness_run() -> None:
 
 def test_no_kill_is_provable() -> None:
     """Where a claim fails in a case, no solver proves it of the mutant, for any number."""
-    bench = classifier_for(Task(("mscs-page",), "calls", "pass_on")).bench
-    system = bench.instance.system
+    harness = classifier_for(Task(("mscs-page",), "calls", "pass_on")).harness
+    system = harness.instance.system
     checked = 0
-    for mutant in mutants(system, bench.clause):
-        for name in bench.known_broken(mutant.clause):
+    for mutant in mutants(system, harness.clause):
+        for name in harness.known_broken(mutant.clause):
             solver = z3.Solver()
             solver.set("timeout", 2_000)
             solver.add(*system.axioms.values(), system.invariant, relation(system, mutant.clause))
-            solver.add(z3.Not(bench.claims[name]))
+            solver.add(z3.Not(harness.claims[name]))
             checked += 1
 
             assert solver.check() != z3.unsat
@@ -143,11 +143,11 @@ def test_no_kill_is_provable() -> None:
 
 def test_samples_are_drawn_with_a_seed() -> None:
     """The same seed draws the same mutants, and another seed others."""
-    bench = classifier_for(Task(("mscs-page",), "calls", "answer")).bench
+    harness = classifier_for(Task(("mscs-page",), "calls", "answer")).harness
 
     def names(seed: int) -> list[str]:
         task = Task(("mscs-page",), "calls", "answer", sample=5, seed=seed)
-        return [mutant.name for mutant in select_mutants(task, bench)]
+        return [mutant.name for mutant in select_mutants(task, harness)]
 
     assert len(names(1)) == 5
     assert names(1) == names(1)
@@ -187,9 +187,9 @@ def test_ratio_leaves_out_equivalents() -> None:
 
 
 def test_kills_are_counted() -> None:
-    """A mutant that two claims catch counts for both, and a carrier for what no claim catches."""
-    agreed = replace(_finding(Fate.AGREEMENT), carrier="small")
-    noticed = replace(_finding(Fate.PROOF, "one"), carrier="small")
+    """A mutant that two claims catch counts for both, and a scope for what no claim catches."""
+    agreed = replace(_finding(Fate.AGREEMENT), scope="small")
+    noticed = replace(_finding(Fate.PROOF, "one"), scope="small")
     score = Score((_finding(Fate.PROOF, "one", "two"), noticed, agreed, _finding(Fate.SURVIVED)))
 
     assert score.kills == {"one": 2, "two": 1, "small": 1}

@@ -70,8 +70,8 @@ WITNESS_RUN = {
 """The first lamp is lit and put out again."""
 
 
-def bench(name: str, *, toured: bool = True) -> Harness:
-    """The bench of one of the two actions, with its moments of the witness run or without."""
+def harness(name: str, *, toured: bool = True) -> Harness:
+    """The harness of one of the two actions, with its moments of the witness run or without."""
     chosen = next(entry for entry in LAMPS.actions if entry.name == name)
     return Harness(
         FiniteInstance(SYSTEM, SCOPE), chosen, {MSCS_PAGE.name: WITNESS_RUN[name]} if toured else {}
@@ -80,5 +80,5 @@ def bench(name: str, *, toured: bool = True) -> Harness:
 
 def fates(name: str, *, toured: bool = True) -> dict[str, Classification]:
     """The judgement of every mutant of one of the two actions, by the mutant's name."""
-    judge = Classifier(bench(name, toured=toured))
-    return {mutant.name: judge.classify(mutant) for mutant in mutants(SYSTEM, judge.bench.clause)}
+    judge = Classifier(harness(name, toured=toured))
+    return {mutant.name: judge.classify(mutant) for mutant in mutants(SYSTEM, judge.harness.clause)}

@@ -34,7 +34,7 @@ START = ResetParams(
         (Group("G"),),
         (Resource("R", "G", registry_checkpoints=(RegistryCheckpoint(ROOT),)),),
     ),
-    {"N1": sample_tree(ROOT, with_a_lot=True)},
+    {"N1": sample_tree(ROOT, is_large=True)},
 )
 
 

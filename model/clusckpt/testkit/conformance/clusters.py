@@ -75,8 +75,8 @@ def _registries(draw: st.DrawFn, names: ProgramNames) -> dict[str, WrittenTree]:
     """Draw either a sample tree with empty, stale or equal copies elsewhere, or random trees."""
     if draw(st.sampled_from([True, True, False])):
         root, _, apart, _, neighbour, *_ = names.keys
-        with_a_lot = draw(st.sampled_from([False] * 5 + [True]))
-        tree = sample_tree(root, with_a_lot=with_a_lot)
+        is_large = draw(st.sampled_from([False] * 5 + [True]))
+        tree = sample_tree(root, is_large=is_large)
         tree |= {neighbour: {"v": "not the root"}, apart: {"v": "apart"}}
         others = draw(st.sampled_from([{}, stale_tree(tree), tree]))
         return {node: others if index else tree for index, node in enumerate(names.nodes)}

@@ -125,9 +125,9 @@ value_names = st.one_of(
 )
 
 
-def sample_tree(root: str, *, with_a_lot: bool = False) -> WrittenTree:
+def sample_tree(root: str, *, is_large: bool = False) -> WrittenTree:
     """Return the sample tree under a root, optionally with its large keys and values."""
-    keys = _SAMPLE_TREE | _LARGE_KEYS if with_a_lot else _SAMPLE_TREE
+    keys = _SAMPLE_TREE | _LARGE_KEYS if is_large else _SAMPLE_TREE
     return {root + below: dict(values) for below, values in keys.items()}
 
 

@@ -116,24 +116,24 @@ def _scenario_calls(
     ]
 
 
-def single_calls(cast: ScenarioParams) -> list[AnyEvent]:
+def single_calls(params: ScenarioParams) -> list[AnyEvent]:
     """Return the calls that programs make outside scenarios."""
     return [
-        events.RegSetValueEx(cast.node, cast.key, cast.name, cast.value),
-        events.OnlineClusterResource(cast.resource),
-        events.OfflineClusterResource(cast.resource),
-        events.RegSetValueEx(cast.second, cast.key, VALUE_NAMES[0], VALUES[0]),
-        events.RegSetValueEx(cast.node, cast.key, cast.name, cast.value, "32"),
-        events.RegCreateKeyEx(cast.node, cast.key),
-        events.RegDeleteValue(cast.node, cast.key, cast.name),
-        events.RegDeleteTree(cast.node, cast.key),
-        events.MoveClusterGroup(cast.group, cast.second),
-        events.MoveClusterGroup(cast.group),
-        events.FailClusterResource(cast.resource),
-        events.NodeCrash(cast.node),
-        events.NodeJoin(cast.node),
+        events.RegSetValueEx(params.node, params.key, params.name, params.value),
+        events.OnlineClusterResource(params.resource),
+        events.OfflineClusterResource(params.resource),
+        events.RegSetValueEx(params.second, params.key, VALUE_NAMES[0], VALUES[0]),
+        events.RegSetValueEx(params.node, params.key, params.name, params.value, "32"),
+        events.RegCreateKeyEx(params.node, params.key),
+        events.RegDeleteValue(params.node, params.key, params.name),
+        events.RegDeleteTree(params.node, params.key),
+        events.MoveClusterGroup(params.group, params.second),
+        events.MoveClusterGroup(params.group),
+        events.FailClusterResource(params.resource),
+        events.NodeCrash(params.node),
+        events.NodeJoin(params.node),
         events.CaptureDelayPasses(),
-        events.RegSetKeySecurity(cast.node, cast.key, writable=False),
-        events.RegSetKeySecurity(cast.node, cast.key, writable=True),
-        events.CryptSetProvParam(cast.node, cast.container, writable=False),
+        events.RegSetKeySecurity(params.node, params.key, writable=False),
+        events.RegSetKeySecurity(params.node, params.key, writable=True),
+        events.CryptSetProvParam(params.node, params.container, writable=False),
     ]

@@ -135,7 +135,7 @@ def _backup_files(case: Case) -> None:
 def _data_follows_moves(case: Case) -> None:
     resource, group = case.resource(roots := case.keys(8))
     case.do(OnlineClusterResource(resource))
-    for key, values in sample_tree(roots[0], with_a_lot=True).items():
+    for key, values in sample_tree(roots[0], is_large=True).items():
         case.do(
             events.RegCreateKeyEx("N1", key),
             *(events.RegSetValueEx("N1", key, *item) for item in values.items()),

@@ -73,8 +73,8 @@ def scenario(
     """Decorate a function to make it a scenario, named after the function.
 
     >>> @scenario({events.NodeCrash}, {RuleID.FAILOVER})
-    ... def _owner_crashes(cast):
-    ...     return [events.NodeCrash(cast.node)]
+    ... def _owner_crashes(params):
+    ...     return [events.NodeCrash(params.node)]
     >>> _owner_crashes.name
     'owner crashes'
     """
@@ -112,15 +112,15 @@ def _mostly_first(items: tuple[str, ...]) -> st.SearchStrategy[str]:
 
 
 def write(
-    cast: ScenarioParams, node: str | None = None, value: WrittenValue | None = None
+    params: ScenarioParams, node: str | None = None, value: WrittenValue | None = None
 ) -> AnyEvent:
     """Return a call that sets the scenario's value, by default on its main node."""
-    chosen = cast.value if value is None else value
-    return events.RegSetValueEx(node or cast.node, cast.key, cast.name, chosen)
+    chosen = params.value if value is None else value
+    return events.RegSetValueEx(node or params.node, params.key, params.name, chosen)
 
 
 def control(
-    cast: ScenarioParams, code: str, given: str | None, access: Literal["All", "Read"] = "All"
+    params: ScenarioParams, code: str, given: str | None, access: Literal["All", "Read"] = "All"
 ) -> AnyEvent:
     """Return a control code call for the scenario's resource.
 
@@ -130,11 +130,11 @@ def control(
     size = None if given is not None else LARGE_BUFFER
     name = f"CLUSCTL_RESOURCE_{code}"
     return events.ClusterResourceControl(
-        cast.resource, name, given, output_size=size, access=access
+        params.resource, name, given, output_size=size, access=access
     )
 
 
-def restart(cast: ScenarioParams) -> list[AnyEvent]:
+def restart(params: ScenarioParams) -> list[AnyEvent]:
     """Return the calls that take the resource offline and bring it online again."""
-    name = cast.resource
+    name = params.resource
     return [events.OfflineClusterResource(name), events.OnlineClusterResource(name)]

@@ -31,106 +31,108 @@ from clusckpt_spec.register import RuleID
 
 
 @scenario({OnlineClusterResource, RegSetValueEx, NodeCrash}, {*CAPTURE_RULES, RuleID.FAILOVER})
-def _change_then_crash(cast: ScenarioParams) -> list[AnyEvent]:
+def _change_then_crash(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        OnlineClusterResource(cast.resource),
-        write(cast),
-        NodeCrash(cast.node),
-        NodeJoin(cast.node),
+        OnlineClusterResource(params.resource),
+        write(params),
+        NodeCrash(params.node),
+        NodeJoin(params.node),
     ]
 
 
 @scenario(
     {OnlineClusterResource, ClusterResourceControl}, {RuleID.INSTANCES, RuleID.KB_CAPTURE_AT_ADD}
 )
-def _shared_key(cast: ScenarioParams) -> list[AnyEvent]:
+def _shared_key(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
-        ClusterResourceControl(cast.other, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", cast.root),
-        OnlineClusterResource(cast.resource),
-        write(cast),
-        OnlineClusterResource(cast.other),
-        *restart(cast),
+        control(params, "ADD_REGISTRY_CHECKPOINT", params.root),
+        ClusterResourceControl(
+            params.other, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", params.root
+        ),
+        OnlineClusterResource(params.resource),
+        write(params),
+        OnlineClusterResource(params.other),
+        *restart(params),
     ]
 
 
 @scenario({OnlineClusterResource, RegSetValueEx, MoveClusterGroup}, CAPTURE_RULES)
-def _moved_before_the_capture(cast: ScenarioParams) -> list[AnyEvent]:
+def _moved_before_the_capture(params: ScenarioParams) -> list[AnyEvent]:
     """Move a group twice in a row, each time with a capture still pending."""
     return [
-        OnlineClusterResource(cast.resource),
-        write(cast),
-        MoveClusterGroup(cast.group, cast.second),
-        write(cast, cast.second, "on the way"),
-        MoveClusterGroup(cast.group, cast.node),
+        OnlineClusterResource(params.resource),
+        write(params),
+        MoveClusterGroup(params.group, params.second),
+        write(params, params.second, "on the way"),
+        MoveClusterGroup(params.group, params.node),
     ]
 
 
 @scenario({OnlineClusterResource, RegDeleteValue, RegDeleteTree, MoveClusterGroup}, CAPTURE_RULES)
-def _deletions_follow_a_move(cast: ScenarioParams) -> list[AnyEvent]:
+def _deletions_follow_a_move(params: ScenarioParams) -> list[AnyEvent]:
     """Delete a value and a key, which must not reappear on the next node."""
     return [
-        OnlineClusterResource(cast.resource),
-        MoveClusterGroup(cast.group, cast.second),
-        RegDeleteValue(cast.second, cast.root, cast.name),
-        RegDeleteTree(cast.second, f"{cast.root}\\Sub"),
+        OnlineClusterResource(params.resource),
+        MoveClusterGroup(params.group, params.second),
+        RegDeleteValue(params.second, params.root, params.name),
+        RegDeleteTree(params.second, f"{params.root}\\Sub"),
         CaptureDelayPasses(),
-        MoveClusterGroup(cast.group, cast.node),
+        MoveClusterGroup(params.group, params.node),
     ]
 
 
 @scenario({OnlineClusterResource, RegDeleteTree, RegSetValueEx}, CAPTURE_RULES)
-def _subkey_recreated(cast: ScenarioParams) -> list[AnyEvent]:
+def _subkey_recreated(params: ScenarioParams) -> list[AnyEvent]:
     """Delete and recreate a subkey of the root. Its new contents must be captured."""
-    below = f"{cast.root}\\Sub"
+    below = f"{params.root}\\Sub"
     return [
-        OnlineClusterResource(cast.resource),
-        RegDeleteTree(cast.node, below),
-        RegSetValueEx(cast.node, below, cast.name, cast.value),
+        OnlineClusterResource(params.resource),
+        RegDeleteTree(params.node, below),
+        RegSetValueEx(params.node, below, params.name, params.value),
         CaptureDelayPasses(),
-        RegSetValueEx(cast.node, below, cast.name, "anew"),
+        RegSetValueEx(params.node, below, params.name, "anew"),
         CaptureDelayPasses(),
-        NodeCrash(cast.node),
+        NodeCrash(params.node),
     ]
 
 
 @scenario({OnlineClusterResource, RegDeleteTree, RegSetValueEx}, {RuleID.ROOT_DELETED})
-def _root_recreated(cast: ScenarioParams) -> list[AnyEvent]:
+def _root_recreated(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        OnlineClusterResource(cast.resource),
-        RegDeleteTree(cast.node, cast.root),
-        RegSetValueEx(cast.node, cast.root, cast.name, cast.value),
+        OnlineClusterResource(params.resource),
+        RegDeleteTree(params.node, params.root),
+        RegSetValueEx(params.node, params.root, params.name, params.value),
         CaptureDelayPasses(),
-        *restart(cast),
-        RegSetValueEx(cast.node, cast.root, cast.name, "followed again"),
+        *restart(params),
+        RegSetValueEx(params.node, params.root, params.name, "followed again"),
         CaptureDelayPasses(),
     ]
 
 
 @scenario({OnlineClusterResource, RegDeleteTree}, {RuleID.ROOT_DELETED, *CAPTURE_RULES})
-def _parent_deleted(cast: ScenarioParams) -> list[AnyEvent]:
+def _parent_deleted(params: ScenarioParams) -> list[AnyEvent]:
     """Delete a root together with its parent, which is also a test key."""
-    parent, nested, *_ = cast.roots
+    parent, nested, *_ = params.roots
     return [
-        control(cast, "ADD_REGISTRY_CHECKPOINT", nested),
-        OnlineClusterResource(cast.resource),
-        RegDeleteTree(cast.node, parent),
-        OnlineClusterResource(cast.other),
+        control(params, "ADD_REGISTRY_CHECKPOINT", nested),
+        OnlineClusterResource(params.resource),
+        RegDeleteTree(params.node, parent),
+        OnlineClusterResource(params.other),
         CaptureDelayPasses(),
     ]
 
 
 @scenario({OnlineClusterResource, RegSetValueEx}, {RuleID.KB_CAPTURE_AT_ADD, *CAPTURE_RULES})
-def _no_copy_at_first(cast: ScenarioParams) -> list[AnyEvent]:
+def _no_copy_at_first(params: ScenarioParams) -> list[AnyEvent]:
     """Create the key of a listed root later. It has no stored copy until something changes."""
-    later = cast.roots[-1]
+    later = params.roots[-1]
     return [
-        RegSetValueEx(cast.node, later, cast.name, cast.value),
-        OnlineClusterResource(cast.resource),
-        RegSetValueEx(cast.node, later, cast.name, cast.value),
-        RegCreateKeyEx(cast.node, later),
+        RegSetValueEx(params.node, later, params.name, params.value),
+        OnlineClusterResource(params.resource),
+        RegSetValueEx(params.node, later, params.name, params.value),
+        RegCreateKeyEx(params.node, later),
         CaptureDelayPasses(),
-        RegSetValueEx(cast.node, later, cast.name, "changed"),
+        RegSetValueEx(params.node, later, params.name, "changed"),
         CaptureDelayPasses(),
     ]
 
@@ -151,12 +153,12 @@ CHANGES: Final[tuple[Scenario, ...]] = (
     {OnlineClusterResource, OfflineClusterResource, RegSetValueEx},
     {*RESTORE_RULES, RuleID.OFFLINE_OVERWRITTEN, RuleID.KB_SAVE_AT_OFFLINE},
 )
-def _offline_edit(cast: ScenarioParams) -> list[AnyEvent]:
+def _offline_edit(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        OnlineClusterResource(cast.resource),
-        OfflineClusterResource(cast.resource),
-        write(cast),
-        OnlineClusterResource(cast.resource),
+        OnlineClusterResource(params.resource),
+        OfflineClusterResource(params.resource),
+        write(params),
+        OnlineClusterResource(params.resource),
     ]
 
 
@@ -164,31 +166,31 @@ def _offline_edit(cast: ScenarioParams) -> list[AnyEvent]:
     {OnlineClusterResource, RegSetValueEx},
     {*RESTORE_RULES, RuleID.OFFLINE_OVERWRITTEN},
 )
-def _edit_before_online(cast: ScenarioParams) -> list[AnyEvent]:
-    return [write(cast), OnlineClusterResource(cast.resource)]
+def _edit_before_online(params: ScenarioParams) -> list[AnyEvent]:
+    return [write(params), OnlineClusterResource(params.resource)]
 
 
 @scenario(
     {OnlineClusterResource, RegSetValueEx, MoveClusterGroup},
     {*RESTORE_RULES, RuleID.MOVE_GROUP, RuleID.INSTANCES},
 )
-def _move_and_move_back(cast: ScenarioParams) -> list[AnyEvent]:
+def _move_and_move_back(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        OnlineClusterResource(cast.resource),
-        write(cast),
-        MoveClusterGroup(cast.group, cast.second),
-        write(cast, cast.second, "there"),
-        MoveClusterGroup(cast.group, cast.node),
+        OnlineClusterResource(params.resource),
+        write(params),
+        MoveClusterGroup(params.group, params.second),
+        write(params, params.second, "there"),
+        MoveClusterGroup(params.group, params.node),
     ]
 
 
 @scenario({OnlineClusterResource, RegDeleteTree}, {*RESTORE_RULES, RuleID.ROOT_DELETED})
-def _root_deleted(cast: ScenarioParams) -> list[AnyEvent]:
+def _root_deleted(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        OnlineClusterResource(cast.resource),
-        RegDeleteTree(cast.node, cast.key),
-        *restart(cast),
-        RegCreateKeyEx(cast.node, cast.key),
+        OnlineClusterResource(params.resource),
+        RegDeleteTree(params.node, params.key),
+        *restart(params),
+        RegCreateKeyEx(params.node, params.key),
     ]
 
 
@@ -196,13 +198,13 @@ def _root_deleted(cast: ScenarioParams) -> list[AnyEvent]:
     {OnlineClusterResource, RegDeleteTree, FailClusterResource},
     {*RESTORE_RULES, RuleID.ROOT_DELETED},
 )
-def _failed_without_its_root(cast: ScenarioParams) -> list[AnyEvent]:
+def _failed_without_its_root(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        OnlineClusterResource(cast.resource),
-        write(cast),
+        OnlineClusterResource(params.resource),
+        write(params),
         CaptureDelayPasses(),
-        RegDeleteTree(cast.node, cast.key),
-        FailClusterResource(cast.resource),
+        RegDeleteTree(params.node, params.key),
+        FailClusterResource(params.resource),
     ]
 
 

@@ -38,25 +38,25 @@ _DEEP: Final = "1\\\\Box\\Inner"
         RuleID.TYPE_GET_CRYPTO,
     },
 )
-def _container(cast: ScenarioParams) -> list[AnyEvent]:
+def _container(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        CryptGenKey(cast.node, cast.container, "kept"),
-        control(cast, "ADD_CRYPTO_CHECKPOINT", cast.container),
-        control(cast, "GET_CRYPTO_CHECKPOINTS", None),
-        control(cast, "TYPE_GET_CRYPTO_CHECKPOINTS", None),
-        CryptGenKey(cast.node, cast.container, "other"),
-        *restart(cast),
-        control(cast, "DELETE_CRYPTO_CHECKPOINT", cast.container),
-        control(cast, "GET_CRYPTO_CHECKPOINTS", None),
+        CryptGenKey(params.node, params.container, "kept"),
+        control(params, "ADD_CRYPTO_CHECKPOINT", params.container),
+        control(params, "GET_CRYPTO_CHECKPOINTS", None),
+        control(params, "TYPE_GET_CRYPTO_CHECKPOINTS", None),
+        CryptGenKey(params.node, params.container, "other"),
+        *restart(params),
+        control(params, "DELETE_CRYPTO_CHECKPOINT", params.container),
+        control(params, "GET_CRYPTO_CHECKPOINTS", None),
     ]
 
 
 @scenario({CryptGenKey, ClusterResourceControl}, {RuleID.ADD_CRYPTO_EX})
-def _container_added_extended(cast: ScenarioParams) -> list[AnyEvent]:
+def _container_added_extended(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        CryptGenKey(cast.node, cast.container, "kept"),
-        control(cast, "ADD_CRYPTO_CHECKPOINT_EX", cast.container),
-        control(cast, "GET_CRYPTO_CHECKPOINTS", None),
+        CryptGenKey(params.node, params.container, "kept"),
+        control(params, "ADD_CRYPTO_CHECKPOINT_EX", params.container),
+        control(params, "GET_CRYPTO_CHECKPOINTS", None),
     ]
 
 
@@ -64,41 +64,41 @@ def _container_added_extended(cast: ScenarioParams) -> list[AnyEvent]:
     {CryptGenKey, ClusterResourceControl},
     {RuleID.ADD_CRYPTO, RuleID.ADD_CRYPTO_EX, RuleID.GET_CRYPTO},
 )
-def _container_not_exportable(cast: ScenarioParams) -> list[AnyEvent]:
+def _container_not_exportable(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        CryptGenKey(cast.node, cast.container, "fixed", exportable=False),
-        control(cast, "ADD_CRYPTO_CHECKPOINT", cast.container),
-        control(cast, "ADD_CRYPTO_CHECKPOINT_EX", cast.container),
-        control(cast, "GET_CRYPTO_CHECKPOINTS", None),
+        CryptGenKey(params.node, params.container, "fixed", exportable=False),
+        control(params, "ADD_CRYPTO_CHECKPOINT", params.container),
+        control(params, "ADD_CRYPTO_CHECKPOINT_EX", params.container),
+        control(params, "GET_CRYPTO_CHECKPOINTS", None),
     ]
 
 
 @scenario({CryptGenKey, ClusterResourceControl}, {RuleID.ADD_CRYPTO, RuleID.GET_CRYPTO})
-def _container_by_both_names(cast: ScenarioParams) -> list[AnyEvent]:
+def _container_by_both_names(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        CryptGenKey(cast.node, _SHORT, "kept"),
-        control(cast, "ADD_CRYPTO_CHECKPOINT", _SHORT),
-        control(cast, "ADD_CRYPTO_CHECKPOINT", _LONG),
-        control(cast, "GET_CRYPTO_CHECKPOINTS", None),
+        CryptGenKey(params.node, _SHORT, "kept"),
+        control(params, "ADD_CRYPTO_CHECKPOINT", _SHORT),
+        control(params, "ADD_CRYPTO_CHECKPOINT", _LONG),
+        control(params, "GET_CRYPTO_CHECKPOINTS", None),
     ]
 
 
 @scenario({CryptGenKey, ClusterResourceControl}, {RuleID.ADD_CRYPTO})
-def _container_with_a_backslash(cast: ScenarioParams) -> list[AnyEvent]:
+def _container_with_a_backslash(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        CryptGenKey(cast.node, _DEEP, "kept"),
-        control(cast, "ADD_CRYPTO_CHECKPOINT", _DEEP),
+        CryptGenKey(params.node, _DEEP, "kept"),
+        control(params, "ADD_CRYPTO_CHECKPOINT", _DEEP),
     ]
 
 
 @scenario({CryptGenKey, ClusterResourceControl, OnlineClusterResource}, {RuleID.CRYPTO_CONTAINERS})
-def _container_changed_online(cast: ScenarioParams) -> list[AnyEvent]:
+def _container_changed_online(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        CryptGenKey(cast.node, cast.container, "kept"),
-        control(cast, "ADD_CRYPTO_CHECKPOINT", cast.container),
-        OnlineClusterResource(cast.resource),
-        CryptGenKey(cast.node, cast.container, "other"),
-        *restart(cast),
+        CryptGenKey(params.node, params.container, "kept"),
+        control(params, "ADD_CRYPTO_CHECKPOINT", params.container),
+        OnlineClusterResource(params.resource),
+        CryptGenKey(params.node, params.container, "other"),
+        *restart(params),
     ]
 
 
@@ -106,14 +106,14 @@ def _container_changed_online(cast: ScenarioParams) -> list[AnyEvent]:
     {CryptGenKey, ClusterResourceControl, BackupClusterDatabase, RestoreClusterDatabase},
     {RuleID.IN_BACKUP},
 )
-def _container_backed_up(cast: ScenarioParams) -> list[AnyEvent]:
+def _container_backed_up(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        CryptGenKey(cast.node, cast.container, "kept"),
-        control(cast, "ADD_CRYPTO_CHECKPOINT", cast.container),
+        CryptGenKey(params.node, params.container, "kept"),
+        control(params, "ADD_CRYPTO_CHECKPOINT", params.container),
         BackupClusterDatabase(BACKUP),
-        CryptGenKey(cast.node, cast.container, "other"),
-        RestoreClusterDatabase(BACKUP, cast.node, force=True),
-        OnlineClusterResource(cast.resource),
+        CryptGenKey(params.node, params.container, "other"),
+        RestoreClusterDatabase(BACKUP, params.node, force=True),
+        OnlineClusterResource(params.resource),
     ]
 
 
@@ -121,11 +121,11 @@ def _container_backed_up(cast: ScenarioParams) -> list[AnyEvent]:
     {CryptGenKey, ClusterResourceControl, BackupClusterDatabase},
     {RuleID.DELETE_CRYPTO, RuleID.IN_BACKUP},
 )
-def _container_deleted_before_backup(cast: ScenarioParams) -> list[AnyEvent]:
+def _container_deleted_before_backup(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        CryptGenKey(cast.node, cast.container, "kept"),
-        control(cast, "ADD_CRYPTO_CHECKPOINT", cast.container),
-        control(cast, "DELETE_CRYPTO_CHECKPOINT", cast.container),
+        CryptGenKey(params.node, params.container, "kept"),
+        control(params, "ADD_CRYPTO_CHECKPOINT", params.container),
+        control(params, "DELETE_CRYPTO_CHECKPOINT", params.container),
         BackupClusterDatabase(BACKUP),
     ]
 

@@ -41,37 +41,39 @@ from clusckpt_spec.register import RuleID
     {DeleteClusterResource, ClusterResourceControl},
     {RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES},
 )
-def _resource_deleted(cast: ScenarioParams) -> list[AnyEvent]:
+def _resource_deleted(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
-        OfflineClusterResource(cast.resource),
-        DeleteClusterResource(cast.resource),
-        CreateClusterResource(cast.resource, cast.group),
-        control(cast, "GET_REGISTRY_CHECKPOINTS", None),
-        OnlineClusterResource(cast.resource),
+        control(params, "ADD_REGISTRY_CHECKPOINT", params.root),
+        OfflineClusterResource(params.resource),
+        DeleteClusterResource(params.resource),
+        CreateClusterResource(params.resource, params.group),
+        control(params, "GET_REGISTRY_CHECKPOINTS", None),
+        OnlineClusterResource(params.resource),
     ]
 
 
 @scenario({CreateClusterResource, ClusterResourceControl}, {RuleID.KB_CAPTURE_AT_ADD})
-def _resource_created(cast: ScenarioParams) -> list[AnyEvent]:
+def _resource_created(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        CreateClusterResource(cast.spare, cast.group),
-        ClusterResourceControl(cast.spare, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", cast.root),
-        OnlineClusterResource(cast.spare),
+        CreateClusterResource(params.spare, params.group),
+        ClusterResourceControl(
+            params.spare, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", params.root
+        ),
+        OnlineClusterResource(params.spare),
     ]
 
 
 @scenario(
     {BackupClusterDatabase, RestoreClusterDatabase}, {RuleID.IN_BACKUP, RuleID.RESTORE_DATABASE}
 )
-def _backed_up(cast: ScenarioParams) -> list[AnyEvent]:
+def _backed_up(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        OnlineClusterResource(cast.resource),
-        write(cast),
+        OnlineClusterResource(params.resource),
+        write(params),
         BackupClusterDatabase(BACKUP),
-        write(cast, value="after"),
-        RestoreClusterDatabase(BACKUP, cast.node, force=True),
-        OnlineClusterResource(cast.resource),
+        write(params, value="after"),
+        RestoreClusterDatabase(BACKUP, params.node, force=True),
+        OnlineClusterResource(params.resource),
     ]
 
 
@@ -79,15 +81,15 @@ def _backed_up(cast: ScenarioParams) -> list[AnyEvent]:
     {DeleteClusterResource, ClusterResourceControl, BackupClusterDatabase},
     {RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES},
 )
-def _deleted_after_backup(cast: ScenarioParams) -> list[AnyEvent]:
+def _deleted_after_backup(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        write(cast),
-        control(cast, "ADD_REGISTRY_CHECKPOINT", cast.key),
+        write(params),
+        control(params, "ADD_REGISTRY_CHECKPOINT", params.key),
         BackupClusterDatabase(BACKUP),
-        OfflineClusterResource(cast.resource),
-        DeleteClusterResource(cast.resource),
-        CreateClusterResource(cast.resource, cast.group),
-        control(cast, "GET_REGISTRY_CHECKPOINTS", None),
+        OfflineClusterResource(params.resource),
+        DeleteClusterResource(params.resource),
+        CreateClusterResource(params.resource, params.group),
+        control(params, "GET_REGISTRY_CHECKPOINTS", None),
     ]
 
 
@@ -100,14 +102,14 @@ def _deleted_after_backup(cast: ScenarioParams) -> list[AnyEvent]:
         RuleID.NOT_PASSED_TO_DLL,
     },
 )
-def _requests_in_wrong_state(cast: ScenarioParams) -> list[AnyEvent]:
+def _requests_in_wrong_state(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        OnlineClusterResource(cast.resource),
-        OnlineClusterResource(cast.resource),
-        DeleteClusterResource(cast.resource),
-        FailClusterResource(cast.resource),
-        OfflineClusterResource(cast.resource),
-        OfflineClusterResource(cast.resource),
+        OnlineClusterResource(params.resource),
+        OnlineClusterResource(params.resource),
+        DeleteClusterResource(params.resource),
+        FailClusterResource(params.resource),
+        OfflineClusterResource(params.resource),
+        OfflineClusterResource(params.resource),
     ]
 
 
@@ -115,24 +117,24 @@ def _requests_in_wrong_state(cast: ScenarioParams) -> list[AnyEvent]:
     {OnlineClusterResource, OfflineClusterResource, FailClusterResource},
     {RuleID.ONLINE_STATES, RuleID.OFFLINE_STATES},
 )
-def _left_by_its_dependent(cast: ScenarioParams) -> list[AnyEvent]:
+def _left_by_its_dependent(params: ScenarioParams) -> list[AnyEvent]:
     """Fail a resource that came online only as a dependency, so it is not restarted."""
     return [
-        OnlineClusterResource(cast.other),
-        OfflineClusterResource(cast.other),
-        FailClusterResource(cast.resource),
-        OfflineClusterResource(cast.resource),
+        OnlineClusterResource(params.other),
+        OfflineClusterResource(params.other),
+        FailClusterResource(params.resource),
+        OfflineClusterResource(params.resource),
     ]
 
 
 @scenario({OnlineClusterResource, NodeCrash}, {RuleID.FAILOVER, RuleID.RESTORE_BEFORE_ONLINE})
-def _owner_lost(cast: ScenarioParams) -> list[AnyEvent]:
+def _owner_lost(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        OnlineClusterResource(cast.resource),
-        NodeCrash(cast.node),
-        NodeCrash(cast.second),
-        NodeJoin(cast.second),
-        NodeJoin(cast.node),
+        OnlineClusterResource(params.resource),
+        NodeCrash(params.node),
+        NodeCrash(params.second),
+        NodeJoin(params.second),
+        NodeJoin(params.node),
     ]
 
 
@@ -140,21 +142,21 @@ def _owner_lost(cast: ScenarioParams) -> list[AnyEvent]:
     {OnlineClusterResource, ClusterResourceControl, RegSetValueEx},
     {RuleID.KB_CAPTURE_AT_ADD, RuleID.DELETE_REGISTRY, RuleID.OFFLINE_OVERWRITTEN},
 )
-def _removed_edited_added_again(cast: ScenarioParams) -> list[AnyEvent]:
+def _removed_edited_added_again(params: ScenarioParams) -> list[AnyEvent]:
     """Apply the usual workaround for an edit that keeps being overwritten."""
     return [
-        RegSetValueEx(cast.node, cast.root, cast.name, "wrong"),
-        control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
-        OfflineClusterResource(cast.resource),
-        control(cast, "DELETE_REGISTRY_CHECKPOINT", cast.root),
-        RegSetValueEx(cast.node, cast.root, cast.name, cast.value),
-        control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
-        OnlineClusterResource(cast.resource),
+        RegSetValueEx(params.node, params.root, params.name, "wrong"),
+        control(params, "ADD_REGISTRY_CHECKPOINT", params.root),
+        OfflineClusterResource(params.resource),
+        control(params, "DELETE_REGISTRY_CHECKPOINT", params.root),
+        RegSetValueEx(params.node, params.root, params.name, params.value),
+        control(params, "ADD_REGISTRY_CHECKPOINT", params.root),
+        OnlineClusterResource(params.resource),
     ]
 
 
 @scenario({BackupClusterDatabase, RestoreClusterDatabase}, {RuleID.RESTORE_DATABASE})
-def _restore_refused(cast: ScenarioParams) -> list[AnyEvent]:
+def _restore_refused(params: ScenarioParams) -> list[AnyEvent]:
     """Restore the database without `force` while other nodes are up.
 
     Paths that end in a file name are not tested, because a path alone does not show whether it
@@ -162,7 +164,7 @@ def _restore_refused(cast: ScenarioParams) -> list[AnyEvent]:
     """
     return [
         BackupClusterDatabase(BACKUP),
-        RestoreClusterDatabase(BACKUP, cast.node),
+        RestoreClusterDatabase(BACKUP, params.node),
     ]
 
 
@@ -180,67 +182,67 @@ LIFECYCLE: Final[tuple[Scenario, ...]] = (
 
 
 @scenario({OnlineClusterResource, ClusterResourceControl, RegSetKeySecurity}, RESTORE_RULES)
-def _one_of_two_blocked(cast: ScenarioParams) -> list[AnyEvent]:
-    first, _, _, second, _ = cast.roots
+def _one_of_two_blocked(params: ScenarioParams) -> list[AnyEvent]:
+    first, _, _, second, _ = params.roots
     return [
-        RegSetValueEx(cast.node, first, cast.name, "one"),
-        RegSetValueEx(cast.node, second, cast.name, "two"),
-        control(cast, "ADD_REGISTRY_CHECKPOINT", first),
-        control(cast, "ADD_REGISTRY_CHECKPOINT", second),
-        RegSetValueEx(cast.node, first, cast.name, cast.value),
-        RegSetValueEx(cast.node, second, cast.name, cast.value),
-        RegSetKeySecurity(cast.node, first, writable=False),
-        OnlineClusterResource(cast.resource),
-        RegSetKeySecurity(cast.node, first, writable=True),
+        RegSetValueEx(params.node, first, params.name, "one"),
+        RegSetValueEx(params.node, second, params.name, "two"),
+        control(params, "ADD_REGISTRY_CHECKPOINT", first),
+        control(params, "ADD_REGISTRY_CHECKPOINT", second),
+        RegSetValueEx(params.node, first, params.name, params.value),
+        RegSetValueEx(params.node, second, params.name, params.value),
+        RegSetKeySecurity(params.node, first, writable=False),
+        OnlineClusterResource(params.resource),
+        RegSetKeySecurity(params.node, first, writable=True),
     ]
 
 
 @scenario({OnlineClusterResource, RegOpenKeyEx}, RESTORE_RULES)
-def _key_in_use(cast: ScenarioParams) -> list[AnyEvent]:
+def _key_in_use(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        OnlineClusterResource(cast.resource),
-        FailClusterResource(cast.resource),
-        RegOpenKeyEx(cast.node, cast.key),
-        write(cast),
-        OnlineClusterResource(cast.resource),
-        RegCloseKey(cast.node, cast.key),
-        *restart(cast),
+        OnlineClusterResource(params.resource),
+        FailClusterResource(params.resource),
+        RegOpenKeyEx(params.node, params.key),
+        write(params),
+        OnlineClusterResource(params.resource),
+        RegCloseKey(params.node, params.key),
+        *restart(params),
     ]
 
 
 @scenario({OnlineClusterResource, RegOpenKeyEx, RegSetValueEx}, CAPTURE_RULES)
-def _changed_after_a_failed_restore(cast: ScenarioParams) -> list[AnyEvent]:
+def _changed_after_a_failed_restore(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        RegOpenKeyEx(cast.node, cast.key),
-        OnlineClusterResource(cast.resource),
-        write(cast),
+        RegOpenKeyEx(params.node, params.key),
+        OnlineClusterResource(params.resource),
+        write(params),
         CaptureDelayPasses(),
     ]
 
 
 @scenario({OnlineClusterResource, QuorumChange}, {*CAPTURE_RULES, RuleID.FAILOVER})
-def _quorum_full_then_lost(cast: ScenarioParams) -> list[AnyEvent]:
+def _quorum_full_then_lost(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        OnlineClusterResource(cast.resource),
+        OnlineClusterResource(params.resource),
         QuorumChange("full"),
-        write(cast),
+        write(params),
         CaptureDelayPasses(),
         QuorumChange("lost"),
         QuorumChange("online"),
-        NodeJoin(cast.node),
+        NodeJoin(params.node),
     ]
 
 
 @scenario(
     {OnlineClusterResource, ClusterResourceControl, LoseStoredCopy}, {RuleID.RESTORE_BEFORE_ONLINE}
 )
-def _copy_lost(cast: ScenarioParams) -> list[AnyEvent]:
+def _copy_lost(params: ScenarioParams) -> list[AnyEvent]:
     return [
-        control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
-        LoseStoredCopy(cast.resource, cast.root),
-        OnlineClusterResource(cast.resource),
-        RecreateCheckpoints(cast.resource),
-        *restart(cast),
+        control(params, "ADD_REGISTRY_CHECKPOINT", params.root),
+        LoseStoredCopy(params.resource, params.root),
+        OnlineClusterResource(params.resource),
+        RecreateCheckpoints(params.resource),
+        *restart(params),
     ]
 
 
