@@ -1,7 +1,7 @@
 r"""Run PowerShell against an in-memory mock cluster, and return the cluster's final state.
 
 The FailoverClusters cmdlets, `HKLM:`, `reg.exe`, remoting, services, `Read-Host` and
-`Start-Sleep` are mocked in `stand_in/`. Everything else is real PowerShell.
+`Start-Sleep` are mocked in `mock/`. Everything else is real PowerShell.
 
     result = run(
         Path("repair.ps1").read_text(),
@@ -38,7 +38,7 @@ from clusckpt_spec.formats.cluster import Cluster, Resource
 from tests.powershell.cmdlets import Cmdlet, Parameter, cmdlets
 from tests.programs import program
 
-HERE: Final = Path(__file__).parent / "stand_in"
+HERE: Final = Path(__file__).parent / "mock"
 TYPES: Final = {
     "Guid": "guid",
     "Hashtable": "hashtable",

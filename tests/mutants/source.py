@@ -1,4 +1,4 @@
-"""Enumerate and sample the mutants ("slips") of a folder of Python files.
+"""Enumerate and sample the mutants of a folder of Python files.
 
 A mutant is one small change made by a mutmut operator, such as a different number, `and` in place
 of `or`, or an omitted argument. Type annotations and docstrings are not mutated, because they are
@@ -25,7 +25,7 @@ _CONFIGURATION = Path(__file__).resolve().parent.parent.parent / "pyproject.toml
 
 
 @dataclass(frozen=True, slots=True)
-class Slip:
+class Mutant:
     """The identity of a mutant: its file, its enclosing function or class, and its diff.
 
     The line number is not compared, so the identity is stable when lines move.
@@ -41,15 +41,15 @@ class Slip:
         return f"{where} {self.place}".rstrip() + f"\n{self.diff}"
 
 
-def written(text: str) -> Slip:
+def parse_mutant(text: str) -> Mutant:
     r"""Parse a mutant from its printed form, without a line number.
 
-    >>> written("names.py fold\n-    return 0\n+    return 1\n")
-    Slip(file='names.py', place='fold', diff='-    return 0\n+    return 1', line=0)
+    >>> parse_mutant("names.py fold\n-    return 0\n+    return 1\n")
+    Mutant(file='names.py', place='fold', diff='-    return 0\n+    return 1', line=0)
     """
     where, _, diff = text.partition("\n")
     file, _, place = where.partition(" ")
-    return Slip(file, place, diff.removesuffix("\n"))
+    return Mutant(file, place, diff.removesuffix("\n"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,15 +78,15 @@ class Mutation:
         body[self.at] = body[self.at].deep_replace(self.part, self.changed)
         return self.module.with_changes(body=body).code
 
-    def slip(self) -> Slip:
+    def mutant(self) -> Mutant:
         """Return the identity of the mutant."""
         before, after = self.module.code.splitlines(), self.source().splitlines()
         _, _, first, *lines = difflib.unified_diff(before, after, n=0, lineterm="")
         changed = "\n".join(line for line in lines if not line.startswith("@@"))
-        return Slip(self.file, self.place, changed, int(re.findall(r"\d+", first)[0]))
+        return Mutant(self.file, self.place, changed, int(re.findall(r"\d+", first)[0]))
 
 
-def possible_slips(folder: Path, without: Iterable[str] = ()) -> Iterator[Mutation]:
+def possible_mutations(folder: Path, without: Iterable[str] = ()) -> Iterator[Mutation]:
     """Yield every candidate mutation of the files in a folder, except those in `without`."""
     for path in sorted(folder.glob("*.py")):
         if path.name not in without:
@@ -123,7 +123,9 @@ class _Finder(cst.CSTVisitor):
         return True
 
 
-def drawn(folder: Path, slips: Iterable[Mutation], number: int, seed: int) -> list[Mutation]:
+def sample_mutations(
+    folder: Path, mutants: Iterable[Mutation], number: int, seed: int
+) -> list[Mutation]:
     """Return a random sample of the mutants that pass the type checker.
 
     The others mostly crash before they give a wrong answer, and a developer who runs a type checker
@@ -132,7 +134,7 @@ def drawn(folder: Path, slips: Iterable[Mutation], number: int, seed: int) -> li
     Each mutant is ranked by its own hash, so editing one function does not change which mutants are
     sampled from the others, and their recorded results stay valid.
     """
-    left = sorted(slips, key=lambda mutation: _rank(mutation, seed))
+    left = sorted(mutants, key=lambda mutation: _rank(mutation, seed))
     found: list[Mutation] = []
     while left and len(found) < number:
         found += well_typed(folder, left[: 3 * number])
@@ -150,7 +152,7 @@ def _rank(mutation: Mutation, seed: int) -> bytes:
     ).digest()
 
 
-def well_typed(folder: Path, slips: Sequence[Mutation]) -> list[Mutation]:
+def well_typed(folder: Path, mutants: Sequence[Mutation]) -> list[Mutation]:
     """Return the mutants that pass mypy with this project's configuration.
 
     mypy runs once, on a copy of the folder with each mutant added as a separate module.
@@ -158,10 +160,10 @@ def well_typed(folder: Path, slips: Sequence[Mutation]) -> list[Mutation]:
     Raises:
         ValueError: if mypy fails to run.
     """
-    modules = [f"{Path(mutation.file).stem}_{number}" for number, mutation in enumerate(slips)]
+    modules = [f"{Path(mutation.file).stem}_{number}" for number, mutation in enumerate(mutants)]
     with TemporaryDirectory() as directory:
         package = Path(shutil.copytree(folder, Path(directory, folder.name)))
-        for module, mutation in zip(modules, slips, strict=True):
+        for module, mutation in zip(modules, mutants, strict=True):
             (package / f"{module}.py").write_text(mutation.source(), encoding="utf-8")
         options = ["--config-file", str(_CONFIGURATION), "--no-error-summary", "--no-pretty"]
         result = subprocess.run(  # noqa: S603 - the type checker is our own
@@ -176,5 +178,5 @@ def well_typed(folder: Path, slips: Sequence[Mutation]) -> list[Mutation]:
         raise ValueError(message)
     refused = {Path(line.partition(":")[0]).stem for line in result.stdout.splitlines()}
     return [
-        mutation for module, mutation in zip(modules, slips, strict=True) if module not in refused
+        mutation for module, mutation in zip(modules, mutants, strict=True) if module not in refused
     ]

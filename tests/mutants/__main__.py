@@ -1,8 +1,8 @@
-"""Mutation testing: run `clusckpt conform` on mutants ("slips") of the example cluster.
+"""Mutation testing: run `clusckpt conform` on mutants of the example cluster.
 
-    python -m tests.slips                     # 300 mutants, with the default budget
-    python -m tests.slips --again missed      # rerun only the undetected mutants
-    python -m tests.slips -- --budget 500     # pass options to `clusckpt conform`
+    python -m tests.mutants                     # 300 mutants, with the default budget
+    python -m tests.mutants --again missed      # rerun only the undetected mutants
+    python -m tests.mutants -- --budget 500     # pass options to `clusckpt conform`
 
 `harmless.toml` lists the mutants that no test could detect, each with a reason. To resume an
 interrupted run, use `--again none`.
@@ -23,8 +23,14 @@ from rich.console import Console
 from rich.progress import track
 
 import clusckpt
-from tests.slips.source import Mutation, Slip, drawn, possible_slips, written
-from tests.slips.trial import Outcome, Trial, tried
+from tests.mutants.source import (
+    Mutant,
+    Mutation,
+    parse_mutant,
+    possible_mutations,
+    sample_mutations,
+)
+from tests.mutants.trial import Outcome, Trial, run_conform
 
 SMALL_CLUSTER: Final = Path(clusckpt.__file__).parent / "data" / "examples" / "small_cluster"
 NEVER_RUN: Final = ("bugs.py", "oddities.py", "planted.py", "planting.py")
@@ -32,19 +38,19 @@ NEVER_RUN: Final = ("bugs.py", "oddities.py", "planted.py", "planting.py")
 
 HARMLESS: Final = Path(__file__).with_name("harmless.toml")
 
-Results = dict[Slip, Trial]
+Results = dict[Mutant, Trial]
 
 
-def harmless_slips() -> dict[Slip, str]:
+def harmless_mutants() -> dict[Mutant, str]:
     """Return the undetectable mutants, each with its reason."""
     groups = tomllib.loads(HARMLESS.read_text(encoding="utf-8"))["harmless"]
-    return {written(text): group["reason"] for group in groups for text in group["slips"]}
+    return {parse_mutant(text): group["reason"] for group in groups for text in group["mutants"]}
 
 
 def read(path: Path) -> Results:
     """Return the results in a JSON Lines file from an earlier run, if it exists."""
     lines = path.read_bytes().splitlines() if path.exists() else ()
-    return dict(msgspec.json.decode(line, type=tuple[Slip, Trial]) for line in lines)
+    return dict(msgspec.json.decode(line, type=tuple[Mutant, Trial]) for line in lines)
 
 
 FIRST_PROGRAMS: Final = 30
@@ -57,24 +63,27 @@ def run_mutant(changed: dict[str, str], options: Sequence[str], *, harmless: boo
     A harmless mutant gets only the small budget. An explicit --budget replaces both runs.
     """
     if any(option.startswith("--budget") for option in options):
-        return tried(SMALL_CLUSTER, changed, options)
-    soon = tried(SMALL_CLUSTER, changed, [*options, "--budget", str(FIRST_PROGRAMS)])
+        return run_conform(SMALL_CLUSTER, changed, options)
+    soon = run_conform(SMALL_CLUSTER, changed, [*options, "--budget", str(FIRST_PROGRAMS)])
     if harmless or soon.outcome is not Outcome.SURVIVED:
         return soon
-    return tried(SMALL_CLUSTER, changed, options)
+    return run_conform(SMALL_CLUSTER, changed, options)
 
 
 def campaign(
-    slips: Mapping[Slip, Mutation], harmless: Collection[Slip], options: Sequence[str], jobs: int
-) -> Iterator[tuple[Slip, Trial]]:
+    mutants: Mapping[Mutant, Mutation],
+    harmless: Collection[Mutant],
+    options: Sequence[str],
+    jobs: int,
+) -> Iterator[tuple[Mutant, Trial]]:
     """Run mutants in parallel, and yield each with its result as it finishes."""
     pool = ThreadPoolExecutor(jobs)
     try:
         futures = {
             pool.submit(
-                run_mutant, {slip.file: mutation.source()}, options, harmless=slip in harmless
-            ): slip
-            for slip, mutation in slips.items()
+                run_mutant, {mutant.file: mutation.source()}, options, harmless=mutant in harmless
+            ): mutant
+            for mutant, mutation in mutants.items()
         }
         for future in as_completed(futures):
             yield futures[future], future.result()
@@ -82,19 +91,19 @@ def campaign(
         pool.shutdown(cancel_futures=True)
 
 
-def report_lines(results: Results, harmless: Collection[Slip], usual: str) -> Iterator[str]:
+def report_lines(results: Results, harmless: Collection[Mutant], usual: str) -> Iterator[str]:
     """Yield the report: missed mutants, stale entries in `harmless.toml`, and totals.
 
     A mutant's detail is omitted if it equals `usual`, the detail for the unmodified cluster.
     """
-    survived = {slip for slip, trial in results.items() if trial.outcome is Outcome.SURVIVED}
+    survived = {mutant for mutant, trial in results.items() if trial.outcome is Outcome.SURVIVED}
     missed = survived - set(harmless)
-    for slip in sorted(missed, key=lambda slip: (slip.file, slip.line)):
-        about = results[slip].about
-        yield f"{slip}\n" + (f"  {about}\n" if about != usual else "")
-    for slip in harmless:
-        if slip not in survived:
-            yield f"{HARMLESS.name} has a mutant that did not survive, or was not drawn:\n{slip}\n"
+    for mutant in sorted(missed, key=lambda mutant: (mutant.file, mutant.line)):
+        about = results[mutant].about
+        yield f"{mutant}\n" + (f"  {about}\n" if about != usual else "")
+    for mutant in harmless:
+        if mutant not in survived:
+            yield f"{HARMLESS.name} has a mutant that did not survive or was not drawn:\n{mutant}\n"
     count = Counter(trial.outcome for trial in results.values())
     yield (
         f"{len(results)} mutants: {count[Outcome.VIOLATION]} found by a violation, "
@@ -110,36 +119,36 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Sample mutants, run them and print the report."""
     chosen = _parse_arguments(arguments)
     console = Console(highlight=False, markup=False, soft_wrap=True)
-    unchanged = tried(SMALL_CLUSTER, {}, chosen.options)
+    unchanged = run_conform(SMALL_CLUSTER, {}, chosen.options)
     if unchanged.outcome is not Outcome.SURVIVED:
         console.print(f"The unmodified cluster does not conform: {unchanged.about}")
         return 2
-    possible = possible_slips(SMALL_CLUSTER, NEVER_RUN)
-    slips = {
-        mutation.slip(): mutation
-        for mutation in drawn(SMALL_CLUSTER, possible, chosen.number, chosen.seed)
+    possible = possible_mutations(SMALL_CLUSTER, NEVER_RUN)
+    mutants = {
+        mutation.mutant(): mutation
+        for mutation in sample_mutations(SMALL_CLUSTER, possible, chosen.number, chosen.seed)
     }
-    harmless = harmless_slips()
+    harmless = harmless_mutants()
     earlier = {} if chosen.again == "all" else read(chosen.results)
     results = {
-        slip: earlier[slip]
-        for slip in slips
-        if slip in earlier
+        mutant: earlier[mutant]
+        for mutant in mutants
+        if mutant in earlier
         and (
             chosen.again == "none"
-            or earlier[slip].outcome is not Outcome.SURVIVED
-            or slip in harmless
+            or earlier[mutant].outcome is not Outcome.SURVIVED
+            or mutant in harmless
         )
     }
-    left = {slip: mutation for slip, mutation in slips.items() if slip not in results}
+    left = {mutant: mutation for mutant, mutation in mutants.items() if mutant not in results}
     with chosen.results.open("wb") as file:
         for result in results.items():
             file.write(msgspec.json.encode(result) + b"\n")
         trials = campaign(left, harmless, chosen.options, chosen.jobs)
         progress = Console(stderr=True)
-        for slip, trial in track(trials, "mutants", len(left), console=progress, transient=True):
-            results[slip] = trial
-            file.write(msgspec.json.encode((slip, trial)) + b"\n")
+        for mutant, trial in track(trials, "mutants", len(left), console=progress, transient=True):
+            results[mutant] = trial
+            file.write(msgspec.json.encode((mutant, trial)) + b"\n")
             file.flush()
     for line in report_lines(results, harmless, unchanged.about):
         console.print(line)
@@ -148,7 +157,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 def _parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        "python -m tests.slips",
+        "python -m tests.mutants",
         description=__doc__,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
@@ -158,7 +167,7 @@ def _parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser.add_argument(
         "--results",
         type=Path,
-        default=Path(".venv", "slips.jsonl"),
+        default=Path(".venv", "mutants.jsonl"),
         help="file in which results are saved",
     )
     parser.add_argument(

@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.slips import __main__ as slips
-from tests.slips.source import Slip, drawn, possible_slips
-from tests.slips.trial import Outcome, Trial, tried
+from tests.mutants import __main__ as mutants
+from tests.mutants.source import Mutant, possible_mutations, sample_mutations
+from tests.mutants.trial import Outcome, Trial, run_conform
 
 MODULE = '''"""A module."""
 
@@ -39,24 +39,24 @@ def folder(tmp_path: Path) -> Path:
     return package
 
 
-def test_slips_are_in_what_runs(folder: Path) -> None:
-    """Every slip changes one place, and none is in a docstring or an annotation."""
-    possible = [one.slip() for one in possible_slips(folder)]
+def test_mutants_are_in_what_runs(folder: Path) -> None:
+    """Every mutant changes one place, and none is in a docstring or an annotation."""
+    possible = [one.mutant() for one in possible_mutations(folder)]
 
     assert possible == [
-        Slip("names.py", "", "-Names = dict[str, int]\n+Names = None"),
-        Slip("names.py", "first", LEAST),
-        Slip("names.py", "first", OTHER_NAME),
+        Mutant("names.py", "", "-Names = dict[str, int]\n+Names = None"),
+        Mutant("names.py", "first", LEAST),
+        Mutant("names.py", "first", OTHER_NAME),
     ]
     assert [one.line for one in possible] == [3, 6, 9]
-    assert list(possible_slips(folder, ["names.py"])) == []
+    assert list(possible_mutations(folder, ["names.py"])) == []
 
 
 def test_the_draw_is_of_what_a_type_checker_lets_pass(folder: Path) -> None:
     """A type that is none any more is refused; the same seed draws the same."""
-    possible = list(possible_slips(folder))
-    everything = [one.slip().line for one in drawn(folder, possible, 3, seed=0)]
-    one = [one.slip().line for one in drawn(folder, possible, 1, seed=0)]
+    possible = list(possible_mutations(folder))
+    everything = [one.mutant().line for one in sample_mutations(folder, possible, 3, seed=0)]
+    one = [one.mutant().line for one in sample_mutations(folder, possible, 1, seed=0)]
 
     assert sorted(everything) == [6, 9]
     assert one == everything[:1]
@@ -69,14 +69,14 @@ def test_the_draw_is_of_what_a_type_checker_lets_pass(folder: Path) -> None:
         ({"status.py": "SUCCESS = 1"}, Trial(Outcome.VIOLATION, "CKPT-ONLINE-STATES")),
     ],
 )
-def test_a_slip_is_tried(changed: dict[str, str], trial: Trial) -> None:
+def test_a_mutant_is_tried(changed: dict[str, str], trial: Trial) -> None:
     """The small cluster survives as it is, and not with another number for success."""
-    assert tried(slips.SMALL_CLUSTER, changed, ["--budget", "1"]) == trial
+    assert run_conform(mutants.SMALL_CLUSTER, changed, ["--budget", "1"]) == trial
 
 
 def test_an_adapter_that_does_not_start_is_found() -> None:
     """Where there is no report, the message of the kit is the fault."""
-    trial = tried(slips.SMALL_CLUSTER, {"service.py": ""})
+    trial = run_conform(mutants.SMALL_CLUSTER, {"service.py": ""})
 
     assert trial.outcome is Outcome.FAULT
     assert "the adapter exited with status 0 before responding" in trial.about
@@ -84,7 +84,7 @@ def test_an_adapter_that_does_not_start_is_found() -> None:
 
 def test_a_trial_ends_in_time() -> None:
     """A run that takes too long has found nothing."""
-    trial = tried(slips.SMALL_CLUSTER, {}, limit_s=0.1)
+    trial = run_conform(mutants.SMALL_CLUSTER, {}, limit_s=0.1)
 
     assert trial == Trial(Outcome.SURVIVED, "nothing was found in 0.1 s")
 
@@ -95,21 +95,23 @@ def test_a_campaign_counts_and_goes_on(
     """What was missed is told with its line, and can be all that is tried again."""
     texts: list[str] = []
 
-    def tried_here(_: Path, changed: dict[str, str], options: Sequence[str]) -> Trial:
+    def fake_conform(_: Path, changed: dict[str, str], options: Sequence[str]) -> Trial:
         assert options == ["--budget", "1"]
         texts.extend(changed.values())
         outcome = Outcome.FAULT if "Names = None" in str(changed) else Outcome.SURVIVED
         return Trial(outcome, "left out: NodeCrash 2" if "!=" in str(changed) else "")
 
-    harmless = Slip("names.py", "first", LEAST)
-    monkeypatch.setattr(slips, "SMALL_CLUSTER", folder)
-    monkeypatch.setattr(slips, "drawn", lambda _, possible, number, __: [*possible][:number])
-    monkeypatch.setattr(slips, "tried", tried_here)
-    monkeypatch.setattr(slips, "harmless_slips", lambda: {harmless: "nobody calls it without"})
+    harmless = Mutant("names.py", "first", LEAST)
+    monkeypatch.setattr(mutants, "SMALL_CLUSTER", folder)
+    monkeypatch.setattr(
+        mutants, "sample_mutations", lambda _, possible, number, __: [*possible][:number]
+    )
+    monkeypatch.setattr(mutants, "run_conform", fake_conform)
+    monkeypatch.setattr(mutants, "harmless_mutants", lambda: {harmless: "nobody calls it without"})
     results = ["--results", str(folder / "results.jsonl")]
-    slips.main([*results, "--", "--budget", "1"])
+    mutants.main([*results, "--", "--budget", "1"])
     first, tried_first = capsys.readouterr().out, len(texts)
-    slips.main([*results, "--again", "missed", "--", "--budget", "1"])
+    mutants.main([*results, "--again", "missed", "--", "--budget", "1"])
 
     assert (
         first
@@ -129,22 +131,22 @@ found: 50.0% of the 2 that are not harmless
 def test_nothing_is_drawn_for_a_cluster_that_does_not_conform(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Without that, wrong options would find every slip."""
-    monkeypatch.setattr(slips, "tried", lambda *_: Trial(Outcome.FAULT, "no such option"))
+    """Without that, wrong options would find every mutant."""
+    monkeypatch.setattr(mutants, "run_conform", lambda *_: Trial(Outcome.FAULT, "no such option"))
 
-    assert slips.main([]) == 2
+    assert mutants.main([]) == 2
     assert capsys.readouterr().out == "The unmodified cluster does not conform: no such option\n"
 
 
-def test_harmless_slips_can_still_be_made() -> None:
-    """Every slip that is called harmless has a reason, and its lines are in its file."""
-    known = slips.harmless_slips()
+def test_harmless_mutants_can_still_be_made() -> None:
+    """Every mutant that is called harmless has a reason, and its lines are in its file."""
+    known = mutants.harmless_mutants()
     gone = [
-        slip
-        for slip in known
-        for line in slip.diff.splitlines()
+        mutant
+        for mutant in known
+        for line in mutant.diff.splitlines()
         if line.startswith("-")
-        and line[1:] not in (slips.SMALL_CLUSTER / slip.file).read_text(encoding="utf-8")
+        and line[1:] not in (mutants.SMALL_CLUSTER / mutant.file).read_text(encoding="utf-8")
     ]
 
     assert gone == []

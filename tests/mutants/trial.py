@@ -36,7 +36,7 @@ class Trial:
     about: str
 
 
-def tried(
+def run_conform(
     folder: Path, changed: dict[str, str], options: Sequence[str] = (), limit_s: float = 3600
 ) -> Trial:
     """Run `clusckpt conform` on a modified copy of the example cluster.
@@ -47,7 +47,7 @@ def tried(
         options: options for `clusckpt conform`.
         limit_s: the overall timeout in seconds. `conform` has its own timeout per call.
     """
-    with TemporaryDirectory(prefix="slip-", ignore_cleanup_errors=True) as directory:
+    with TemporaryDirectory(prefix="mutant-", ignore_cleanup_errors=True) as directory:
         copy = Path(shutil.copytree(folder, Path(directory, folder.name)))
         for name, text in changed.items():
             (copy / name).write_text(text, encoding="utf-8")
