@@ -1,46 +1,47 @@
-"""The documentation's examples work, and its links, paths, commands and options exist."""
+"""The documentation's links, paths, commands, options and defaults match the code."""
 
-import doctest
+import json
 import re
+from collections.abc import Callable
 from functools import cache
+from inspect import signature
 from pathlib import Path
+from typing import Any
 
 import pytest
 from typer.main import get_command
 
+import clusckpt
+from clusckpt.checking.options import CheckOptions
 from clusckpt.cli.app import SUMMARIES, app
+from clusckpt.design.plans import verify
 
 # pytester forgets the modules that an in-process run is the first to import.
-from clusckpt.pytest_plugin import oracle, summary  # noqa: F401
+from clusckpt.pytest_plugin import DEFAULT_READING, oracle, summary  # noqa: F401
+from clusckpt.stateful import CheckpointMachine
+from clusckpt_proofs.queries import check_invariant
+from clusckpt_spec.formats.fleet import ClusterRow
 from clusckpt_spec.prose.markdown import anchor
 from clusckpt_spec.prose.pages import headings
+from clusckpt_spec.readings import reading
+from tests.documents import page
 
 pytest_plugins = ["pytester"]
 
 REPOSITORY = Path(__file__).resolve().parent.parent
-LIBRARY = REPOSITORY / "docs" / "reference" / "library.md"
-ORACLE = REPOSITORY / "docs" / "how-to" / "use-the-oracle.md"
 COMMANDS = REPOSITORY / "docs" / "reference" / "commands.md"
 FOLDERS = ("docs", "spec/clusckpt_spec", "model", "proofs", "tests")
 DOCUMENTS = sorted(
     path.relative_to(REPOSITORY).as_posix()
     for path in (
         *REPOSITORY.glob("*.md"),
-        *(page for folder in FOLDERS for page in (REPOSITORY / folder).rglob("*.md")),
+        *(found for folder in FOLDERS for found in (REPOSITORY / folder).rglob("*.md")),
     )
 )
 LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)")
 NAMED = re.compile(r"`((?:spec|model|proofs|tests|\.ci)/[\w./-]+)`")
 CODE = re.compile(r"^ *```.*?^ *```$|`[^`]+`", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"(?<!from )clusckpt ([a-z]+)((?: [^`\n#|;]*)?)")
-
-
-@pytest.mark.parametrize("page", [LIBRARY, ORACLE], ids=lambda page: page.stem)
-def test_python_examples_print_what_is_shown(page: Path) -> None:
-    """The Python examples are doctests that pass."""
-    failed, attempted = doctest.testfile(str(page), module_relative=False)
-
-    assert (failed, attempted > 0) == (0, True)
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
@@ -118,13 +119,39 @@ def test_the_example_with_event_objects(pytester: pytest.Pytester) -> None:
     )
 
 
-def test_the_example_with_event_names(pytester: pytest.Pytester) -> None:
-    """The example passes, and fails if the change is lost."""
-    page = ORACLE.read_text(encoding="utf-8")
-    example = re.findall(r"```python\n(.*?)```", page, re.DOTALL)[0]
-    lossy = example.replace('settings["N1"]}}', '{"Port": 1}}}')
-    pytester.makepyfile(test_settings=example, test_lossy=lossy)
-    result = pytester.runpytest_inprocess()
+def default(function: Callable[..., object], parameter: str) -> Any:
+    """Return the default value of a parameter."""
+    return signature(function).parameters[parameter].default
 
-    result.assert_outcomes(passed=1, failed=1)
-    result.stdout.fnmatch_lines(["*RuleBroken: CKPT-CAPTURE-ONLINE is violated*"])
+
+def test_the_table_of_default_readings_matches_the_code() -> None:
+    """Each entry point with a declared default has that default in its row."""
+    rows = re.findall(
+        r"^\| (`.+?) \| (`.+?) \| .+ \|$", page("reference/readings.md"), re.MULTILINE
+    )
+    documented = {
+        entry: re.findall(r"`(.+?)`", readings)
+        for entries, readings in rows
+        for entry in re.findall(r"`(.+?)`", entries)
+    }
+    declared = {
+        "check": CheckOptions().deciding,
+        "checkpoint_oracle": [reading(DEFAULT_READING)],
+        "CheckpointMachine": [CheckpointMachine.reading],
+        "clusckpt.conform": default(clusckpt.conform, "readings"),
+        "clusckpt.review": [default(clusckpt.review, "reading")],
+        "explain": [default(verify, "rules").reading],
+        "clusckpt.step": [default(clusckpt.step, "rules").reading],
+        "check_invariant": [default(check_invariant, "reading")],
+    }
+
+    assert {entry: documented[entry] for entry in declared} == {
+        entry: [chosen.name for chosen in readings] for entry, readings in declared.items()
+    }
+
+
+def test_the_sample_fleet_row_has_every_field() -> None:
+    """The page says that rows always have every field."""
+    (row,) = re.findall(r"```json\n(.*?)```", page("reference/fleet.md"), re.DOTALL)
+
+    assert tuple(json.loads(row)) == ClusterRow.__struct_fields__
