@@ -89,9 +89,10 @@ def test_recovery_steps_separate_assumed_facts():
     text = "\n".join(_report(DATA / "unobserved-online.jsonl").recovery)
     understood, assumed = text.partition("What happened\n")[0], text.partition("What I assumed")[2]
 
-    for question in ("event 1024", "Was the service running"):
-        assert question not in understood
-        assert question in assumed
+    for fact in ("event 1024", "when the setting was changed"):
+        assert fact not in understood
+        assert fact in assumed
+    assert "?" not in understood
 
 
 FAILED_RESTORE = {"logged": [{"id": 1024, "resource": "Payroll"}]}

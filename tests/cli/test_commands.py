@@ -306,7 +306,7 @@ def test_rules_lists_every_rule() -> None:
 
 def test_rules_shows_one() -> None:
     """One rule comes with sentence, formal clause, model clause, proof, tests and incidents."""
-    result = _run("rules", "CKPT-CAPTURE-ONLINE")
+    result = _run("rules", "CKPT-CAPTURE-ONLINE", "--full")
 
     for part in (
         "Whenever anything changes on the checkpointed registry tree",

@@ -20,9 +20,6 @@ NOT_TEXT = (
     "allowed: UTF-8 or UTF-16 text, not a Windows code page such as 1252; next: save the file as "
     "UTF-8 (Windows PowerShell: Get-Content OLD | Out-File -Encoding utf8 NEW)"
 )
-NOT_READABLE = (
-    "allowed: a file that exists and can be read; next: check the file name and its permissions"
-)
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
@@ -95,7 +92,7 @@ def test_no_such_file(tmp_path: Path) -> None:
     with pytest.raises(UnusableInput) as refused:
         read_source_text(tmp_path / "none")
 
-    assert str(refused.value) == f"{tmp_path / 'none'}: got no such file; {NOT_READABLE}"
+    assert str(refused.value) == f"{tmp_path / 'none'}: file not found"
 
 
 def test_directory(tmp_path: Path) -> None:
@@ -103,13 +100,13 @@ def test_directory(tmp_path: Path) -> None:
     with pytest.raises(UnusableInput) as refused:
         read_source_text(tmp_path)
 
-    assert str(refused.value) == f"{tmp_path}: got a directory; {NOT_READABLE}"
+    assert str(refused.value) == f"{tmp_path}: is a directory, not a file"
 
 
 @pytest.mark.parametrize("name", ["a\0b", "x" * 5000])
 def test_impossible_name(name: str) -> None:
     """A name that no file can have is refused like any unreadable file."""
-    with pytest.raises(UnusableInput, match="got a file that cannot be read"):
+    with pytest.raises(UnusableInput, match="cannot read the file"):
         opened(name)
 
 
@@ -117,14 +114,12 @@ def test_file_without_permission() -> None:
     """The reason of the operating system is passed on."""
     error = unreadable("a.yaml", PermissionError(13, "Permission denied"))
 
-    assert str(error) == (
-        f"a.yaml: got a file that cannot be read (Permission denied); {NOT_READABLE}"
-    )
+    assert str(error) == "a.yaml: cannot read the file: Permission denied"
 
 
 def test_file_that_opens_but_cannot_be_read() -> None:
     """An error of the operating system while reading is reported like one while opening."""
-    with pytest.raises(UnusableInput, match="got a file that cannot be read"):
+    with pytest.raises(UnusableInput, match="cannot read the file"):
         read_source_text("/proc/self/mem")
 
 

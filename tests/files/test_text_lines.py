@@ -102,16 +102,13 @@ def test_disk_that_fails_later(monkeypatch: pytest.MonkeyPatch) -> None:
             next(numbered)
 
     assert first == (1, "12345")
-    assert str(refused.value) == (
-        "a: got a file that cannot be read (Input/output error); allowed: a file that exists and "
-        "can be read; next: check the file name and its permissions"
-    )
+    assert str(refused.value) == "a: cannot read the file: Input/output error"
 
 
 def test_disk_that_fails_at_once() -> None:
     """A file that opens but cannot be read is refused before its first line."""
     with (
-        pytest.raises(UnusableInput, match="got a file that cannot be read"),
+        pytest.raises(UnusableInput, match="cannot read the file"),
         text_lines("/proc/self/mem"),
     ):
         pass
@@ -119,5 +116,5 @@ def test_disk_that_fails_at_once() -> None:
 
 def test_directory(tmp_path: Path) -> None:
     """A directory is refused like in any other reader."""
-    with pytest.raises(UnusableInput, match="got a directory"), text_lines(tmp_path):
+    with pytest.raises(UnusableInput, match="is a directory"), text_lines(tmp_path):
         pass

@@ -68,8 +68,29 @@ def _clean_exits() -> Iterator[None]:
     except KeyboardInterrupt:
         raise typer.Exit(INTERRUPTED) from None
     except USAGE_ERROR as error:
-        error.message = printable(error.message)
+        error.message = printable(_usage_message(error))
         raise
+
+
+_WRONG_CHOICE: Final = re.compile(r"(?P<value>.*) is not one of (?P<choices>'.*')\.", re.DOTALL)
+_HTML_OF_COUNTEREXAMPLE: Final = (
+    "For an HTML report of a counterexample, save its trace with --artifacts FOLDER, then run:\n"
+    "clusckpt check --format html --output report.html TRACE"
+)
+
+
+def _usage_message(error: Any) -> str:  # noqa: ANN401 - typer's own type
+    """Return the message of a usage error without the wording of Typer's validator."""
+    message: str = error.message.removeprefix("Value error, ")
+    wrong = _WRONG_CHOICE.fullmatch(message)
+    if wrong is None:
+        return message
+    choices = wrong["choices"].replace("'", "")
+    message = f"unknown value {wrong['value']}; expected one of: {choices}"
+    command = getattr(error.ctx, "info_name", None)
+    if command == "conform" and wrong["value"] == "'html'" and "--format" in error.format_message():
+        return f"{message}\n{_HTML_OF_COUNTEREXAMPLE}"
+    return message
 
 
 class _HelpMixin:

@@ -98,9 +98,9 @@ SuiteOption = Annotated[
     typer.Option(
         "--suite",
         metavar="NAME",
-        help="random: generated programs. quick: fixed test cases for slow systems, with at most "
-        "3 resets and 40 moves. The quick suite saves its traces and progress in --artifacts "
-        "(default: clusckpt-quick) and resumes after an interruption.",
+        help="random: generated programs. quick: fixed test cases for slow systems; --dry-run "
+        "prints their resets and moves. The quick suite saves its traces and progress in "
+        "--artifacts (default: clusckpt-quick) and resumes after an interruption.",
         rich_help_panel=_PROGRAMS,
     ),
 ]

@@ -5,6 +5,7 @@ The protocols describe classes of `clusckpt_proofs`, which may only be imported 
 
 from collections import Counter
 from collections.abc import Sequence
+from itertools import product
 from pathlib import Path
 from typing import Any, Protocol
 
@@ -19,6 +20,17 @@ from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 
 _COLOURS = {"holds": "green", "fails": "red", "unknown": "yellow"}
+_CLAIMS = {
+    "initial": "an invariant is true in every initial state",
+    "step": "an action preserves an invariant",
+    "theorem": "an action satisfies a theorem",
+    "progress": "a condition for eventual capture is met",
+    "collision": "a key collision can lose data",
+    "witness": "an action or a claim is not vacuous",
+    "needed": "a premise of an invariant is necessary",
+    "counterexample": "a weaker reading or a mutant violates a rule",
+}
+"""What each kind of obligation claims, in the order of the totals."""
 
 
 class Verdict(Protocol):
@@ -80,15 +92,16 @@ def print_verdict(console: Console, verdict: Verdict) -> None:
 def print_totals(
     console: Console, verdicts: Sequence[Verdict], elapsed: float | None = None
 ) -> None:
-    """Print how many obligations of each kind hold, fail or are unknown.
+    """Print how many obligations of each kind hold, fail or are unknown, and what they claim.
 
     The time shown is `elapsed`, or else the sum of the obligations' times.
     """
     counted = Counter((str(verdict.kind), str(verdict.result)) for verdict in verdicts)
-    for (kind, result), number in sorted(counted.items()):
-        console.print(f"{number:5} {kind:8} [{_COLOURS[result]}]{result}[/{_COLOURS[result]}]")
+    for (kind, claim), (result, colour) in product(_CLAIMS.items(), _COLOURS.items()):
+        if number := counted[kind, result]:
+            console.print(f"[{colour}]{result:7}[/{colour}] {number:5}  {claim} ({kind})")
     seconds = sum(verdict.seconds for verdict in verdicts) if elapsed is None else elapsed
-    console.print(f"{len(verdicts):5} obligations in {seconds:.1f} s")
+    console.print(f"{len(verdicts):13} obligations in {seconds:.1f} s")
 
 
 def verdict_json(verdict: Verdict) -> dict[str, Any]:

@@ -260,10 +260,12 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
             if form is ReviewFormat.JSON:
                 write_json(console, msgspec.to_builtins(document))
             else:
-                show_review(console, document)
+                show_review(console, document, given.cluster)
     else:
         render = partial(_render, form, document, reviewed)
-        write_rendered(output, form, render, lambda console: show_review(console, document))
+        write_rendered(
+            output, form, render, lambda console: show_review(console, document, given.cluster)
+        )
     raise typer.Exit(document.status)
 
 
@@ -320,7 +322,7 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
     given = reviewed.given
     renderers: Mapping[ReviewFormat, Callable[[], str]] = {
         ReviewFormat.HTML: lambda: page(document, given.cluster, reviewed.terms.rules),
-        ReviewFormat.MARKDOWN: lambda: markdown(document),
+        ReviewFormat.MARKDOWN: lambda: markdown(document, given.cluster),
         ReviewFormat.SARIF: lambda: sarif(document, find_origins(given)),
         ReviewFormat.SVG: lambda: svg(document, given.cluster),
         ReviewFormat.DOT: lambda: dot(document, given.cluster),

@@ -147,6 +147,10 @@ AsTable = Annotated[
         "--table", help="Show test coverage by rule and reading, with the reason for each gap."
     ),
 ]
+Full = Annotated[
+    bool,
+    typer.Option("--full", help="With a rule ID, also print its formulas, proofs and tests."),
+]
 AsAdvice = Annotated[
     bool,
     typer.Option(
@@ -160,10 +164,11 @@ def rules(
     *,
     as_table: AsTable = False,
     as_advice: AsAdvice = False,
+    full: Full = False,
     form: FormatOption = Format.TEXT,
     output: OutputOption = None,
 ) -> None:
-    """List the checkpoint rules, or show one with its source, formulas, proofs and tests.
+    """List the checkpoint rules, or show one with its source and the number of proofs and tests.
 
     Example: clusckpt rules CKPT-CAPTURE-ONLINE
 
@@ -190,7 +195,7 @@ def rules(
         elif form is Format.JSON:
             write_json(console, [rule_json(entry) for entry in chosen])
         elif identifier is not None:
-            print_rule(console, chosen[0])
+            print_rule(console, chosen[0], full=full)
         else:
             print_list(console, chosen)
             for fault in orphans:
@@ -208,12 +213,23 @@ def print_list(console: Console, chosen: list[Rule]) -> None:
         console.print(f"pending  {reason}: {counted}")
 
 
-def print_rule(console: Console, entry: Rule) -> None:
-    """Print a rule with its source, formulas, proofs and tests."""
+def print_rule(console: Console, entry: Rule, *, full: bool = False) -> None:
+    """Print a rule with its source, then count its proofs and tests or, if `full`, list them."""
     console.print(f"[bold]{entry.id}[/bold]  {entry.title}  ({entry.grade})")
     console.print(f"“{escape(entry.sentence)}”")
     console.print(f"source: {escape(entry.source)}\n")
     console.print(escape(entry.meaning) + "\n")
+    if full:
+        _print_links(console, entry)
+        return
+    console.print("Linked to this rule:")
+    for kind, targets in links()[entry.id].items():
+        pending = f" (pending: {PENDING[entry.id, kind]})" if (entry.id, kind) in PENDING else ""
+        console.print(f"  {kind:14}{len(targets):4}{pending}")
+    console.print(f"\nFor the formulas and the full lists, run: clusckpt rules {entry.id} --full")
+
+
+def _print_links(console: Console, entry: Rule) -> None:
     console.print(escape(clauses_text(entry.id)) or "(no clause in the transition system)")
     for kind, targets in links()[entry.id].items():
         console.print(f"\n[bold]{kind}[/bold]")

@@ -126,6 +126,33 @@ QUESTIONS: Final = {
 }
 """The most useful question comes first."""
 
+STATEMENTS: Final = {
+    "then": {
+        "start": "After the change, the service was started on the same node",
+        "failover": "After the change, the service moved to another node",
+        "failback": "After the change, the service moved to another node and back",
+        "nothing": "Nothing happened between the change and the loss",
+        "other-service": "After the change, another service started on the node",
+        "reboot": "After the change, the node was rebooted",
+    },
+    **{
+        field: {"yes": text.format(yes), "no": text.format(no)}
+        for field, text, yes, no in (
+            ("online", "The service was {} when the setting was changed", "running", "stopped"),
+            ("on_owner", "The change {} made on the node that owned the service", "was", "was not"),
+            ("starts", "The service {} now", "starts", "does not start"),
+            ("owner_right", "The setting is {} on the node that owns it now", "right", "wrong"),
+            ("listed", "The key is {} by a checkpoint", "covered", "not covered"),
+            ("restore_failed", "{} event 1024 or 1121 was logged at that time", "An", "No"),
+            ("recreated", "The key {} deleted and recreated", "was", "was not"),
+            ("crashed", "The node {} within seconds of the change", "crashed", "did not crash"),
+            ("started_outside", "The service {} started outside the cluster", "was", "was not"),
+            ("alternates", "A repair on one node {} break the other", "does", "does not always"),
+        )
+    },
+}
+"""Each answer to each question, as a statement."""
+
 
 def as_options(facts: Facts) -> Iterator[str]:
     """Yield the command-line arguments that state the facts.

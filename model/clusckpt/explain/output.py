@@ -1,10 +1,12 @@
 """Format an answer as text for a terminal."""
 
+import re
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from clusckpt.explain.answer import Answer
+from clusckpt.explain.facts import QUESTIONS, STATEMENTS
 from clusckpt.files.messages import escaped
 from clusckpt_spec.register import Grade, rule
 
@@ -13,6 +15,8 @@ if TYPE_CHECKING:  # It imports the whole review, which `check` does not need.
 
 WIDTH: Final = 88
 MAX_ROWS: Final = 20
+
+_BETWEEN_QUESTIONS: Final = re.compile(r"(?<=[?)]) (?=[A-Z][^.?]*\?)")
 
 
 def format_answer(
@@ -25,19 +29,32 @@ def format_answer(
         *(line for at, step in enumerate(answer.steps, 1) for line in _wrap(step, f"{at}. ")),
     ]
     sections = [
-        ("What I understood", _paragraphs(answer.understood, "- ")),
+        ("What I understood", _paragraphs(map(_statement, answer.understood), "- ")),
         ("What happened", happened),
         ("Why", _paragraphs(_why(answer))),
         ("Where the good value is", _wrap(answer.good)),
         ("What to do now", list(_instructions(answer))),
         ("How to avoid it", _wrap(answer.avoid)),
-        ("What I assumed", _paragraphs(answer.assumed, "- ")),
-        ("Open questions", _wrap(answer.question)),
+        ("What I assumed", _paragraphs(map(_statement, answer.assumed), "- ")),
+        ("Open questions", _paragraphs(_BETWEEN_QUESTIONS.split(answer.question), "- ")),
         ("What the logs show", _paragraphs(logs, "- ")),
         *((f"What differs {' and '.join(c.titles)}", list(_differences(c))) for c in compared),
     ]
     blocks = ("\n".join((escaped(title), *lines)) for title, lines in sections if lines)
     return "\n\n".join(blocks) + "\n"
+
+
+def _statement(fact: str) -> str:
+    """Reword a question with its answer, which is how the JSON output gives a fact.
+
+    >>> _statement("Does the service start now? no (not in the trace)")
+    'The service does not start now (not in the trace).'
+    """
+    for field, question in QUESTIONS.items():
+        if fact.startswith(question.text):
+            answer, space, source = fact.removeprefix(f"{question.text} ").partition(" ")
+            return f"{STATEMENTS[field][answer]}{space}{source}."
+    return fact
 
 
 def _why(answer: Answer) -> Iterator[str]:

@@ -55,8 +55,8 @@ def expectation(info: msgspec.inspect.Type) -> str:
     match info:
         case msgspec.inspect.UnionType():
             return " or ".join(expectation(member) for member in info.types)
-        case msgspec.inspect.LiteralType():
-            return listed(str(value) for value in info.values)
+        case msgspec.inspect.LiteralType(values=values) | msgspec.inspect.EnumType(cls=values):
+            return listed(str(getattr(value, "value", value)) for value in values)
         case msgspec.inspect.StrType(pattern=str() as pattern):
             return f"text that matches {pattern}"
         case msgspec.inspect.IntType(ge=int() as minimum, le=int() as maximum):
@@ -65,7 +65,7 @@ def expectation(info: msgspec.inspect.Type) -> str:
             needed = [name for name in fields_of(info) if name not in _optional_fields(info)]
             return f"an object with the fields {listed(needed)}" if needed else "an object"
         case _:
-            return _SIMPLE_TYPES.get(type(info), "a value that the format allows")
+            return _SIMPLE_TYPES.get(type(info), "a JSON value")
 
 
 def _optional_fields(info: msgspec.inspect.StructType) -> set[str]:
@@ -75,6 +75,7 @@ def _optional_fields(info: msgspec.inspect.StructType) -> set[str]:
 _SIMPLE_TYPES: dict[type[msgspec.inspect.Type], str] = {
     msgspec.inspect.StrType: "text",
     msgspec.inspect.IntType: "an integer",
+    msgspec.inspect.FloatType: "a number",
     msgspec.inspect.BoolType: "true or false",
     msgspec.inspect.NoneType: "null",
     msgspec.inspect.DictType: "an object",

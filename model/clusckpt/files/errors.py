@@ -57,6 +57,11 @@ class UnusableInput(Exception):
         details = (f"  {label}: {text}" for label, text in parts.items() if text)
         return (f"{self.place}: {self.came}", *details)
 
-    def __str__(self) -> str:
-        """Return the one-line form that programs may parse; it stays as released."""
+    @property
+    def labelled(self) -> str:
+        """All parts on one line, in the released form that programs may parse."""
         return f"{self.place}: got {self.came}; allowed: {self.allowed}; next: {self.advice}"
+
+    def __str__(self) -> str:
+        """Return the short message if there is one, otherwise the labelled parts."""
+        return self.message if self.summary else self.labelled

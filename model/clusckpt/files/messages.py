@@ -12,6 +12,8 @@ MAX_SHOWN_CHARACTERS = 80
 MAX_SHOWN_NAMES = 12
 MAX_COMPARED_NAMES = 1000
 MAX_REPORT_CHARACTERS = 400
+MAX_ADAPTER_CHARACTERS = 600
+"""The limit for an adapter's error text, which often ends with how to fix the error."""
 
 _NOT_PRINTABLE_ASCII = re.compile("[^\n\x20-\x7e]")
 

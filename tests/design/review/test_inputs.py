@@ -216,7 +216,7 @@ def test_too_deep(tmp_path: Path) -> None:
 
 def test_missing_file() -> None:
     """A file that is not there is refused as such."""
-    assert refused("nowhere.yaml").startswith("nowhere.yaml: got no such file; ")
+    assert refused("nowhere.yaml") == "nowhere.yaml: file not found"
 
 
 def test_no_file() -> None:

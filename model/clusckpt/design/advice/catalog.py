@@ -76,7 +76,8 @@ INSTALLED_PROGRAMS = Advice(
         "take its resource offline and remove those checkpoints too, or its keys will be restored."
     ),
     source=(
-        "Azure Site Recovery, clean-up script on a VMM server; "
+        "Microsoft's Azure Site Recovery cleanup script, which removes checkpoints before it "
+        "deletes their keys; "
         'Windows Installer "Uninstall Registry Key"; '
         "field report, Windows Admin Center with high availability"
     ),

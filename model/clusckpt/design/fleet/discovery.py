@@ -100,7 +100,7 @@ def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
         advice = "review this cluster separately: clusckpt review FILE…"
         refused.append(UnusableInput(relative_name(folder, path), None, came, allowed, advice))
     read = [(item.path, sha256(item.raw).hexdigest()) for item in files]
-    fingerprint = task.fingerprint(read, [str(error) for error in refused])
+    fingerprint = task.fingerprint(read, [error.labelled for error in refused])
     return ClusterFiles(relative_name(folder, path), tuple(files), tuple(refused), fingerprint)
 
 

@@ -9,6 +9,7 @@ import msgspec
 from clusckpt.core.names import fold
 from clusckpt.design.collisions import Conflict
 from clusckpt.importers.logs.findings import KEEP_KEY_ADVICE
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.review import (
     Failover,
@@ -53,6 +54,26 @@ def counted(number: int, singular: str, plural: str = "") -> str:
     ('1 new name', '2 new names', '2 own keys')
     """
     return f"{number} {singular if number == 1 else plural or f'{singular}s'}"
+
+
+def group_notes(review: ReviewDocument, cluster: Cluster | None) -> dict[str, str]:
+    """Return a note for each resource whose group can lose a key, which the resource may use."""
+    resources = cluster.resources if cluster else ()
+    undecided = {root.resource for pair in review.undecided for root in pair.roots}
+    losing = {
+        name for finding in review.findings if finding.conflicts for name in finding.resources
+    }
+    problems = {
+        fold(resource.group): problem
+        for problem, names in (("an undecided pair", undecided), ("a finding", losing))
+        for resource in resources
+        if resource.name in names
+    }
+    return {
+        resource.name: f"(its group has {problem}, and it may use that key)"
+        for resource in resources
+        if (problem := problems.get(fold(resource.group)))
+    }
 
 
 def not_known_names(review: ReviewDocument) -> tuple[str, ...]:

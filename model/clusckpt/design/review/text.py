@@ -22,6 +22,7 @@ from clusckpt.design.review.descriptions import (
     counted,
     failover_text,
     failovers_by_urgency,
+    group_notes,
     join_names,
     missing_text,
     natural_key,
@@ -45,6 +46,7 @@ from clusckpt.design.review.text_layout import (
     table,
     visible_items,
 )
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import (
     Advice,
     Change,
@@ -114,13 +116,13 @@ STYLES: dict[Severity, str] = {
 }
 
 
-def show_review(console: Console, review: ReviewDocument) -> None:
+def show_review(console: Console, review: ReviewDocument, cluster: Cluster | None = None) -> None:
     """Print a review."""
-    console.print(review_text(review), soft_wrap=False, crop=False)
+    console.print(review_text(review, cluster), soft_wrap=False, crop=False)
 
 
-def review_text(review: ReviewDocument) -> RenderableType:
-    """Render the whole review."""
+def review_text(review: ReviewDocument, cluster: Cluster | None = None) -> RenderableType:
+    """Render the whole review. With `cluster`, mark the resources whose group can lose a key."""
     new = [finding for finding in review.findings if finding.accepted is None]
     detailed = detailed_findings(new)
     parts: list[RenderableType] = [plain(_headline(review), "bold")]
@@ -137,7 +139,9 @@ def review_text(review: ReviewDocument) -> RenderableType:
     parts += _evidence(review)
     parts += _not_known(review)
     parts += _closing_sections(review)
-    parts += section(NO_COLLISION, review.free)
+    notes = group_notes(review, cluster)
+    free = (f"{name} {notes[name]}" if name in notes else name for name in review.free)
+    parts += section(NO_COLLISION, free)
     rules = {finding.rule: f'{finding.rule}: "{finding.sentence}"' for finding in new}
     parts += section("Rules", rules.values())
     if is_long(review):

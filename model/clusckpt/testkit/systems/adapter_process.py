@@ -16,7 +16,7 @@ from queue import SimpleQueue
 from typing import IO, Any
 from uuid import uuid4
 
-from clusckpt.files.messages import cut
+from clusckpt.files.messages import MAX_ADAPTER_CHARACTERS, cut
 from clusckpt.testkit.systems.process_group import MARK, ProcessGroup, Survivor, new_group_options
 from clusckpt.testkit.systems.rpc import MAX_LINE_BYTES
 
@@ -176,7 +176,7 @@ class AdapterProcess:
     def last_errors(self) -> str:
         """Return the last lines of standard error, joined for use in a message."""
         lines = self._errors.text().splitlines()[-_KEPT_LINES:]
-        return " / ".join(cut(line) for line in lines)
+        return " / ".join(cut(line, MAX_ADAPTER_CHARACTERS) for line in lines)
 
     def end(self) -> None:
         """Terminate the adapter and all its child processes, and close the pipes."""

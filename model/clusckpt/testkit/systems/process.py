@@ -10,7 +10,14 @@ import msgspec
 
 from clusckpt.files.key_checks import bytes_fault
 from clusckpt.files.locations import LocatedFault, format_location
-from clusckpt.files.messages import closest, cut, did_you_mean, format_value, quoted
+from clusckpt.files.messages import (
+    MAX_ADAPTER_CHARACTERS,
+    closest,
+    cut,
+    did_you_mean,
+    format_value,
+    quoted,
+)
 from clusckpt.files.trace_checks import ClusterNames, observation_faults
 from clusckpt.testkit.systems.adapter_process import AdapterProcess, EndOfLines
 from clusckpt.testkit.systems.launch_errors import not_started
@@ -370,9 +377,9 @@ class ProcessSystem:
         if isinstance(response, Fault):
             raise self._fatal(response)
         if response.error is not None:
-            detail = f"error {response.error.code}: {cut(response.error.message)}"
-            advice = "if the adapter does not support this call, remove it from `calls`"
-            raise SystemFault(Fault(_kind_of(response.error.code), method, detail, advice))
+            code = response.error.code
+            detail = f"error {code}: {cut(response.error.message, MAX_ADAPTER_CHARACTERS)}"
+            raise SystemFault(Fault(_kind_of(code), method, detail, _error_advice(code, method)))
         try:
             return decode_result(response, kind)
         except InvalidResult as error:
@@ -399,6 +406,15 @@ class ProcessSystem:
 def _kind_of(code: int) -> FaultKind:
     """Map a JSON-RPC error code to a kind of fault."""
     return FaultKind.UNSUPPORTED if code in _NO_EFFECT_CODES else FaultKind.REFUSES
+
+
+def _error_advice(code: int, method: str) -> str:
+    """Return the hint for a JSON-RPC error. Only an unknown call does not belong in `calls`."""
+    if code != ErrorCode.METHOD_NOT_FOUND:
+        return "fix the cause that the adapter's message names, then run again"
+    if method in {"initialize", "reset", "observe", "shutdown"}:
+        return "implement this method; every adapter needs it"
+    return "implement this call, or remove it from `calls`"
 
 
 def event_parameters(event: AnyEvent) -> dict[str, Any]:

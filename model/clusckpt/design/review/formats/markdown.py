@@ -18,6 +18,7 @@ from clusckpt.design.review.descriptions import (
     collection_commands,
     failover_text,
     failovers_by_urgency,
+    group_notes,
     missing_text,
 )
 from clusckpt.design.review.formats.summary import SYMBOLS, open_findings, summary_of
@@ -29,6 +30,7 @@ from clusckpt.design.review.text_layout import (
     visible_items,
 )
 from clusckpt.files.messages import escaped, shortened
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, ReviewDocument
 
 MAX_CHANGES: Final = 5
@@ -37,7 +39,7 @@ MAX_LISTED: Final = 20
 """Limit on the items in a list, because a GitHub comment holds at most 65,536 characters."""
 
 
-def markdown(review: ReviewDocument) -> str:
+def markdown(review: ReviewDocument, cluster: Cluster | None = None) -> str:
     """Render a review as Markdown.
 
     >>> print(markdown(ReviewDocument("clusckpt-review/1", "C", ("c.yaml",), "mscs-page", 0)))
@@ -46,7 +48,7 @@ def markdown(review: ReviewDocument) -> str:
     **✔ No key collision**
     <BLANKLINE>
     """
-    return "\n".join(_lines(review)).rstrip("\n") + "\n"
+    return "\n".join(_lines(review, cluster)).rstrip("\n") + "\n"
 
 
 def code(text: str) -> str:
@@ -73,7 +75,7 @@ def _longest_run(text: str) -> int:
     return max(map(len, re.findall("`+", text)), default=0)
 
 
-def _lines(review: ReviewDocument) -> Iterator[str]:
+def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
     summary = summary_of(review)
     yield from (f"# Checkpoint review of {code(review.cluster)}", "")
     yield from (f"**{summary.symbol} {summary.headline}**", "")
@@ -114,7 +116,9 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
             for part in review.unreadable
         ),
     )
-    yield from _section(NO_COLLISION, map(code, review.free))
+    notes = group_notes(review, cluster)
+    free = (f"{code(name)} {notes[name]}" if name in notes else code(name) for name in review.free)
+    yield from _section(NO_COLLISION, free)
     if is_long(review):
         yield from (
             "For the complete lists, run:",

@@ -23,6 +23,7 @@ from clusckpt.design.review.descriptions import (
     collection_commands,
     failover_text,
     failovers_by_urgency,
+    group_notes,
     not_known_names,
 )
 from clusckpt.design.review.evidence import ALERTS
@@ -121,7 +122,7 @@ def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
         version=metadata.version("clusckpt"),
         date=report_date(),
         free=without_finding(review),
-        exposed=_in_groups_that_lose_data(review, cluster),
+        exposed=group_notes(review, cluster),
         findings=[(finding, witness_figure(finding, rules)) for finding in shown],
         picture=picture_of(review, cluster),
         map=msgspec.to_builtins(design_map(review, cluster, shown), str_keys=True)
@@ -138,15 +139,6 @@ def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
         failovers=[(move, failover_text(move)) for move in failovers_by_urgency(review)],
         no_collision_means=NO_COLLISION_MEANS,
     )
-
-
-def _in_groups_that_lose_data(review: ReviewDocument, cluster: Cluster) -> set[str]:
-    """Return the resources whose group has a collision. They may use the key that it loses."""
-    losing = {
-        name for finding in review.findings if finding.conflicts for name in finding.resources
-    }
-    groups = {fold(resource.group) for resource in cluster.resources if resource.name in losing}
-    return {resource.name for resource in cluster.resources if fold(resource.group) in groups}
 
 
 def _contents(review: ReviewDocument) -> Iterator[tuple[str, str, int | None]]:
