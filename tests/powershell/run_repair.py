@@ -39,17 +39,17 @@ def cluster() -> Cluster:
     return replace(reviewed, nodes=("NODE4", "NODE3", "NODE2", "NODE1"))
 
 
-def review_of(design: Cluster, means: RepairStrategy) -> ReviewDocument:
+def review_of(design: Cluster, strategy: RepairStrategy) -> ReviewDocument:
     """Return the review of a design, read from a file."""
     with TemporaryDirectory() as folder:
         path = Path(folder, "design.json")
         path.write_bytes(msgspec.json.encode(design))
-        return document_of(review_design(read_design([path]), ReviewOptions(means=means)))
+        return document_of(review_design(read_design([path]), ReviewOptions(strategy=strategy)))
 
 
-def script_for(design: Cluster, means: RepairStrategy = RepairStrategy.NAMES) -> str:
+def script_for(design: Cluster, strategy: RepairStrategy = RepairStrategy.NAMES) -> str:
     """Return the repair script, with its Windows-only administrator check and type replaced."""
-    text = powershell(review_of(design, means), design)
+    text = powershell(review_of(design, strategy), design)
     assert text.count("(Test-Administrator)") == 1
     return text.replace("(Test-Administrator)", "$true").replace(
         "[Microsoft.Win32.RegistryKey]", "$StandInKey"
@@ -61,7 +61,7 @@ def ran(
     on: Cluster | None = None,
     answers: Sequence[str] = YES,
     wildcards: bool = True,
-    means: RepairStrategy = RepairStrategy.NAMES,
+    strategy: RepairStrategy = RepairStrategy.NAMES,
 ) -> RunResult:
     """Run some steps, in which `& $repair` is the repair script and `& $back` the undo script."""
     there = on or cluster()
@@ -70,7 +70,7 @@ def ran(
             "$repair = Join-Path $PSScriptRoot 'repair.ps1'",
             "$back = Join-Path $PSScriptRoot 'way-back.ps1'",
             "[IO.File]::WriteAllText($repair, @'",
-            script_for(read_design([PRODUCTION]).cluster, means),
+            script_for(read_design([PRODUCTION]).cluster, strategy),
             "'@)",
             *steps,
         )

@@ -29,10 +29,10 @@ APART, TOGETHER = design("N3"), design("N1")
 WOW = r"Software\WOW6432Node\X"
 
 
-def ran(cluster, *steps, answers=("yes",) * 9, means=RepairStrategy.NAMES, **options):
+def ran(cluster, *steps, answers=("yes",) * 9, strategy=RepairStrategy.NAMES, **options):
     """Run some PowerShell, in which `$repair` is the repair script for a cluster."""
     defaults = {"registry": REGISTRY, "online": [resource.name for resource in cluster.resources]}
-    arguments = {"Script": script_for(options.pop("reviewed", cluster), means)}
+    arguments = {"Script": script_for(options.pop("reviewed", cluster), strategy)}
     text = "\n".join((PRELUDE, *steps))
     return run(text, cluster, answers=answers, arguments=arguments, **defaults | options)
 
@@ -67,7 +67,7 @@ def test_nothing_is_started_after_a_move_to_the_other_node():
         (TOGETHER, {}),
         (ALIASED, {"registry": {"N1": {WOW: {"Account": "data-of-A"}}}}),
         (design("N3", crypto_checkpoints=(BOX,)), {}),
-        (design("N1", ("N1", "N2", "N3", "N4")), {"means": RepairStrategy.OWNERS}),
+        (design("N1", ("N1", "N2", "N3", "N4")), {"strategy": RepairStrategy.OWNERS}),
         (TOGETHER, {"reviewed": APART}),
         (APART, {"online": ["A"]}),
     ],
@@ -85,7 +85,7 @@ def test_a_backup_is_required_where_no_export_reaches_the_data(cluster, options)
 def test_a_move_exports_the_key_on_every_node():
     """The move overwrites the key on its target."""
     cluster = design("N1", ("N1", "N2", "N3", "N4"))
-    result = ran(cluster, "& $repair -Apply", means=RepairStrategy.OWNERS)
+    result = ran(cluster, "& $repair -Apply", strategy=RepairStrategy.OWNERS)
 
     assert result.status == 0
     assert all(f"exported HKLM\\{SHARED} on {node} to" in result.output for node in REGISTRY)

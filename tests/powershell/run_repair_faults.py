@@ -54,7 +54,7 @@ class Case:
     cluster: Cluster
     faulty: str = "repair"
     names: tuple[str, str] = (SHARED, OWN)
-    means: RepairStrategy = RepairStrategy.NAMES
+    strategy: RepairStrategy = RepairStrategy.NAMES
     setup: str = ""
     sequences: list[str] = field(
         default_factory=lambda: ["repair return repair undo", "undo return undo"]
@@ -71,7 +71,7 @@ CASES = {
     "owners": Case(
         design("N1", (*NODES, "N4")),
         names=(SHARED, SHARED),
-        means=RepairStrategy.OWNERS,
+        strategy=RepairStrategy.OWNERS,
         setup=ONLY_IN_THE_STORED_COPY,
         sequences=["repair undo", "undo"],
     ),
@@ -120,7 +120,7 @@ def scenarios(case, faults, script=None):
     """Run every fault before every step, all in one process."""
     nodes = case.cluster.nodes
     arguments = {
-        "Script": script or script_for(case.cluster, case.means),
+        "Script": script or script_for(case.cluster, case.strategy),
         "Faults": [f for f in faults if not f.startswith("move") or f.split()[2] in nodes],
         "Before": ["repair"] if case.faulty == "undo" else [],
         "Faulty": case.faulty,
@@ -138,7 +138,7 @@ def is_complete(case, result):
     """Return whether all is online, and the cluster shows the repair or the original design."""
     is_repair = result.action == "repair"
     resources = result.resources
-    if case.means is RepairStrategy.OWNERS:
+    if case.strategy is RepairStrategy.OWNERS:
         shared = set(resources["A"].owners) & set(resources["B"].owners)
         placed = all(result.groups[r.group].owner in r.owners for r in resources.values())
         done = placed and shared == (set() if is_repair else set(case.cluster.nodes))
@@ -150,7 +150,7 @@ def is_complete(case, result):
 def broken_rules(case, scenario):
     """Yield what a scenario shows that the script must not do."""
     first = scenario.runs[0]
-    is_moved = scenario.fault.startswith("move GB") and case.means is RepairStrategy.NAMES
+    is_moved = scenario.fault.startswith("move GB") and case.strategy is RepairStrategy.NAMES
     if scenario.fault == "answer y" and first.status != 0:
         yield "a mistyped answer ended the run"
     if scenario.later and (is_moved or scenario.fault in {"fail", "interrupt"}):
@@ -227,7 +227,7 @@ def test_no_fault_makes_the_script_lose_data(name, faults, record_property):
 def test_a_script_without_a_guard_is_detected(name, fault, guard, without, problem):
     """The checks above fail for a script that breaks a rule."""
     case = Case(**vars(CASES[name]) | {"sequences": [""]})
-    script = script_for(case.cluster, case.means)
+    script = script_for(case.cluster, case.strategy)
     found = scenarios(case, [fault], script.replace(guard, without))
 
     assert guard in script

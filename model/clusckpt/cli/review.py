@@ -241,14 +241,14 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
         given = with_pseudonyms(given, pseudonyms)
         fail = [pseudonyms.node(node) for node in fail]
         save_pseudonyms(pseudonyms, stand_ins)
-    terms = ReviewOptions(
+    review_options = ReviewOptions(
         rules=rulebook(resolve_reading(reading)),
-        means=repair,
+        strategy=repair,
         fail_on=fail_on,
         accepted=accepted,
         failed=tuple(fail),
     )
-    reviewed = review_design(given, terms)
+    reviewed = review_design(given, review_options)
     notes = tuple(notes_on(known, reviewed)) if known else ()
     witnessed = witness or form is ReviewFormat.HTML
     document = msgspec.structs.replace(_document(reviewed, witnessed=witnessed), notes=notes)
@@ -321,7 +321,7 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
 
     given = reviewed.given
     renderers: Mapping[ReviewFormat, Callable[[], str]] = {
-        ReviewFormat.HTML: lambda: page(document, given.cluster, reviewed.terms.rules),
+        ReviewFormat.HTML: lambda: page(document, given.cluster, reviewed.options.rules),
         ReviewFormat.MARKDOWN: lambda: markdown(document, given.cluster),
         ReviewFormat.SARIF: lambda: sarif(document, find_origins(given)),
         ReviewFormat.SVG: lambda: svg(document, given.cluster),

@@ -48,20 +48,25 @@ def review(
         UnusableInput: if a file or an argument cannot be used.
     """
     require_iterable("review", fail, "a list of nodes", 'use fail=["N1"]')
-    terms = ReviewOptions(
+    options = ReviewOptions(
         rulebook(named_reading("review", reading)),
-        means=to_struct(repair, RepairStrategy, FileLine("review")),
+        strategy=to_struct(repair, RepairStrategy, FileLine("review")),
         fail_on=to_struct(fail_on, FailOn, FileLine("review")),
         failed=tuple(fail),
     )
     given = _read("review", design, more)
-    return document_of(review_design(given, terms), with_witnesses=witness)
+    return document_of(review_design(given, options), with_witnesses=witness)
 
 
 def review_html(
     document: ReviewDocument, design: Design, *more: str | Path, reading: Reading | None = None
 ) -> str:
     """Render the result of `review` as the page that `clusckpt review --format html` writes.
+
+    >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
+    >>> design = Cluster(CLUSTER_FORMAT, ("N1", "N2"), (), ())
+    >>> review_html(review(design), design).startswith("<!DOCTYPE html>")
+    True
 
     Args:
         document: the result of `review`, with `witness=True` if the page is to show witnesses.

@@ -148,7 +148,7 @@ def test_a_file_that_has_gone_is_told(folder: Path) -> None:
 
 
 def test_a_fingerprint_tells_of_every_change(folder: Path) -> None:
-    """The fingerprint changes with contents, names, terms and version, and not by itself."""
+    """The fingerprint changes with contents, names, options and version, and not by itself."""
     tasks = Task(), Task(fail_on=FailOn.NOW), Task(version="0")
     seen = [read_cluster(folder, folder / "site", task).fingerprint for task in tasks]
     again = read_cluster(folder, folder / "site", Task()).fingerprint

@@ -31,15 +31,15 @@ def design(*resources, owners=APART):
     return Cluster(CLUSTER_FORMAT, NODES, groups, members)
 
 
-def repair_of(cluster, means=RepairStrategy.NAMES):
+def repair_of(cluster, strategy=RepairStrategy.NAMES):
     """The repair of the only finding."""
-    (repair,) = repair_design(cluster, find_conflicts(cluster), means)
+    (repair,) = repair_design(cluster, find_conflicts(cluster), strategy)
     return repair
 
 
-def texts(cluster, means=RepairStrategy.NAMES):
+def texts(cluster, strategy=RepairStrategy.NAMES):
     """The commands of that repair."""
-    return [render(step) for step in repair_of(cluster, means).plan]
+    return [render(step) for step in repair_of(cluster, strategy).plan]
 
 
 def test_new_name():
@@ -155,7 +155,7 @@ def copied_last(steps):
 
 
 @pytest.mark.parametrize(
-    ("means", "owners", "fault", "violated"),
+    ("strategy", "owners", "fault", "violated"),
     [
         (RepairStrategy.NAMES, APART, without("'Web'"), {Property.KEEPS_ONLINE}),
         (RepairStrategy.NAMES, APART, without("Add-"), {Property.FIXES}),
@@ -181,12 +181,12 @@ def copied_last(steps):
         (RepairStrategy.OWNERS, TOGETHER, without("On every node"), {Property.KEEPS_GOOD_COPY}),
     ],
 )
-def test_replay_rejects_a_faulty_plan(means, owners, fault, violated):
+def test_replay_rejects_a_faulty_plan(strategy, owners, fault, violated):
     """Each step is needed, at its place."""
     cluster = design(*PAIR, WEB, owners=owners)
     layout, conflicts = DesignIndex(cluster), find_conflicts(cluster).conflicts
-    repair = repair_of(cluster, means)
-    if means is RepairStrategy.NAMES:
+    repair = repair_of(cluster, strategy)
+    if strategy is RepairStrategy.NAMES:
         steps = list(renaming_plan(layout, repair.renamed, conflicts))
     else:
         steps = list(narrowing_plan(layout, repair.narrowed, conflicts))
@@ -208,16 +208,16 @@ def test_a_rejected_plan_is_not_printed(monkeypatch):
     assert "$Plans = @()" in powershell(document, cluster)
 
 
-@pytest.mark.parametrize("means", RepairStrategy)
+@pytest.mark.parametrize("strategy", RepairStrategy)
 @pytest.mark.parametrize("name", ["B", "Bob's", "B [1]", "$B"])
-def test_cmdlets_take_them(name, means):
+def test_cmdlets_take_them(name, strategy):
     """Each command is one that the published reference allows, whatever the resource is called."""
     members = (resource(called, KEY, crypto=(BOX,)) for called in ("#", name))
     cluster = design(*members, owners=TOGETHER)
-    repairs = repair_design(cluster, find_conflicts(cluster), means)
+    repairs = repair_design(cluster, find_conflicts(cluster), strategy)
     script = "\n".join(render(step) for repair in repairs for step in repair.plan)
 
-    assert ("Add-Cluster" if means is RepairStrategy.NAMES else "Move-Cluster") in script
+    assert ("Add-Cluster" if strategy is RepairStrategy.NAMES else "Move-Cluster") in script
     assert faults(script) == []
 
 

@@ -325,13 +325,13 @@ def test_owners_never_part_one_group() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-@pytest.mark.parametrize("means", RepairStrategy)
+@pytest.mark.parametrize("strategy", RepairStrategy)
 @given(cluster=colliding_clusters())
 @settings(max_examples=30)
-def test_every_repair_holds(means: RepairStrategy, cluster: Cluster) -> None:
+def test_every_repair_holds(strategy: RepairStrategy, cluster: Cluster) -> None:
     """Each repair, made alone or with the others, ends its cause, and its witness loses nothing."""
     analysis = find_conflicts(cluster)
-    repairs = repair_design(cluster, analysis, means)
+    repairs = repair_design(cluster, analysis, strategy)
 
     for chosen in (repairs, *([one] for one in repairs)):
         after = repaired_cluster(cluster, chosen)

@@ -16,14 +16,14 @@ LAST = date(2027, 6, 30)
 ENTRY = Accepted("c2e76f07c10f", "the key is never written", "2027-06-30")
 
 
-def reviewed(terms: ReviewOptions | None = None, key: str = r"Software\X") -> Review:
+def reviewed(options: ReviewOptions | None = None, key: str = r"Software\X") -> Review:
     """The review of two instances that share a key."""
     root = (RegistryCheckpoint(key),)
     nodes = ("N1", "N2")
     resources = tuple(Resource(name, f"G{name}", "", "", nodes, (), root) for name in "AB")
     groups = Group("GA", "N1"), Group("GB", "N2")
     cluster = Cluster("clusckpt-cluster/1", nodes, groups, resources)
-    return review_design(ReviewInput(cluster, ("a",)), terms)
+    return review_design(ReviewInput(cluster, ("a",)), options)
 
 
 def baseline_of(review: Review, reason: str, until: date) -> Baseline:

@@ -114,7 +114,7 @@ def test_console_to_page_and_script() -> None:
     assert len(review.free) == 10
     assert r"To = 'SOFTWARE\Contoso\Tax [2026] (Tax Export)'" in script
     assert r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider (SQL" not in script
-    assert "SQL Server (O&#39;BRIEN$)" in page(document, review.given.cluster, review.terms.rules)
+    assert "SQL Server (O&#39;BRIEN$)" in page(document, review.given.cluster, review.options.rules)
 
 
 def test_sound_console() -> None:

@@ -21,14 +21,14 @@ class Task:
     A fleet needs no reading: it only affects witnesses, and the findings are the same under all.
     """
 
-    means: RepairStrategy = RepairStrategy.NAMES
+    strategy: RepairStrategy = RepairStrategy.NAMES
     fail_on: FailOn = FailOn.TWO_FAILURES
     accepted: Mapping[str, Acceptance] = field(default_factory=dict)
     version: str = VERSION
 
-    def terms(self) -> ReviewOptions:
+    def options(self) -> ReviewOptions:
         """Return the options for a single review."""
-        return ReviewOptions(means=self.means, fail_on=self.fail_on, accepted=self.accepted)
+        return ReviewOptions(strategy=self.strategy, fail_on=self.fail_on, accepted=self.accepted)
 
     def fingerprint(self, *read: object) -> str:
         """Return a digest of the options and the input, which together determine the result.
@@ -40,5 +40,5 @@ class Task:
             (fingerprint, acceptance.reason, acceptance.until)
             for fingerprint, acceptance in self.accepted.items()
         )
-        inputs = self.version, self.means, self.fail_on, accepted, read
+        inputs = self.version, self.strategy, self.fail_on, accepted, read
         return sha256(json.dumps(inputs).encode()).hexdigest()

@@ -75,7 +75,7 @@ def _reviewed(cluster: ClusterFiles, task: Task) -> ClusterResult:
     began = perf_counter()
     try:
         given = _merge_files(cluster)
-        document = document_of(review_design(given, task.terms()))
+        document = document_of(review_design(given, task.options()))
     except UnusableInput as error:
         return unusable(cluster, error.message, perf_counter() - began)
     except MemoryError:

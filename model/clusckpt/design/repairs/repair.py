@@ -79,7 +79,7 @@ class Repair:
 
 
 def repair_design(
-    cluster: Cluster, analysis: Analysis, means: RepairStrategy = RepairStrategy.NAMES
+    cluster: Cluster, analysis: Analysis, strategy: RepairStrategy = RepairStrategy.NAMES
 ) -> tuple[Repair, ...]:
     """Return one repair per cause, in order. Each repair works independently of the others.
 
@@ -90,14 +90,14 @@ def repair_design(
         ModelBug: a repaired cause still has a conflict in the second analysis.
     """
     first, second = (
-        (_by_names, _by_owners) if means is RepairStrategy.NAMES else (_by_owners, _by_names)
+        (_by_names, _by_owners) if strategy is RepairStrategy.NAMES else (_by_owners, _by_names)
     )
     if not analysis.causes:
         return ()
     repairs = _with_plans(cluster, analysis.causes, first(cluster, analysis.causes))
     by_owners = (
         list(repairs)
-        if means is RepairStrategy.OWNERS
+        if strategy is RepairStrategy.OWNERS
         else _owners_as_alternative(cluster, analysis, repairs)
     )
     refused = [index for index, repair in enumerate(repairs) if repair.refusal]

@@ -65,7 +65,7 @@ def compare_with_earlier(path: Path, review: Review, document: ReviewDocument) -
 def _load_earlier(path: Path, review: Review) -> ReviewDocument:
     raw = b"" if path.is_dir() else read_source(path)
     if not contains_text(raw, REVIEW_FORMAT):
-        return document_of(review_design(read_design([path]), review.terms))
+        return document_of(review_design(read_design([path]), review.options))
     document = parse_document(decoded_text(raw, path), str(path))
     return to_struct(document.content, ReviewDocument, document)
 

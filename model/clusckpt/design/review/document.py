@@ -48,7 +48,7 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         with_witnesses: whether to run a witness for the most severe conflict of each finding.
     """
     # Without a restore there is no run in which one replaces the data of another.
-    with_witnesses &= review.terms.rules.reading.product.restore_when != "continuous"
+    with_witnesses &= review.options.rules.reading.product.restore_when != "continuous"
     fingerprints = {
         conflict: finding.fingerprint
         for finding in review.findings
@@ -58,7 +58,7 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         format=written.REVIEW_FORMAT,
         cluster=review.name,
         files=review.given.files,
-        reading=review.terms.rules.reading.name,
+        reading=review.options.rules.reading.name,
         status=review.status,
         nodes=review.given.cluster.nodes,
         findings=tuple(_findings(review, MAX_WITNESSES if with_witnesses else 0)),
@@ -154,7 +154,7 @@ def _root(entry: CheckpointedRoot) -> written.Root:
 
 
 def _witness(review: Review, conflict: Conflict) -> written.Witness:
-    witness = find_witness(review.given.cluster, conflict, review.terms.rules)
+    witness = find_witness(review.given.cluster, conflict, review.options.rules)
     steps = tuple(
         written.Step(event_text(step.event), step.status.name, tuple(map(_change, step.changed)))
         for step in witness.steps

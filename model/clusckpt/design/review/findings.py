@@ -71,7 +71,7 @@ class FoundAdvice:
 
 
 def find_findings(
-    cluster: Cluster, analysis: Analysis, terms: ReviewOptions
+    cluster: Cluster, analysis: Analysis, options: ReviewOptions
 ) -> tuple[Finding, ...]:
     """Return all findings of a design, most severe first."""
     is_small = len(analysis.causes) <= MAX_REPAIRS
@@ -79,16 +79,16 @@ def find_findings(
     repairs = (Repair(refusal=refusal),) * len(analysis.causes)
     if is_small:
         with secondary_output("compute repairs", requested=False):
-            repairs = repair_design(cluster, analysis, terms.means)
+            repairs = repair_design(cluster, analysis, options.strategy)
     owners = owners_of_groups(cluster)
     findings = [
-        _finding(cause, repair, owners, terms)
+        _finding(cause, repair, owners, options)
         for cause, repair in zip(analysis.causes, repairs, strict=True)
     ]
-    findings += [_finding(cause, None, owners, terms) for cause in analysis.latent]
+    findings += [_finding(cause, None, owners, options) for cause in analysis.latent]
     # A fingerprint that is taken belongs to a finding that shows the same resources and roots.
     taken = {finding.fingerprint for finding in findings}
-    beside = (_finding(cause, None, owners, terms) for cause in _separated_causes(analysis))
+    beside = (_finding(cause, None, owners, options) for cause in _separated_causes(analysis))
     findings += [finding for finding in beside if finding.fingerprint not in taken]
     return tuple(sorted(findings, key=_sort_key))
 
@@ -112,7 +112,7 @@ def _sort_key(finding: Finding) -> tuple[int, list[tuple[int, str]]]:
 
 
 def find_advice(
-    given: ReviewInput, terms: ReviewOptions, failovers: Sequence[Failover] = ()
+    given: ReviewInput, options: ReviewOptions, failovers: Sequence[Failover] = ()
 ) -> tuple[FoundAdvice, ...]:
     """Return the warnings from evidence, then the advice about the design."""
     whole = not given.unreadable and not incompletely_known(given.cluster)
@@ -120,21 +120,21 @@ def find_advice(
     matches = []
     for warning, where in evidence_warnings(given, failovers):
         fingerprint = fingerprint_of(warning.id, sorted(map(fold, where)))
-        matches.append(FoundAdvice(fingerprint, warning, where, terms.accepted.get(fingerprint)))
+        matches.append(FoundAdvice(fingerprint, warning, where, options.accepted.get(fingerprint)))
     for advice in ALL_ADVICE:
         if advice.id in places:
             named = sorted(
                 (fold(place.resource.name), fold(place.checkpoint)) for place in places[advice.id]
             )
             fingerprint = fingerprint_of(advice.id, named)
-            accepted = terms.accepted.get(fingerprint)
+            accepted = options.accepted.get(fingerprint)
             where = tuple(map(str, places[advice.id]))
             matches.append(FoundAdvice(fingerprint, advice, where, accepted))
     return tuple(matches)
 
 
 def _finding(
-    cause: Cause, repair: Repair | None, owners: Mapping[Folded, Folded], terms: ReviewOptions
+    cause: Cause, repair: Repair | None, owners: Mapping[Folded, Folded], options: ReviewOptions
 ) -> Finding:
     ranked = sorted(
         ((failures_until_live(conflict, owners), conflict) for conflict in cause.conflicts),
@@ -145,7 +145,7 @@ def _finding(
     entries = [entry for pair in pairs for entry in (pair.first, pair.second)]
     roots = sorted({(str(entry.root.kind), *entry.root.folded) for entry in entries})
     fingerprint = fingerprint_of(RuleID.INSTANCES, sorted(map(fold, cause.resources)), roots)
-    accepted = terms.accepted.get(fingerprint)
+    accepted = options.accepted.get(fingerprint)
     hosts = {entry.resource: owners.get(fold(entry.group)) for entry in entries}
     return Finding(fingerprint, severity, cause, tuple(ranked), repair, accepted, hosts)
 

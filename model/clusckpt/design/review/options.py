@@ -34,7 +34,7 @@ class ReviewOptions:
     """
 
     rules: Rulebook = MSCS_PAGE_RULES
-    means: RepairStrategy = RepairStrategy.NAMES
+    strategy: RepairStrategy = RepairStrategy.NAMES
     fail_on: FailOn = FailOn.TWO_FAILURES
     accepted: Mapping[str, Acceptance] = field(default_factory=dict)
     failed: tuple[str, ...] = ()
@@ -44,8 +44,8 @@ class ReviewOptions:
     ) -> bool:
         """Return whether a finding or advice of this severity fails the review.
 
-        >>> terms = ReviewOptions(fail_on=FailOn.NOW)
-        >>> terms.fails("now", None), terms.fails("one-failure", None)
+        >>> options = ReviewOptions(fail_on=FailOn.NOW)
+        >>> options.fails("now", None), options.fails("one-failure", None)
         (True, False)
         """
         if self.fail_on == FailOn.NEVER or accepted is not None:

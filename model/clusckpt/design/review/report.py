@@ -108,7 +108,7 @@ class Review:
     """
 
     given: ReviewInput
-    terms: ReviewOptions
+    options: ReviewOptions
     findings: tuple[Finding, ...]
     advice: tuple[FoundAdvice, ...]
     failures: tuple[Failure, ...]
@@ -132,7 +132,8 @@ class Review:
     def status(self) -> int:
         """The exit status: 1 if a finding fails the review, 3 if it is inconclusive, else 0."""
         if any(
-            self.terms.fails(finding.severity, finding.accepted) for finding in self.every_finding()
+            self.options.fails(finding.severity, finding.accepted)
+            for finding in self.every_finding()
         ):
             return FOUND
         every_checkpoint = "resources" not in self.given.cluster.not_known
@@ -141,18 +142,18 @@ class Review:
         return NOT_DECIDED if self.undecided or unknown or unread else HOLDS
 
 
-def review_design(given: ReviewInput, terms: ReviewOptions | None = None) -> Review:
+def review_design(given: ReviewInput, options: ReviewOptions | None = None) -> Review:
     """Analyse a design and return its review.
 
     Args:
         given: the merged input.
-        terms: the review options.
+        options: the review options.
 
     Raises:
         UnusableInput: too many roots overlap, or a node to fail is not in the cluster.
     """
-    terms, cluster = terms or ReviewOptions(), given.cluster
-    _check_failed_nodes(given, terms)
+    options, cluster = options or ReviewOptions(), given.cluster
+    _check_failed_nodes(given, options)
     try:
         analysis = find_conflicts(cluster)
         stranded = owner_dependent_pairs(cluster, analysis)
@@ -165,13 +166,13 @@ def review_design(given: ReviewInput, terms: ReviewOptions | None = None) -> Rev
     not_known = tuple(find_missing(given, analysis))
     not_proved = {name for entry in not_known for name in entry.resources}
     affected = dict.fromkeys(name for pair in undecided for name in pair.resources)
-    failovers, assumed = simulate_failovers(given.exported(), given.registries, terms.rules)
+    failovers, assumed = simulate_failovers(given.exported(), given.registries, options.rules)
     return Review(
         given=replace(given, unreadable=(*given.unreadable, *_unclear_owners(given, affected))),
-        terms=terms,
-        findings=find_findings(cluster, analysis, terms),
-        advice=find_advice(given, terms, failovers),
-        failures=find_failures(cluster, analysis, terms.failed),
+        options=options,
+        findings=find_findings(cluster, analysis, options),
+        advice=find_advice(given, options, failovers),
+        failures=find_failures(cluster, analysis, options.failed),
         undecided=undecided,
         free=tuple(
             name for name in analysis.free if name not in affected and name not in not_proved
@@ -193,10 +194,10 @@ def _unclear_owners(given: ReviewInput, undecided: Iterable[str]) -> Iterator[Un
     )
 
 
-def _check_failed_nodes(given: ReviewInput, terms: ReviewOptions) -> None:
+def _check_failed_nodes(given: ReviewInput, options: ReviewOptions) -> None:
     """Raise `UnusableInput` if a node to fail is not in the cluster."""
     known = KnownNames("node", given.cluster.nodes)
-    for _, fault in known.unknown(((), node) for node in terms.failed):
+    for _, fault in known.unknown(((), node) for node in options.failed):
         raise FileLine(given.files[0]).refusal((), fault)
 
 
