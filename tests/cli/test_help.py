@@ -16,7 +16,7 @@ TRACE = DATA / "incidents" / "rc11-login-mode-flips.jsonl"
 DESIGN = min((DATA / "clusters").glob("*.yaml"))
 PYTHON_TYPE = re.compile(r"<(list|bool|str|path|file|dir|int|float)\b|<\w+\||\b(TEXT|INTEGER) {2}")
 RUNS = {
-    "demo": [],
+    "demo": ["--quick"],
     "review": [DESIGN, "--witness"],
     "explain": ["--file", TRACE],
     "export": [DESIGN, "--to", "cluster"],

@@ -12,7 +12,7 @@ from tests.commands import run
 
 HOSTILE = '[red]x[/red] \x9b31m\u202e<b>&amp;|`"'
 SHOWN = '[red]x[/red] \\u009b31m\\u202e<b>&amp;|`"'
-KEY = f"Software\\{HOSTILE}"
+KEY = f"Software\\{HOSTILE}".replace("\x9b", "")  # a design rejects it in a key
 
 
 def design() -> dict[str, object]:

@@ -279,7 +279,7 @@ def test_good_clusters(tmp_path: Path, document: dict[str, Any]) -> None:
         changed(CLUSTER, "resources.0.possible_owners", "N1"),
         changed(CLUSTER, "resources.0.registry_checkpoints.0", "Software"),
         changed(CLUSTER, "resources.0.registry_checkpoints.0.view", "16"),
-        changed(CLUSTER, "resources.0.registry_checkpoints.0.view", 32),
+        changed(CLUSTER, "resources.0.registry_checkpoints.0.view", 16),
         changed(CLUSTER, "resources.0.crypto_checkpoints.0", {}),
     ],
 )

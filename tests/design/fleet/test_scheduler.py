@@ -2,6 +2,7 @@
 
 import os
 import signal
+import socket
 import time
 from collections.abc import Iterator
 
@@ -115,12 +116,15 @@ def test_workers_with_another_version(address: str) -> None:
 def test_no_scheduler(monkeypatch: pytest.MonkeyPatch) -> None:
     """An address at which nobody answers is refused, with what to do."""
     monkeypatch.setattr(scheduler, "CONNECTED_AFTER_S", 0.1)
-    with pytest.raises(UnusableInput) as refusal:
-        next(review_on_scheduler(iter(()), Task(), "tcp://127.0.0.1:9", 600))
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        address = f"tcp://127.0.0.1:{reserved.getsockname()[1]}"
+        with pytest.raises(UnusableInput) as refusal:
+            next(review_on_scheduler(iter(()), Task(), address, 600))
 
     assert str(refusal.value) == (
-        "tcp://127.0.0.1:9: got no Dask scheduler with workers "
-        f"(Timed out trying to connect to tcp://127.0.0.1:9 after 0.1 s); {ADVICE}"
+        f"{address}: got no Dask scheduler with workers "
+        f"(Timed out trying to connect to {address} after 0.1 s); {ADVICE}"
     )
 
 

@@ -10,7 +10,6 @@ from clusckpt_spec.prose.clauses import Clause
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.symbols import Role, declarations, declare, unbounded, variables
@@ -69,20 +68,21 @@ def test_every_premise_is_needed(specification: Specification, reading: Reading)
 
 
 @BY_READING
-@pytest.mark.parametrize(("specification", "action"), ACTIONS, ids=lambda one: one.name)
-def test_history_never_steers(
-    specification: Specification, action: Action, reading: Reading
-) -> None:
+def test_history_never_steers(reading: Reading) -> None:
     """No guard and no part of the state depends on what is only recorded."""
-    state = declare(specification.state_type, unbounded(), reading)
-    step = action.clause(state, *action.arguments(state.sorts))
-    entries = declarations(specification.state_type)
-    history = {entry.name for entry in entries if entry.role is Role.HISTORY}
-    steering = mentioned(step.guard) & history
-    for entry in entries:
-        if entry.name not in history:
-            after = getattr(step.after, entry.name)(*variables(state.sorts, entry))
-            steering |= mentioned(after) & history
+    steering = set()
+    for specification, action in ACTIONS:
+        state = declare(specification.state_type, unbounded(), reading)
+        step = action.clause(state, *action.arguments(state.sorts))
+        entries = declarations(specification.state_type)
+        history = {entry.name for entry in entries if entry.role is Role.HISTORY}
+        terms = [
+            getattr(step.after, entry.name)(*variables(state.sorts, entry))
+            for entry in entries
+            if entry.name not in history
+        ]
+        for term in (step.guard, *terms):
+            steering |= {(action.name, name) for name in mentioned(term) & history}
 
     assert steering == set()
 

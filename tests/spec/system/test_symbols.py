@@ -6,7 +6,7 @@ from clusckpt_spec.readings import MSCS_PAGE, READINGS, Reading
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
+from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.state import State
@@ -45,13 +45,13 @@ def _terms_after(action: Action, state: Symbols) -> dict[str, Term]:
 
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
-@pytest.mark.parametrize("action", CHECKPOINTS.actions, ids=lambda one: one.name)
-def test_history_never_steers(action: Action, reading: Reading) -> None:
+def test_history_never_steers(reading: Reading) -> None:
     """No guard and no proper or backup symbol depends on a history symbol."""
-    terms = _terms_after(action, declare(State, unbounded(), reading))
+    state = declare(State, unbounded(), reading)
     steered = {
-        name
-        for name, term in terms.items()
+        (action.name, name)
+        for action in CHECKPOINTS.actions
+        for name, term in _terms_after(action, state).items()
         if name not in _history() and mentioned(term) & _history()
     }
 
@@ -66,14 +66,14 @@ def test_history_is_recorded() -> None:
     assert "mine" in mentioned(terms["mine"])
 
 
-@pytest.mark.parametrize("clause", CLAUSES, ids=lambda one: one.name)
-def test_every_clause_cites_a_rule(
-    clause: Action | Invariant | ActionTheorem | StepTheorem,
-) -> None:
-    """Every action, invariant and theorem cites at least one rule and says what it says."""
-    assert clause.rules
-    assert all(isinstance(rule, RuleID) for rule in clause.rules)
-    assert clause.purpose.endswith((".", ")"))
+def test_every_clause_cites_a_rule() -> None:
+    """Every action, invariant and theorem cites at least one rule and has a description."""
+    uncited = [
+        c.name for c in CLAUSES if not c.rules or not all(isinstance(r, RuleID) for r in c.rules)
+    ]
+
+    assert uncited == []
+    assert [clause.name for clause in CLAUSES if not clause.purpose.endswith((".", ")"))] == []
 
 
 def test_what_an_action_does_not_mention_stays() -> None:
