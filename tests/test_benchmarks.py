@@ -13,7 +13,7 @@ from tests.benchmarks import fleet, hives, logs, proofs
 SMALL = enumerated(Scope(node=1, resource=1, key=1, data=2))
 
 
-def test_the_same_obligations_at_every_size() -> None:
+def test_finite_and_unbounded_runs_sample_same_obligations() -> None:
     """The obligations that are measured at a finite size are those for any size."""
     anywhere = proofs.sampled(MSCS_PAGE, unbounded(), 5)
     finite = proofs.sampled(MSCS_PAGE, SMALL, 5)
@@ -22,15 +22,15 @@ def test_the_same_obligations_at_every_size() -> None:
     assert [one.name for one in anywhere] == [one.name for one in finite]
 
 
-def test_what_is_measured_is_proved() -> None:
-    """Every measured obligation is counted, and those that the solver refuted are."""
+def test_measured_obligations_are_counted_as_proved() -> None:
+    """The table counts the measured obligations and the proved ones."""
     anywhere = proofs.measured(proofs.sampled(MSCS_PAGE, unbounded(), 2), 20_000)
     finite = proofs.measured(proofs.sampled(MSCS_PAGE, SMALL, 2), 20_000, grounded=True)
 
     assert anywhere.cells[:2] == finite.cells[:2] == ("2", "2")
 
 
-def test_out_of_time_is_not_proved() -> None:
+def test_timeout_is_not_counted_as_proved() -> None:
     """An obligation for which the solver gets no time is not counted as proved."""
     chosen = [
         one
@@ -59,15 +59,15 @@ def test_both_tables_are_printed(
         assert part in told
 
 
-def test_logs_of_every_kind_are_measured(capsys: pytest.CaptureFixture[str]) -> None:
-    """Each kind of log is read to its end, and the least that any reader does stands beside it."""
+def test_every_log_kind_is_measured(capsys: pytest.CaptureFixture[str]) -> None:
+    """Each kind of log is read to its end, and a baseline is shown next to it."""
     assert logs.main(["--megabytes", "1"]) == 0
     told = capsys.readouterr().out
     for kind, _, _ in logs.LOGS:
         assert kind in told
 
 
-def test_registry_files_are_read(capsys: pytest.CaptureFixture[str]) -> None:
+def test_registry_readers_are_measured(capsys: pytest.CaptureFixture[str]) -> None:
     """Both readers of hives and that of `.reg` files are measured on one tree."""
     hives.main(["--values", "100"])
     told = capsys.readouterr().out
@@ -75,7 +75,7 @@ def test_registry_files_are_read(capsys: pytest.CaptureFixture[str]) -> None:
     assert [told.count(name) for name in ("hivex", "clusckpt", "export.reg")] == [1, 2, 1]
 
 
-def test_a_fleet_is_reviewed_twice(
+def test_fleet_review_is_measured_on_first_and_repeat_run(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The command is measured with a folder of clusters, and again with its own results."""

@@ -12,8 +12,8 @@ from tests import campaign
 SMALL = ["--reading", "mscs-page", "--runs", "20", "--steps", "20", "--jobs", "1", "--seed", "7"]
 
 
-def test_runs_are_portioned() -> None:
-    """Every run of every reading is in one portion, and no two portions have one seed."""
+def test_runs_are_split_into_batches_with_distinct_seeds() -> None:
+    """Every run of every reading is in one batch, and each batch has its own seed."""
     planned = campaign.portions(["mscs-page", "kb174070"], 450, 50, 5, 1)
     alone = [one for one in planned if not one.agreement]
 
@@ -22,7 +22,7 @@ def test_runs_are_portioned() -> None:
     assert len({one.seed for one in planned}) == len(planned)
 
 
-def test_nothing_is_found(capsys: pytest.CaptureFixture[str]) -> None:
+def test_correct_model_exits_with_0(capsys: pytest.CaptureFixture[str]) -> None:
     """Given the model as it is, a campaign ends with status 0 and a table."""
     status = campaign.main([*SMALL, "--agreement", "1"])
     told = capsys.readouterr().out
@@ -32,10 +32,10 @@ def test_nothing_is_found(capsys: pytest.CaptureFixture[str]) -> None:
     assert "mscs-page" in told
 
 
-def test_what_is_found_is_told(
+def test_violation_is_reported_with_rule_and_program(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Given a model that minds case, it ends with status 1, the rule and a short program."""
+    """A case-sensitive model gives status 1, the rule and a short program."""
 
     def faulty(_: Reading) -> Rulebook:
         return replace(MSCS_PAGE_RULES, comparison=case_sensitive)

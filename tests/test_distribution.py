@@ -94,7 +94,7 @@ def zipped(folder: Path, python: str) -> "subprocess.CompletedProcess[str]":
     )
 
 
-def test_one_zip_installs_without_a_network(tmp_path: Path) -> None:
+def test_offline_zip_has_wheels_licenses_and_instructions(tmp_path: Path) -> None:
     """It has the wheels for the Python that was chosen, the licences, and how to install them."""
     made = Path(zipped(tmp_path, "3.12").stdout.strip())
 
@@ -109,8 +109,8 @@ def test_one_zip_installs_without_a_network(tmp_path: Path) -> None:
         assert b"--python-version=3.12 --platform=win_amd64" in packed.read(theirs)
 
 
-def test_no_zip_without_every_wheel(tmp_path: Path) -> None:
-    """If pip gets none for that Python, there is no zip, but what to do, and status 2."""
+def test_missing_wheel_prevents_the_offline_zip(tmp_path: Path) -> None:
+    """If pip finds no wheel, the command prints a hint, writes no zip and exits with 2."""
     refused = zipped(tmp_path, "3.1")
 
     assert refused.returncode == 2
@@ -118,8 +118,8 @@ def test_no_zip_without_every_wheel(tmp_path: Path) -> None:
     assert list(tmp_path.glob("*.zip")) == []
 
 
-def test_the_lowest_releases_are_locked() -> None:
-    """What is tested as the lowest release of a dependency is the lowest that is allowed."""
+def test_minimum_versions_lock_matches_lower_bounds() -> None:
+    """The lowest tested version of each dependency is the lowest allowed one."""
     lock = pinned("lowest.lock")
     bounds = {
         canonicalize_name(one.name): Version(str(one.specifier).removeprefix(">="))

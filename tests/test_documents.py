@@ -94,7 +94,7 @@ def test_links_and_paths_exist(name: str) -> None:
     assert wrong == []
 
 
-def test_the_example_with_event_objects(pytester: pytest.Pytester) -> None:
+def test_event_object_example_detects_unsaved_change(pytester: pytest.Pytester) -> None:
     """The example passes, and fails with a full report if the tool does not save a change."""
     example = (REPOSITORY / "docs/examples/test_tool.py").read_text(encoding="utf-8")
     forgetful = re.sub(r"\S.*# without this line the test fails", "pass", example)

@@ -19,13 +19,13 @@ def reader(raised: Exception) -> Reader:
     return Reader("a made-up format", lambda _: True, read)
 
 
-def test_a_refusal_is_no_find() -> None:
-    """A reader may refuse, with a message on one line."""
+def test_one_line_rejection_is_not_a_failure() -> None:
+    """A reader may reject input with a one-line message."""
     assert survives(reader(UnusableInput("input", 1, "nothing", "something", "go on")), INPUT)
 
 
-def test_what_is_a_find() -> None:
-    """A message of several lines is a find, and so is anything else that a reader raises."""
+def test_multiline_error_or_other_exception_is_a_failure() -> None:
+    """A multiline message fails the check, and other exceptions propagate."""
     assert not survives(reader(UnusableInput("input", 1, "two\nlines", "one", "go on")), INPUT)
     with pytest.raises(KeyError):
         survives(reader(KeyError("name")), INPUT)

@@ -15,7 +15,7 @@ def choices(one: Installation) -> tuple[str, ...]:
     return one.python, one.way, one.versions, f"extras {one.extras}"
 
 
-def test_every_two_choices_meet() -> None:
+def test_matrix_covers_every_pair_of_options() -> None:
     """With a quarter of all installations, each choice is tried together with each other one."""
     pythons = ["python3.11", "python3.12", "python3.13"]
     every, some = planned(pythons, every=True), planned(pythons, every=False)
@@ -26,10 +26,10 @@ def test_every_two_choices_meet() -> None:
     }
 
 
-def test_what_fails_is_told(
+def test_failed_installation_is_reported(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """One installation that does not work makes the status 1, and stands in the table."""
+    """A failed installation gives status 1 and appears in the table."""
 
     def failures(one: Installation, _built: Path, _folder: Path) -> Iterator[str]:
         if one.way == "sdist":

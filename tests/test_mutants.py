@@ -39,7 +39,7 @@ def folder(tmp_path: Path) -> Path:
     return package
 
 
-def test_mutants_are_in_what_runs(folder: Path) -> None:
+def test_mutants_change_only_executable_code(folder: Path) -> None:
     """Every mutant changes one place, and none is in a docstring or an annotation."""
     possible = [one.mutant() for one in possible_mutations(folder)]
 
@@ -52,8 +52,8 @@ def test_mutants_are_in_what_runs(folder: Path) -> None:
     assert list(possible_mutations(folder, ["names.py"])) == []
 
 
-def test_the_draw_is_of_what_a_type_checker_lets_pass(folder: Path) -> None:
-    """A type that is none any more is refused; the same seed draws the same."""
+def test_sampled_mutants_pass_the_type_checker(folder: Path) -> None:
+    """Mutants with type errors are skipped, and the same seed gives the same sample."""
     possible = list(possible_mutations(folder))
     everything = [one.mutant().line for one in sample_mutations(folder, possible, 3, seed=0)]
     one = [one.mutant().line for one in sample_mutations(folder, possible, 1, seed=0)]
@@ -69,30 +69,30 @@ def test_the_draw_is_of_what_a_type_checker_lets_pass(folder: Path) -> None:
         ({"status.py": "SUCCESS = 1"}, Trial(Outcome.VIOLATION, "CKPT-ONLINE-STATES")),
     ],
 )
-def test_a_mutant_is_tried(changed: dict[str, str], trial: Trial) -> None:
-    """The small cluster survives as it is, and not with another number for success."""
+def test_original_survives_and_mutant_is_killed(changed: dict[str, str], trial: Trial) -> None:
+    """The example cluster passes unchanged, and fails with a wrong success code."""
     assert run_conform(mutants.SMALL_CLUSTER, changed, ["--budget", "1"]) == trial
 
 
-def test_an_adapter_that_does_not_start_is_found() -> None:
-    """Where there is no report, the message of the kit is the fault."""
+def test_adapter_startup_failure_kills_the_mutant() -> None:
+    """Without a report, the test kit's message is recorded as the fault."""
     trial = run_conform(mutants.SMALL_CLUSTER, {"service.py": ""})
 
     assert trial.outcome is Outcome.FAULT
     assert "the adapter exited with status 0 before responding" in trial.about
 
 
-def test_a_trial_ends_in_time() -> None:
+def test_timed_out_mutant_counts_as_survived() -> None:
     """A run that takes too long has found nothing."""
     trial = run_conform(mutants.SMALL_CLUSTER, {}, limit_s=0.1)
 
     assert trial == Trial(Outcome.SURVIVED, "nothing was found in 0.1 s")
 
 
-def test_a_campaign_counts_and_goes_on(
+def test_campaign_reports_survivors_and_can_retry_them(
     folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """What was missed is told with its line, and can be all that is tried again."""
+    """Survivors are reported with their lines, and a rerun can be limited to them."""
     texts: list[str] = []
 
     def fake_conform(_: Path, changed: dict[str, str], options: Sequence[str]) -> Trial:
@@ -128,18 +128,18 @@ found: 50.0% of the 2 that are not harmless
     assert [text.count("!=") for text in texts[3:]] == [1]
 
 
-def test_nothing_is_drawn_for_a_cluster_that_does_not_conform(
+def test_campaign_aborts_if_unmodified_cluster_fails(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Without that, wrong options would find every mutant."""
+    """Otherwise, wrong options would kill every mutant."""
     monkeypatch.setattr(mutants, "run_conform", lambda *_: Trial(Outcome.FAULT, "no such option"))
 
     assert mutants.main([]) == 2
     assert capsys.readouterr().out == "The unmodified cluster does not conform: no such option\n"
 
 
-def test_harmless_mutants_can_still_be_made() -> None:
-    """Every mutant that is called harmless has a reason, and its lines are in its file."""
+def test_harmless_mutants_have_reasons_and_match_the_source() -> None:
+    """Every mutant listed as harmless has a reason, and its lines are in its file."""
     known = mutants.harmless_mutants()
     gone = [
         mutant

@@ -38,7 +38,7 @@ def replicator(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 @pytest.mark.usefixtures("replicator")
-def test_its_tests_pass() -> None:
+def test_downstream_tests_pass() -> None:
     """Its three kinds of tests pass, with warnings as errors, and they did test something."""
     ended = run("pytest")
     passed = re.search(r"(\d+) passed in", ended.stdout)
@@ -49,7 +49,7 @@ def test_its_tests_pass() -> None:
     assert int(passed[1]) > 50
 
 
-def test_its_tests_notice_a_mistake(replicator: Path) -> None:
+def test_downstream_tests_detect_a_bug(replicator: Path) -> None:
     """Each kind of tests fails for a service that starts without its saved settings."""
     source = replicator.read_text(encoding="utf-8")
     replicator.write_text(source.replace(RESTORES, "pass"), encoding="utf-8")
@@ -64,7 +64,7 @@ def test_its_tests_notice_a_mistake(replicator: Path) -> None:
     assert "RuleBroken: CKPT-RESTORE-BEFORE-ONLINE is violated" in ended.stdout
 
 
-def test_its_types_are_checked(replicator: Path) -> None:
+def test_downstream_code_is_type_checked(replicator: Path) -> None:
     """A type checker knows what the library takes, and what it does not."""
     source = Path("tests", "test_failover.py").read_text(encoding="utf-8")
     Path("mistaken.py").write_text(

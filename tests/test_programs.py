@@ -8,7 +8,7 @@ from tests.programs import program
 @pytest.mark.parametrize(
     ("required", "outcome"), [("", pytest.skip.Exception), ("1", pytest.fail.Exception)]
 )
-def test_a_missing_program(monkeypatch, tmp_path, required, outcome):
+def test_missing_program_message_names_the_package(monkeypatch, tmp_path, required, outcome):
     """The reason names the package to install."""
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setenv("CLUSCKPT_REQUIRE_PROGRAMS", required)

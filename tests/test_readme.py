@@ -54,7 +54,7 @@ def test_commands_print_what_is_shown(block, monkeypatch):
 @pytest.mark.parametrize(
     ("port", "outcome"), [('settings["N1"]}}', "passed"), ('{"Port": 1}}}', "failed")]
 )
-def test_the_pytest_example(pytester, port, outcome):
+def test_pytest_example_passes_and_detects_stale_port(pytester, port, outcome):
     """It passes, and fails if N2 gets the old port."""
     (example,) = blocks("python")
     pytester.makepyfile(example.replace('settings["N1"]}}', port))

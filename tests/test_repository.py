@@ -62,7 +62,7 @@ def unexplained(configuration: str) -> list[str]:
     ]
 
 
-def test_top_level() -> None:
+def test_top_level_has_exactly_the_allowed_entries() -> None:
     """The top level holds the names that are allowed there, all of them and no other."""
     ignored = [
         line.strip("/")
@@ -103,7 +103,7 @@ def test_ignored_rules_have_reasons() -> None:
     assert unexplained(configuration) == []
 
 
-def test_packages_stand_alone() -> None:
+def test_packages_reference_nothing_outside_the_repository() -> None:
     """No file of the three packages points outside the repository."""
     pointing = [
         str(path.relative_to(REPOSITORY))
@@ -144,8 +144,8 @@ def test_lock_names_no_host() -> None:
     assert "--index" not in lock
 
 
-def test_thorough_tests_are_there() -> None:
-    """Every test that is left to a run of its own exists, so that none is left out for good."""
+def test_every_test_listed_as_thorough_exists() -> None:
+    """Every name in `THOROUGH` is an existing test."""
     tests = (path for path in (REPOSITORY / "tests").rglob("test_*.py"))
     written = "\n".join(path.read_text(encoding="utf-8") for path in tests)
     names = {name.partition("[")[0] for name in THOROUGH}

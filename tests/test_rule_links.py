@@ -35,12 +35,12 @@ def test_marked_tests_exist() -> None:
             assert name in (REPOSITORY / path).read_text(encoding="utf-8")
 
 
-def test_there_is_no_orphan() -> None:
+def test_every_required_link_exists_or_is_pending() -> None:
     """Every rule has every required link, or it is pending; nothing pending is there already."""
     assert [f"{fault.rule} {fault.kind}: {fault.reason}" for fault in links.link_errors()] == []
 
 
-def test_an_orphan_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_and_stale_pending_links_are_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     """A missing link that is not pending is reported, and so is a pending one that is there."""
     rule = RuleID.CAPTURE_ONLINE
     known = links.links()

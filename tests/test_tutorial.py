@@ -34,7 +34,7 @@ def test_the_design_is_the_example_file():
 @pytest.mark.parametrize(
     ("command", "shown", "status"), STEPS, ids=[step[0].split()[0] for step in STEPS]
 )
-def test_step(command, shown, status, tmp_path, monkeypatch):
+def test_step_output_matches_the_tutorial(command, shown, status, tmp_path, monkeypatch):
     """The output matches line by line, where `...` stands for any number of lines."""
     for folder in ("docs/examples", "model/clusckpt/data/examples"):
         shutil.copytree(REPOSITORY / folder, tmp_path / folder)

@@ -122,7 +122,7 @@ def test_only_needed_and_unobserved_assumptions_are_listed(lines, expected):
     assert oracle.assumptions == report.assumptions
 
 
-def test_the_named_observation_decides():
+def test_suggested_observation_decides_the_verdict():
     """With the state at line 2, the trace that needed a pending resource violates."""
     online = ONLINE | {"observed": {"states": {"Payroll": "Online"}}}
 
@@ -139,7 +139,7 @@ def test_the_named_observation_decides():
         (("--reading", "all", "--assume-failures"), {"reading": "all", "assume_failures": True}, 0),
     ],
 )
-def test_the_library_returns_the_document_of_the_command(flags, options, status):
+def test_library_returns_the_same_report_as_the_command(flags, options, status):
     """The report names the option whenever it decides the verdict."""
     done = run("check", FAILURE, "--format", "json", *flags)
     report = clusckpt.check(FAILURE, **options)

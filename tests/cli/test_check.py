@@ -66,8 +66,8 @@ def _written(folder: Path, *lines: dict[str, object]) -> Path:
 
 
 @pytest.mark.parametrize(("name", "broken"), ANSWERS.items())
-def test_every_format_has_the_right_answer(name: str, broken: str | None) -> None:
-    """What was measured conforms, its opposite is refused: in text, JSON and JUnit alike."""
+def test_text_json_and_junit_report_the_expected_verdict(name: str, broken: str | None) -> None:
+    """Measured behaviour conforms and its opposite violates, in all three formats."""
     path = DATA / f"{name}.jsonl"
     text, in_json, in_junit = (_run(path, "--format", form) for form in ("text", "json", "junit"))
     (document,) = json.loads(in_json.stdout)["traces"]
@@ -79,8 +79,8 @@ def test_every_format_has_the_right_answer(name: str, broken: str | None) -> Non
     assert (failure is None) is (broken is None)
 
 
-def test_what_a_document_allows_is_told_beside_it() -> None:
-    """That the protocol document lets a change be lost excuses nobody, and is said."""
+def test_violation_notes_that_ms_cmrp_would_allow_it() -> None:
+    """A lost change that only the protocol document allows is still a violation."""
     result = _run(LOST)
 
     assert "  note     ms-cmrp would allow it, but observed Windows behaviour differs\n" in (
@@ -102,13 +102,13 @@ def test_what_a_document_allows_is_told_beside_it() -> None:
         ],
     ],
 )
-def test_a_lost_change_is_a_violation_wherever_it_stands(
+def test_lost_change_violates_early_or_late_in_a_trace(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     lines_before: int,
     ends: list[dict[str, object]],
 ) -> None:
-    """Early in a trace and beyond what is tried again, after an orderly move and after a crash."""
+    """This holds within and past the search limit, after a move and after a crash."""
     monkeypatch.setattr(underspecified, "MAX_SEARCH_LINES", 50)
     # No other node is left to which the resource might have gone instead.
     crash = {"call": "NodeCrash", "node": "NODE-B"}
@@ -138,14 +138,14 @@ def _with_copy(value: str) -> dict[str, object]:
     ],
     ids=["old value arrives", "after a wait", "node keeps its own", "nothing arrives", "good copy"],
 )
-def test_a_capture_or_a_restore(
+def test_lost_change_is_blamed_on_capture_or_restore(
     tmp_path: Path,
     reading: str,
     before: list[dict[str, object]],
     seen: dict[str, object],
     rules: tuple[str, str | None],
 ) -> None:
-    """Both are named, the likelier one first, unless somebody has looked at the stored copy."""
+    """Both rules are named, the likelier first, unless the stored copy was observed."""
     path = _written(tmp_path, ONLINE, WRITE, *before, MOVE | {"observed": seen})
     (document,) = json.loads(_run(path, "--reading", reading, "--format", "json").stdout)["traces"]
     (violation,) = document["violations"]
@@ -154,24 +154,24 @@ def test_a_capture_or_a_restore(
 
 
 @pytest.mark.parametrize("form", ["text", "junit", "html"])
-def test_the_observation_that_would_tell_is_named(form: str) -> None:
-    """Every form for people says which copy to look at."""
+def test_report_names_the_observation_that_separates_two_rules(form: str) -> None:
+    """Text, JUnit and HTML reports name the stored copy to record."""
     told = f"{RESTORE}; to distinguish the two, record "
     told += "the stored copy of SOFTWARE\\Probe of Probe App ("
 
     assert told in _run(LOST, "--format", form).stdout
 
 
-def test_a_verdict_says_what_it_rests_on() -> None:
-    """The rules that were seen to hold, and nothing more: nothing was lost."""
+def test_conforming_verdict_lists_the_rules_tested() -> None:
+    """The report has only the verdict and the tested rules."""
     assert _run(MOVED).stdout == (
         f"conforms {MOVED} (4 events, windows-observed)\n"
         "  rules tested   CKPT-MOVE-GROUP, CKPT-ONLINE-STATES, CKPT-RESTORE-BEFORE-ONLINE\n"
     )
 
 
-def test_a_longer_trace_that_tested_nothing_says_so(tmp_path: Path) -> None:
-    """Hundreds of writes, and nobody looked."""
+def test_long_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> None:
+    """The trace has 300 writes and no observation."""
     path = _written(tmp_path, *[WRITE] * 300)
 
     assert "but no rule was tested" in _run(path, "--reading", "mscs-page").stdout
@@ -181,17 +181,17 @@ def test_a_longer_trace_that_tested_nothing_says_so(tmp_path: Path) -> None:
     ("last", "told"),
     [(WRITE, "but no rule was tested"), (ONLINE, "rules tested   none (the first 6 lines)")],
 )
-def test_beyond_the_lines_that_are_gone_through(
+def test_rule_coverage_past_the_limit_is_reported_as_partial(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, last: dict[str, object], told: str
 ) -> None:
-    """A trace is said to have tested nothing only if no later line may have."""
+    """The report claims that no rule was tested only if no later line could test one."""
     monkeypatch.setattr(rule_coverage, "MAX_BASIS_STATES", 5)
 
     assert told in _run(_written(tmp_path, *[WRITE] * 20, last)).stdout
 
 
-def test_a_long_trace_is_explained_by_the_value_that_was_lost(tmp_path: Path) -> None:
-    """Other values of its key are left out, and other readings are asked about these lines."""
+def test_slice_of_a_long_trace_omits_unrelated_values(tmp_path: Path) -> None:
+    """Only writes of the lost value remain, and other readings are checked on the slice."""
     others = [WRITE | {"name": f"Other{at % 3}", "value": at} for at in range(600)]
     values = {"Intent": "created", "Other0": 597, "Other1": 598, "Other2": 599}
     seen = STALE | {"registry": {"NODE-C": {"SOFTWARE\\Probe": values}}}
@@ -202,8 +202,10 @@ def test_a_long_trace_is_explained_by_the_value_that_was_lost(tmp_path: Path) ->
 
 
 @pytest.mark.parametrize("options", [(), ("--reading", "windows-observed")])
-def test_a_key_that_a_cmdlet_deleted(tmp_path: Path, options: tuple[str, ...]) -> None:
-    """The warning of a key that is made anew does not depend on what the call is named."""
+def test_recreated_key_warning_applies_to_remove_item(
+    tmp_path: Path, options: tuple[str, ...]
+) -> None:
+    """The warning does not depend on the name of the deleting call."""
     text = (DATA / "07-lab-key-recreated.jsonl").read_text(encoding="utf-8")
     path = tmp_path / "trace.jsonl"
     path.write_text(text.replace("RegDeleteTree", "Remove-Item"), encoding="utf-8")
@@ -211,8 +213,8 @@ def test_a_key_that_a_cmdlet_deleted(tmp_path: Path, options: tuple[str, ...]) -
     assert "New-Item -Force deletes an existing key" in _run(path, *options).stdout
 
 
-def test_a_trace_that_tested_nothing_says_so(tmp_path: Path) -> None:
-    """Nobody looked at anything after the move."""
+def test_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> None:
+    """Nothing is observed after the move."""
     path = _written(tmp_path, {**ONLINE, "observed": None}, WRITE, MOVE)
     (document,) = json.loads(_run(path, "--format", "json").stdout)["traces"]
 
@@ -228,8 +230,8 @@ def test_a_trace_that_tested_nothing_says_so(tmp_path: Path) -> None:
     }
 
 
-def test_what_did_not_come_online_has_failed_by_itself(tmp_path: Path) -> None:
-    """Nobody need know which event that is in the model."""
+def test_failed_state_is_treated_as_an_unrelated_failure(tmp_path: Path) -> None:
+    """The trace does not need to record the failure event."""
     path = _written(tmp_path, ONLINE | {"observed": {"states": {"Probe App": "Failed"}}})
     result = _run(path)
 
@@ -240,8 +242,8 @@ def test_what_did_not_come_online_has_failed_by_itself(tmp_path: Path) -> None:
     )
 
 
-def test_whoever_lost_a_setting_is_helped() -> None:
-    """One trace comes with the whole help; each of several says only how to get it."""
+def test_lost_setting_prints_recovery_steps_or_a_hint() -> None:
+    """A single trace gets the full steps; with several, the explain command is printed."""
     alone, beside = _run(EDITED_OFFLINE).stdout, _run(MOVED, EDITED_OFFLINE).stdout
 
     assert "\nWhat to do now\n" in alone
@@ -251,8 +253,8 @@ def test_whoever_lost_a_setting_is_helped() -> None:
     )
 
 
-def test_a_first_line_that_is_no_header(tmp_path: Path) -> None:
-    """A file that begins with an event, or with any text, is answered with a header to write."""
+def test_missing_header_error_shows_an_example_header(tmp_path: Path) -> None:
+    """The file begins with an event or with arbitrary text."""
     path = tmp_path / "trace.jsonl"
     told = []
     for text in (json.dumps(ONLINE), "SQL went offline"):
@@ -279,8 +281,8 @@ def broken(tmp_path: Path) -> tuple[Path, str, str]:
     )
 
 
-def test_an_unreadable_trace_does_not_cost_the_others(broken: tuple[Path, str, str]) -> None:
-    """Those before and after it are judged, it is named with the reason, and the status is 2."""
+def test_unreadable_trace_does_not_stop_the_other_checks(broken: tuple[Path, str, str]) -> None:
+    """The other traces are checked, the error is listed, and the status is 2."""
     path, reason, stderr = broken
     text, in_json, in_junit = (
         _run(MOVED, path, LOST, "--format", form) for form in ("text", "json", "junit")
@@ -311,8 +313,8 @@ def test_an_unreadable_trace_does_not_cost_the_others(broken: tuple[Path, str, s
     assert in_json.stderr == in_junit.stderr == stderr
 
 
-def test_only_unreadable_traces(broken: tuple[Path, str, str]) -> None:
-    """With nothing to report people get the reasons alone, and programs a document as ever."""
+def test_only_json_is_printed_if_all_traces_are_unreadable(broken: tuple[Path, str, str]) -> None:
+    """Text and HTML formats print only the errors, on standard error."""
     path, _, stderr = broken
     text, page, in_json = (_run(path, path, "--format", form) for form in ("text", "html", "json"))
 
@@ -335,10 +337,10 @@ REWORDED = json.loads((RELEASED.parent / "check-reworded.json").read_text(encodi
         ),
     ],
 )
-def test_reports_say_what_they_said(
+def test_json_report_keeps_the_fields_of_the_first_release(
     monkeypatch: pytest.MonkeyPatch, then: str, arguments: tuple[str, ...]
 ) -> None:
-    """All that the first release printed for programs is there, with its values."""
+    """Every released field is still present, with its value."""
     monkeypatch.chdir(RELEASED)
     text = (RELEASED / "check" / f"{then}.json").read_text(encoding="utf-8")
     for old, new in REWORDED.items():
@@ -351,10 +353,10 @@ def test_reports_say_what_they_said(
 @pytest.mark.parametrize(
     "options", [(), ("--evidence",), ("--reading", "all"), ("--reading", "ms-cmrp")]
 )
-def test_reports_keep_to_their_format(
+def test_json_report_matches_its_schema(
     broken: tuple[Path, str, str], options: tuple[str, ...]
 ) -> None:
-    """The schema allows them, and they are read whole, whoever judges."""
+    """The report also round-trips through `CheckReport` without losing a field."""
     schema = files("clusckpt_spec").joinpath("schemas", "check-1.schema.json")
     validator = Draft202012Validator(json.loads(schema.read_text(encoding="utf-8")))
     paths = (MOVED, LOST, DATA / "07-lab-key-recreated.jsonl", broken[0])

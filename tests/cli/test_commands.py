@@ -48,16 +48,16 @@ def _process(*arguments: str | Path) -> "subprocess.CompletedProcess[str]":
     )
 
 
-def test_check_tells_what_conforms() -> None:
-    """A trace that the rules explain conforms, with status 0."""
+def test_check_exits_0_for_a_conforming_trace() -> None:
+    """The output starts with the verdict."""
     result = _run("check", CONFORMING)
 
     assert result.exit_code == 0
     assert result.stdout.startswith("conforms ")
 
 
-def test_check_tells_what_does_not() -> None:
-    """A violation says got, allowed and because, and has status 1 even beside a good trace."""
+def test_check_exits_1_and_explains_a_violation() -> None:
+    """The report has got, allowed and because lines, even next to a conforming trace."""
     result = _run("check", CONFORMING, BREAKING)
 
     assert result.exit_code == 1
@@ -65,8 +65,8 @@ def test_check_tells_what_does_not() -> None:
         assert part in result.stdout
 
 
-def test_check_tells_which_readings_are_needed() -> None:
-    """Under all readings, a trace that some explain has status 0, and it is said which do."""
+def test_check_lists_the_readings_that_allow_a_trace() -> None:
+    """With `--reading all`, a trace that only some readings allow has status 0."""
     result = _run("check", DISPUTED, "--reading", "all")
 
     assert result.exit_code == 0
@@ -75,8 +75,8 @@ def test_check_tells_which_readings_are_needed() -> None:
     assert "rejected by      ms-cmrp: CKPT-RESTORE-BEFORE-ONLINE at line 6\n" in result.stdout
 
 
-def test_check_takes_traces_together() -> None:
-    """Several traces end with the readings that explain them all, one reading with none."""
+def test_check_lists_readings_consistent_with_all_traces() -> None:
+    """The summary is omitted for one trace under one reading."""
     together = _run("check", CONFORMING, DISPUTED, "--reading", "all")
     one = _run("check", CONFORMING, "--reading", "ms-cmrp")
 
@@ -92,8 +92,8 @@ def test_check_takes_traces_together() -> None:
     assert "together" not in one.stdout
 
 
-def test_check_takes_traces_together_in_json() -> None:
-    """The JSON of several traces has the readings that explain all, and what speaks against."""
+def test_check_json_lists_readings_consistent_with_all_traces() -> None:
+    """It also lists the traces that contradict the other readings."""
     found = json.loads(_run("check", "--format", "json", CONFORMING, DISPUTED).stdout)["together"]
 
     assert found["consistent_with"] == ["windows-observed", "vcs-regrep"]
@@ -104,7 +104,7 @@ def test_check_takes_traces_together_in_json() -> None:
     }
 
 
-def test_the_command_that_shows_it_again_works(tmp_path: Path) -> None:
+def test_printed_rerun_command_reproduces_the_report(tmp_path: Path) -> None:
     """A path with a space is quoted, and a reading from a file is named by its path."""
     trace, reading = tmp_path / "a trace.jsonl", tmp_path / "ours.toml"
     trace.write_text(BREAKING.read_text(encoding="utf-8"), encoding="utf-8")
@@ -116,8 +116,8 @@ def test_the_command_that_shows_it_again_works(tmp_path: Path) -> None:
     assert _run(*shlex.split(again)).stdout == result.stdout
 
 
-def test_a_pipe_is_read_once() -> None:
-    """A trace from a pipe is judged as from a file, although a violation is looked at twice."""
+def test_check_reads_a_trace_from_a_pipe() -> None:
+    """A violation needs a second pass, but a pipe can be read only once."""
     read, write = os.pipe()
     os.write(write, BREAKING.read_bytes())
     os.close(write)
@@ -128,8 +128,8 @@ def test_a_pipe_is_read_once() -> None:
     assert result.stdout.startswith("violates CKPT-RESTORE-BEFORE-ONLINE ")
 
 
-def test_check_weighs_the_evidence() -> None:
-    """With --evidence a trace says which choices it supports and refutes, with the question."""
+def test_evidence_lists_supported_and_refuted_choices() -> None:
+    """Each ambiguity is printed with its question."""
     result = _run("check", DISPUTED, "--evidence")
 
     assert "A25  Does a failed restore prevent the resource from coming online?" in result.stdout
@@ -137,15 +137,15 @@ def test_check_weighs_the_evidence() -> None:
     assert "refuted    fatal\n" in result.stdout
 
 
-def test_check_refutes_no_choice_that_another_reading_explains() -> None:
-    """That a new key is not followed says nothing against a save at offline (A2)."""
+def test_evidence_omits_choices_that_another_reading_allows() -> None:
+    """A recreated key that is not watched is no evidence against a save at offline (A2)."""
     told = _run("check", MADE_ANEW, "--evidence").stdout
 
     assert re.findall(r"^  (A\d+)  ", told, re.MULTILINE) == ["A45"]
 
 
-def test_check_warns_of_a_key_that_is_made_anew() -> None:
-    """Where data are lost because a script made the key anew, the way to avoid it is told."""
+def test_check_warns_about_a_recreated_key() -> None:
+    """Every format has the advice if a script lost data by recreating the key."""
     advice = "New-Item -Force deletes an existing key"
     (document,) = json.loads(_run("check", "--format", "json", MADE_ANEW).stdout)["traces"]
 
@@ -163,20 +163,20 @@ def test_check_warns_of_a_key_that_is_made_anew() -> None:
         (CONFORMING, "no evidence for or against any choice (base: windows-observed)"),
     ],
 )
-def test_check_says_what_is_no_evidence(trace: Path, said: str) -> None:
-    """A trace that somebody inferred, or that every choice explains, is not sold as evidence."""
+def test_inferred_or_neutral_trace_is_not_evidence(trace: Path, said: str) -> None:
+    """The outcome was inferred, or every choice allows the trace."""
     assert said in _run("check", trace, "--evidence").stdout
 
 
-def test_check_has_no_evidence_where_nothing_explains() -> None:
-    """Next to a reading that does not explain a trace nothing can be said."""
+def test_trace_that_no_reading_allows_is_not_evidence() -> None:
+    """Evidence needs a base reading that allows the trace."""
     result = _run("check", BREAKING, "--evidence", "--reading", "mscs-page")
 
     assert result.exit_code == 1
     assert "no evidence: no reading allows the trace" in result.stdout
 
 
-def test_check_in_json_under_every_reading() -> None:
+def test_check_json_has_a_report_for_each_reading() -> None:
     """Under all readings the JSON has the report of each, and the evidence if asked for."""
     result = _run("check", "--format", "json", "--evidence", "--reading", "all", DISPUTED)
     (document,) = json.loads(result.stdout)["traces"]
@@ -198,8 +198,8 @@ def test_check_in_json_under_every_reading() -> None:
     }
 
 
-def test_check_can_be_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What could not be followed has status 3, and says what would decide."""
+def test_check_exits_3_for_an_undecided_trace(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The trace exceeds the state limit."""
     monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 0)
     result = _run("check", "--reading", "live-pair", NOT_A_PAIR)
 
@@ -207,8 +207,8 @@ def test_check_can_be_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
     assert result.stdout.startswith("undecided ")
 
 
-def test_check_can_be_unspecified(tmp_path: Path) -> None:
-    """What only an open choice explains has status 3, and the place in the documents is told."""
+def test_check_exits_3_for_an_unspecified_trace(tmp_path: Path) -> None:
+    """Only an unresolved choice allows the trace, and the report names the ambiguity."""
     header, *_ = CONFORMING.read_text(encoding="utf-8").splitlines()
     resource = json.loads(header)["cluster"]["resources"][0]["name"]
     add = {
@@ -228,8 +228,8 @@ def test_check_can_be_unspecified(tmp_path: Path) -> None:
     assert _run("check", "--reading", "mscs-page", trace).exit_code == 1
 
 
-def test_rules_as_a_table() -> None:
-    """The table has a line for each rule and a letter for each reason, and nothing unexplained."""
+def test_rules_table_has_a_row_for_each_rule() -> None:
+    """Every coverage gap has a reason."""
     result = _run("rules", "--table")
     lines = result.stdout.splitlines()
 
@@ -240,8 +240,8 @@ def test_rules_as_a_table() -> None:
     assert UNEXPLAINED not in result.stdout
 
 
-def test_rules_as_a_table_in_json() -> None:
-    """The JSON names what the text counts, for one rule if one is asked for."""
+def test_rules_table_json_has_a_cell_for_each_reading() -> None:
+    """A cell names the tests of the rule, or the reason that there are none."""
     arguments = ("rules", "CKPT-KB-SAVE-AT-OFFLINE", "--table", "--format", "json")
     cells = json.loads(_run(*arguments).stdout)
     by_reading = {cell["reading"]: cell for cell in cells}
@@ -253,7 +253,7 @@ def test_rules_as_a_table_in_json() -> None:
     )
 
 
-def test_check_in_json() -> None:
+def test_check_json_has_the_rule_and_line_of_a_violation() -> None:
     """The JSON of a violation has the rule, the line and what was allowed."""
     result = _run("check", "--format", "json", "--reading", "kb174070", BREAKING)
     (report,) = json.loads(result.stdout)["traces"]
@@ -304,7 +304,7 @@ def test_rules_lists_every_rule() -> None:
     assert "orphan" not in result.stdout
 
 
-def test_rules_shows_one() -> None:
+def test_rules_shows_the_details_of_one_rule() -> None:
     """One rule comes with sentence, formal clause, model clause, proof, tests and incidents."""
     result = _run("rules", "CKPT-CAPTURE-ONLINE", "--full")
 
@@ -328,7 +328,7 @@ def test_every_rule_can_be_shown(rule: str) -> None:
     assert document["id"] == rule
 
 
-def test_prove_one_rule() -> None:
+def test_prove_only_prints_the_obligations_of_one_rule() -> None:
     """The obligations of a rule are printed one a line, with name, rule, result and time."""
     result = _run("prove", "--only", "CKPT-NOT-PASSED-TO-DLL", "--reading", "mscs-page")
     first = result.stdout.splitlines()[0].split()
@@ -339,7 +339,7 @@ def test_prove_one_rule() -> None:
     assert first[4] == "mscs-page/calls/initial/checkpoint_code_waits_for_no_dll"
 
 
-def test_prove_in_json() -> None:
+def test_prove_json_has_the_result_of_each_obligation() -> None:
     """The JSON of the proofs has every obligation with its result."""
     arguments = ("--only", "CKPT-NOT-PASSED-TO-DLL", "--reading", "mscs-page", "--format", "json")
     verdicts = json.loads(_run("prove", *arguments).stdout)
@@ -349,12 +349,12 @@ def test_prove_in_json() -> None:
     assert {verdict["kind"] for verdict in verdicts} == kinds
 
 
-def test_nothing_proved_is_no_pass() -> None:
-    """Where there is nothing to prove, nothing is shown."""
+def test_empty_list_of_proofs_gives_status_3() -> None:
+    """A run that proves nothing does not pass."""
     assert exit_status([]) == 3
 
 
-def test_demo_shows_all_three() -> None:
+def test_demo_prints_proved_rules_within_two_screens() -> None:
     """The demo has one line for each rule, and fits two screens."""
     result = _run("demo")
 
@@ -394,8 +394,8 @@ def test_version_is_printed() -> None:
     assert _process("--version").stdout.startswith("clusckpt 0.")
 
 
-def test_help_teaches() -> None:
-    """The help of every command has an example or says what it does with its input."""
+def test_command_help_prints_usage() -> None:
+    """Each of the five commands exits with status 0 for `--help`."""
     for command in ("demo", "review", "check", "prove", "rules"):
         result = _run(command, "--help")
 

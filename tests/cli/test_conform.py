@@ -12,7 +12,9 @@ from tests.commands import run
 ADAPTER = (sys.executable, "-m", "clusckpt.testkit.systems")
 
 
-def test_an_adapter_that_conforms(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_conforming_adapter_exits_0_and_leaves_no_files(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Status 0, a JSON report, and nothing left in the directory of the user."""
     monkeypatch.chdir(tmp_path)
     done = run(
@@ -26,8 +28,8 @@ def test_an_adapter_that_conforms(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_violation(tmp_path: Path) -> None:
-    """Status 1, the story in JUnit XML, the trace, script and vector where they were asked for."""
+def test_violation_exits_1_and_writes_artifacts(tmp_path: Path) -> None:
+    """The JUnit report has one failure, and the trace, script and vector are written."""
     asked = ("--model", "windows-observed", "--reading", "mscs-page", "--format", "junit")
     done = run("conform", *asked, "--artifacts", tmp_path / "found")
     suite = ET.fromstring(done.stdout)  # noqa: S314 - our own document
@@ -42,7 +44,7 @@ def test_a_violation(tmp_path: Path) -> None:
     ]
 
 
-def test_a_difference(tmp_path: Path) -> None:
+def test_diff_exits_1_only_for_a_newly_broken_rule(tmp_path: Path) -> None:
     """Status 1 if a rule is newly broken, and 0 the other way round."""
     old, new = tmp_path / "old.json", tmp_path / "new.json"
     page = ("--reading", "mscs-page", "--budget", "2", "--format", "json", "--output")
@@ -55,8 +57,8 @@ def test_a_difference(tmp_path: Path) -> None:
     assert "fixed: CKPT-CAPTURE-ONLINE" in better.stdout
 
 
-def test_an_adapter_that_does_not_start() -> None:
-    """Status 2 and one line: what came, what was allowed, what to do next."""
+def test_adapter_that_does_not_start_exits_2() -> None:
+    """The message has the error, what was expected, and a hint."""
     done = run("conform", "--", "/nowhere/adapter")
 
     assert done.returncode == 2
@@ -67,8 +69,8 @@ def test_an_adapter_that_does_not_start() -> None:
     )
 
 
-def test_an_adapter_that_crashes_in_the_middle() -> None:
-    """Status 3: only faults came, and they are told."""
+def test_adapter_crash_during_a_run_is_undecided() -> None:
+    """The status is 3, and the fault is reported."""
     adapter = (
         "import sys\n"
         'print(\'{"jsonrpc":"2.0","id":1,"result":{"protocol":"clusckpt-adapter/1",'
@@ -95,7 +97,9 @@ def test_an_adapter_that_crashes_in_the_middle() -> None:
         (("--diff", "/nowhere/old.json", "/nowhere/new.json"), "old.json: file not found"),
     ],
 )
-def test_unusable_options(arguments: tuple[str, ...], message: str) -> None:
+def test_invalid_options_exit_2_without_a_traceback(
+    arguments: tuple[str, ...], message: str
+) -> None:
     """Status 2 and a message, never a traceback."""
     done = run("conform", *arguments)
     told = " ".join(done.stderr.replace("│", " ").split())

@@ -29,16 +29,16 @@ def test_each_trace_is_allowed_under_its_reading(tmp_path: Path) -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_the_page_does_not_allow_them(tmp_path: Path) -> None:
-    """The trace of a change not yet captured violates the page."""
+def test_ms_cmrp_counterexample_violates_mscs_page(tmp_path: Path) -> None:
+    """The trace has a change that is not yet captured."""
     _run("prove", "--reading", "ms-cmrp", "--counterexamples", str(tmp_path))
     trace = tmp_path / "ms-cmrp-captured_while_online.jsonl"
 
     assert _run("check", "--reading", "mscs-page", str(trace))[0] == 1
 
 
-def test_nothing_is_overwritten(tmp_path: Path) -> None:
-    """A file that is there already stays, and the command says so."""
+def test_existing_file_is_not_overwritten(tmp_path: Path) -> None:
+    """The command reports the file and exits with status 2."""
     there = tmp_path / "live-pair-captured_while_online.jsonl"
     there.write_text("mine", encoding="utf-8")
     status, out = _run("prove", "--reading", "live-pair", "--counterexamples", str(tmp_path))

@@ -29,8 +29,8 @@ def test_help_begins_with_an_example() -> None:
     )
 
 
-def test_words() -> None:
-    """A question in words is answered; the status says whether there is one answer."""
+def test_description_exits_0_for_one_cause_and_3_for_several() -> None:
+    """The problem is described in free text."""
     one = ran("I changed the port while the service was stopped. After the start it was back.")
     several = ran("the port is gone")
 
@@ -38,15 +38,15 @@ def test_words() -> None:
     assert "wrote its stored copy over the change" in " ".join(one.stdout.split())
 
 
-def test_words_from_standard_input() -> None:
+def test_description_is_read_from_standard_input() -> None:
     """Without a question and options, it is read from standard input."""
     asked = "Our Kubernetes pods lose their settings."
 
     assert ran(typed=asked).stdout == ran(asked).stdout
 
 
-def test_options() -> None:
-    """Options say the same as words, and their names stand in the commands."""
+def test_option_values_appear_in_the_diagnosis_and_commands() -> None:
+    """Options can replace the free-text description."""
     result = ran(
         *("--setting", "Port", "--key", "HKLM:\\SOFTWARE\\Acme", "--service", "Acme"),
         *("--changed-on", "N1", "--then", "failover", "--should-be", "2"),
@@ -69,15 +69,15 @@ def test_options() -> None:
         ("--running-on N2 --then failover --now N1=1 --now N2=1", "changed elsewhere"),
     ],
 )
-def test_nobody_need_say_what_it_should_be(options: str, cause: str) -> None:
-    """A value that every node has is the wrong one, or nobody would ask."""
+def test_cause_is_found_without_the_should_be_option(options: str, cause: str) -> None:
+    """A value that every node has is taken to be the wrong one."""
     result = ran("--changed-on", "N1", *options.split(), "--format", "json")
 
     assert json.loads(result.stdout)["causes"] == [cause]
 
 
-def test_a_saved_copy(tmp_path: Path) -> None:
-    """A saved copy is held against what the node has, and becomes a file for reg import."""
+def test_saved_copy_is_compared_and_written_as_a_reg_file(tmp_path: Path) -> None:
+    """The copy is compared with the node's registry and written for reg import."""
     written = tmp_path / "saved.reg"
     asked = "After the start the provider has the old vault."
     result = ran(asked, "--file", KEYS, "--reg", written)
@@ -89,8 +89,8 @@ def test_a_saved_copy(tmp_path: Path) -> None:
     assert found.unread == ()
 
 
-def test_a_saved_copy_alone(tmp_path: Path) -> None:
-    """A saved copy does not say of which key it is; the user can."""
+def test_saved_copy_alone_requires_the_key_option(tmp_path: Path) -> None:
+    """A saved copy does not record the path of its key."""
     written = tmp_path / "saved.reg"
     unknown = ran("old vault after the start", "--file", SAVED, "--reg", written)
     known = ran("old vault after the start", "--file", SAVED, "--key", KEY, "--reg", written)
@@ -100,8 +100,8 @@ def test_a_saved_copy_alone(tmp_path: Path) -> None:
     assert written.exists()
 
 
-def test_a_trace() -> None:
-    """A trace needs no words."""
+def test_trace_is_explained_without_a_description() -> None:
+    """The setting is identified from the trace."""
     trace = Path(__file__).parents[2] / "model/clusckpt/data/incidents/rc01-service-root-key.jsonl"
     result = ran("--file", trace)
 
@@ -109,8 +109,8 @@ def test_a_trace() -> None:
     assert "It is about Start" in result.stdout
 
 
-def test_json() -> None:
-    """Programs get every part by its name."""
+def test_json_has_the_verdict_and_commands() -> None:
+    """Each part of the diagnosis is a named field."""
     found = json.loads(ran("the port is gone", "--format", "json").stdout)
 
     assert found["verdict"] == "open"
@@ -118,7 +118,7 @@ def test_json() -> None:
     assert found["compared"] == []
 
 
-def test_text_stays_text() -> None:
+def test_markup_and_control_characters_in_input_are_escaped() -> None:
     """Nothing that a user types is markup, or reaches the terminal as a control character."""
     result = ran("The value is gone after a failover", "--setting", "\x1b[31m[red]Port[/red]")
 
@@ -134,8 +134,8 @@ def test_text_stays_text() -> None:
         (["gone", "--reg", "a.reg"], "requires a stored copy"),
     ],
 )
-def test_wrong_input(arguments: list[str], message: str) -> None:
-    """What cannot be used is refused with status 2, and with what is allowed."""
+def test_invalid_input_exits_2_with_a_message(arguments: list[str], message: str) -> None:
+    """The message names the problem or the expected form."""
     result = ran(*arguments)
 
     assert result.exit_code == 2

@@ -42,7 +42,7 @@ def test_answers_fill_every_placeholder(interview):
     ]
 
 
-def test_a_move_gets_its_group_and_node(interview):
+def test_group_and_node_are_requested_for_a_move(interview):
     """They are asked for only because the repair needs them."""
     answer, _ = interview(UNLISTED, ["Port", r"Software\A", "SQL", "yes", "G", "N1"])
 

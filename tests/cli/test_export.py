@@ -41,8 +41,8 @@ def _every_three_seconds(path: Path, times: int) -> Path:
     return path
 
 
-def test_the_published_log_has_a_sensible_verdict(tmp_path: Path) -> None:
-    """RC09: a root was deleted while online; a save by a timer speaks for delayed captures."""
+def test_published_log_conforms_only_with_delayed_capture(tmp_path: Path) -> None:
+    """RC09: a root was deleted while online, and a timer triggered the saves."""
     log = _every_three_seconds(tmp_path / "cluster.log", 20)
     trace = _exported(tmp_path, CLUSTER, log)
     observed = _run("check", trace, "--reading", "windows-observed")
@@ -56,8 +56,8 @@ def test_the_published_log_has_a_sensible_verdict(tmp_path: Path) -> None:
     assert "rejected by      mscs-page: CKPT-CAPTURE-ONLINE at line 2\n" in every.stdout
 
 
-def test_what_is_not_in_the_trace_is_told() -> None:
-    """Standard error lists what was not read, and what belongs to no checkpoint."""
+def test_skipped_log_lines_are_listed_on_stderr() -> None:
+    """The list has unparsed lines and entries that belong to no checkpoint."""
     result = _run("export", CLUSTER, PUBLISHED, "--to", "trace")
 
     assert result.exit_code == 0
@@ -68,7 +68,7 @@ def test_what_is_not_in_the_trace_is_told() -> None:
     )
 
 
-def test_a_design_is_written_as_a_cluster(tmp_path: Path) -> None:
+def test_design_round_trips_through_the_cluster_format(tmp_path: Path) -> None:
     """What review reads can be written in this program's own format."""
     written = tmp_path / "cluster.json"
     result = _run("export", CLUSTER, "--to", "cluster", "--output", written)
@@ -77,8 +77,8 @@ def test_a_design_is_written_as_a_cluster(tmp_path: Path) -> None:
     assert load_cluster(written) == load_cluster(CLUSTER)
 
 
-def test_an_event_log_may_speak_for_itself(tmp_path: Path) -> None:
-    """Events that name resource, key and node give a cluster to judge them by."""
+def test_event_log_is_exported_without_a_design(tmp_path: Path) -> None:
+    """The cluster is inferred from events that name the resource, key and node."""
     trace = _exported(tmp_path, LOGS / "events.xml")
 
     assert _run("check", trace).stdout.startswith(
@@ -96,24 +96,24 @@ def test_an_empty_trace_is_never_written(inputs: list[Path]) -> None:
     assert result.stdout == ""
 
 
-def test_the_script_is_written(tmp_path: Path) -> None:
-    """Who has no export yet gets the script that makes one, without naming any input."""
+def test_export_script_is_written_without_input_files(tmp_path: Path) -> None:
+    """The PowerShell script exports the design of a cluster."""
     path = tmp_path / "Export-ClusterDesign.ps1"
 
     assert _run("export", "--to", "script", "--output", path).exit_code == 0
     assert path.read_text(encoding="utf-8").startswith("<#\n.SYNOPSIS\n")
 
 
-def test_inputs_are_missing() -> None:
-    """A cluster or trace is made of something."""
+def test_export_to_cluster_requires_an_input_file() -> None:
+    """Without a file, the status is 2."""
     result = _run("export", "--to", "cluster")
 
     assert result.exit_code == 2
     assert "FILE: --to cluster needs at least one file" in result.stderr
 
 
-def test_what_is_assumed_is_told(tmp_path: Path) -> None:
-    """What was taken for granted does not stand in the design, but on standard error."""
+def test_assumptions_are_listed_on_stderr(tmp_path: Path) -> None:
+    """A table that shows no command is assumed to be complete."""
     table = tmp_path / "checkpoints.csv"
     table.write_text("Resource,Name,Type,Key\nA,software\\x,,\nB,software\\y,,\n")
     result = _run("export", table, "--to", "cluster")

@@ -60,8 +60,8 @@ def odd(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-def test_a_fleet_is_reviewed_and_continued(odd: Path, tmp_path: Path) -> None:
-    """Every odd input is told and stops nothing; the second run has nothing to review."""
+def test_fleet_review_reports_bad_inputs_and_resumes(odd: Path, tmp_path: Path) -> None:
+    """Bad inputs do not stop the run, and the second run has nothing left to review."""
     output = tmp_path / "results"
     options = "--fleet", odd, "--output", output, "--jobs", 1
     first = run(*options, "--parquet")
@@ -83,8 +83,8 @@ def test_a_fleet_is_reviewed_and_continued(odd: Path, tmp_path: Path) -> None:
     assert run(*options, "--format", "html").stdout == page
 
 
-def test_one_bad_file_makes_the_status_3(tmp_path: Path) -> None:
-    """Without a finding, something unreadable leaves the fleet open; without that it holds."""
+def test_unreadable_file_gives_status_3(tmp_path: Path) -> None:
+    """The same fleet without that file gives status 0."""
     fleet = written(tmp_path / "fleet", good=sound(), bad=b"")
     output = "--output", tmp_path / "results"
 
@@ -134,13 +134,13 @@ def test_ctrl_c_ends_every_process(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_options_that_do_not_fit(arguments: list[object], told: str) -> None:
-    """What goes with one cluster only is refused with a fleet, and the reverse."""
+def test_incompatible_options_are_rejected(arguments: list[object], told: str) -> None:
+    """Single-cluster options are rejected with `--fleet`, and fleet options without it."""
     assert told in refused(*arguments)
 
 
-def test_no_file_is_no_argument() -> None:
-    """Some releases of click say that the command line gives files where it names none."""
+def test_empty_file_argument_does_not_conflict_with_fleet() -> None:
+    """Some click releases report an absent argument as given on the command line."""
     said = SimpleNamespace(name="COMMANDLINE")
     context = SimpleNamespace(get_parameter_source=lambda _: said)
     context.params = {"fleet": Path("a"), "jobs": 2, "files": None}
@@ -154,7 +154,7 @@ def test_no_file_is_no_argument() -> None:
 @pytest.mark.parametrize(
     ("option", "package"), [("--parquet", "pyarrow"), ("--scheduler", "distributed")]
 )
-def test_an_extra_that_is_missing(
+def test_missing_extra_error_names_the_package_to_install(
     odd: Path, monkeypatch: pytest.MonkeyPatch, option: str, package: str
 ) -> None:
     """Without the extra the message says what to install, before anything is reviewed."""

@@ -19,8 +19,8 @@ def ran(*arguments: str) -> tuple[int, str]:
     return result.exit_code, result.output
 
 
-def test_all_is_as_it_should_be() -> None:
-    """A bug that is caught and an oddity that is not accused: both rates, and status 0."""
+def test_caught_bug_and_passing_valid_variant_exit_0() -> None:
+    """The report has the detection rate and the false violation rate."""
     status, output = ran(*BUG, *ODD, *FEW)
 
     assert status == 0
@@ -40,8 +40,8 @@ def test_a_bug_that_is_not_caught_is_status_1() -> None:
     assert "bugs caught for the right rule: 0 of 1 (0 %)" in output
 
 
-def test_json_has_every_showing() -> None:
-    """The JSON report has the format, the seed and a record for each exhibit."""
+def test_json_has_a_record_for_each_test_case() -> None:
+    """The report also has the format and the seed."""
     status, output = ran(*BUG, *FEW, "--seed", "3", "--format", "json")
     document = json.loads(output)
 
@@ -51,8 +51,8 @@ def test_json_has_every_showing() -> None:
     assert document["caught"] == {"number": 1, "of": 1}
 
 
-def test_the_exhibits_are_listed() -> None:
-    """With --list nothing is run, and every name is printed with what it is."""
+def test_list_prints_the_test_cases_without_running_them() -> None:
+    """Each name is printed with its description."""
     status, output = ran("--list")
 
     assert status == 0
@@ -69,8 +69,8 @@ def test_the_exhibits_are_listed() -> None:
         (("--seed", "-1"), "--seed"),
     ],
 )
-def test_wrong_options_are_usage(arguments: tuple[str, ...], told: str) -> None:
-    """An unknown name, a budget that is none and numbers out of bounds are status 2."""
+def test_invalid_options_are_usage_errors(arguments: tuple[str, ...], told: str) -> None:
+    """An unknown name, an invalid budget and out-of-range numbers give status 2."""
     status, output = ran(*arguments)
 
     assert status == 2

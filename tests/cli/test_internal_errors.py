@@ -19,10 +19,10 @@ def failing(*_: object, **__: object) -> None:
 
 
 @pytest.mark.parametrize("asked", ["", "1"])
-def test_it_is_one_line(
+def test_internal_error_is_reported_on_one_line(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], asked: str
 ) -> None:
-    """Type, place and version, and how to get the traceback, which comes first if it was asked."""
+    """The line has the type, location and version. A traceback is printed on request."""
     monkeypatch.setattr(check, "read_trace", failing)
     monkeypatch.setattr(sys, "argv", ["clusckpt", "check", "a.jsonl"])
     monkeypatch.setenv(TRACEBACK_VARIABLE, asked)

@@ -21,8 +21,8 @@ PROGRAM = (
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no groups of processes to ask")
 @pytest.mark.parametrize("jobs", ["1", "2"])
-def test_it_ends_the_proofs(tmp_path: Path, jobs: str) -> None:
-    """In the solver, and in processes of its own; every file that is there is whole."""
+def test_ctrl_c_stops_prove_and_leaves_complete_files(tmp_path: Path, jobs: str) -> None:
+    """This holds in the solver and in worker processes."""
     command = [sys.executable, "-c", PROGRAM, "prove", "--jobs", jobs]
     with subprocess.Popen(  # noqa: S603 - our own
         [*command, "--reading", "mscs-page", "--certificates", tmp_path],
@@ -57,8 +57,8 @@ def wait_for(_: Ends) -> NoReturn:
         time.sleep(0.01)
 
 
-def test_it_is_never_lost() -> None:
-    """Where an exception would be dropped, the interruption comes a little later."""
+def test_interrupt_is_raised_again_if_python_drops_it() -> None:
+    """Where Python would ignore the exception, it is raised shortly afterwards."""
     before = signal.signal(signal.SIGINT, signal.default_int_handler)
     try:
         with pytest.raises(KeyboardInterrupt), interruptible():

@@ -25,12 +25,12 @@ reasons = {A15 = "Seen on our cluster."}
 
 
 @pytest.mark.parametrize("name", READINGS)
-def test_shipped_reading(name: str) -> None:
-    """A shipped reading is chosen by its name."""
+def test_built_in_reading_is_selected_by_name(name: str) -> None:
+    """The name needs no file."""
     assert resolve_reading(name) is READINGS[name]
 
 
-def test_reading_in_a_file(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reading_file_is_selected_by_path(monkeypatch: pytest.MonkeyPatch) -> None:
     """A file is chosen by its path, absolute or not."""
     monkeypatch.chdir(EXAMPLE.parent)
 
@@ -38,8 +38,10 @@ def test_reading_in_a_file(monkeypatch: pytest.MonkeyPatch) -> None:
     assert resolve_reading("example.toml") == resolve_reading("./example.toml")
 
 
-def test_shipped_name_wins(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A file that has the name of a shipped reading is not looked at."""
+def test_built_in_name_takes_precedence_over_a_file(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A file with the name of a built-in reading is ignored."""
     monkeypatch.chdir(tmp_path)
     (tmp_path / "mscs-page").write_text("not a reading", encoding="utf-8")
 
@@ -47,8 +49,8 @@ def test_shipped_name_wins(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> N
 
 
 @pytest.mark.parametrize("chosen", ["mscs", "", "MSCS-PAGE", "toml", "\0", "z" * 100_000])
-def test_neither(chosen: str) -> None:
-    """What is neither is refused with the allowed names and the way to name a file, in short."""
+def test_unknown_reading_error_lists_the_valid_names(chosen: str) -> None:
+    """The message also shows how to name a file."""
     with pytest.raises(typer.BadParameter) as refused:
         resolve_reading(chosen)
 
@@ -62,15 +64,15 @@ def test_neither(chosen: str) -> None:
 
 
 @pytest.mark.parametrize("chosen", ["/missing/ours", "none.TOML", "a\0.toml", "z" * 5000 + ".toml"])
-def test_no_such_file(chosen: str) -> None:
+def test_missing_reading_file_is_rejected(chosen: str) -> None:
     """A path without a file is unusable input."""
     with pytest.raises(UnusableInput):
         resolve_reading(chosen)
 
 
 @pytest.mark.parametrize("command", [("check", TRACE), ("review", CLUSTER)])
-def test_commands_take_a_file(tmp_path: Path, command: tuple[str, Path]) -> None:
-    """A command judges by the reading in a file as it does by its base, and says its name."""
+def test_commands_accept_a_reading_file(tmp_path: Path, command: tuple[str, Path]) -> None:
+    """The verdict matches that of the base reading, and the output has the new name."""
     path = tmp_path / "ours.toml"
     path.write_text(OURS, encoding="utf-8")
     by_file = run(*command, "--reading", path, "--format", "json")
@@ -92,8 +94,10 @@ def test_commands_take_a_file(tmp_path: Path, command: tuple[str, Path]) -> None
     ],
     ids=["check", "review", "prove"],
 )
-def test_unusable_file_is_a_message(tmp_path: Path, command: tuple[str, ...], raw: bytes) -> None:
-    """On every command a file that is no reading is one message, and status 2."""
+def test_invalid_reading_file_exits_2_with_a_message(
+    tmp_path: Path, command: tuple[str, ...], raw: bytes
+) -> None:
+    """This holds for every command."""
     path = tmp_path / "ours.toml"
     path.write_bytes(raw)
     finished = run(*command, "--reading", path)
@@ -108,7 +112,7 @@ def test_unusable_file_is_a_message(tmp_path: Path, command: tuple[str, ...], ra
 
 
 @pytest.mark.parametrize("form", ["powershell", "markdown"])
-def test_output_under_a_code_page(form: str) -> None:
+def test_output_is_utf_8_under_a_legacy_code_page(form: str) -> None:
     """What goes into a file or a pipe is UTF-8, whatever the code page of the system lacks."""
     result = run("review", CLUSTER, "--format", form)
 

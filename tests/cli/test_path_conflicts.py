@@ -49,8 +49,8 @@ def contents(folder: Path) -> dict[str, bytes]:
     return {str(path): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-def test_every_path_is_read_or_written() -> None:
-    """Of each parameter that takes paths it is known which."""
+def test_every_path_parameter_is_classified_as_input_or_output() -> None:
+    """A new path parameter cannot bypass the conflict check."""
     commands = [getattr(import_module(f"clusckpt.cli.{name}"), name) for name in SUMMARIES]
     paths = {
         name
@@ -79,7 +79,7 @@ def test_every_path_is_read_or_written() -> None:
         ("prove --reading a.toml", "--output", "a.toml", READ_TOO),
     ],
 )
-def test_an_output_that_is_an_input(
+def test_output_path_that_is_an_input_is_rejected(
     folder: Path, command: str, option: str, file: str, what: str
 ) -> None:
     """It is refused with the file and the option, and nothing is written."""
@@ -92,8 +92,8 @@ def test_an_output_that_is_an_input(
     assert contents(folder) == before
 
 
-def test_an_output_in_a_folder_of_inputs(folder: Path) -> None:
-    """A new file may lie there; one that is there is read, but for the results of a fleet."""
+def test_only_new_outputs_are_allowed_in_an_input_folder(folder: Path) -> None:
+    """An existing file there is an input. The results folder of a fleet is allowed."""
     fleet = CliRunner().invoke(
         app, ["review", "--fleet", ".", "--glob", "*.yaml", "--output", "results"]
     )
@@ -110,8 +110,10 @@ def test_an_output_in_a_folder_of_inputs(folder: Path) -> None:
 
 
 @pytest.mark.parametrize("named", [Path.symlink_to, Path.hardlink_to, None])
-def test_the_same_file_by_another_name(folder: Path, named: Callable[..., None] | None) -> None:
-    """A link, or a way around, leads to the same file."""
+def test_conflict_is_detected_through_links_and_dot_dot(
+    folder: Path, named: Callable[..., None] | None
+) -> None:
+    """A symbolic link, a hard link and an indirect path all lead to the input."""
     other = folder / "sub" / ".." / "a.yaml" if named is None else folder / "other"
     (folder / "sub").mkdir()
     if named is not None:
@@ -122,8 +124,8 @@ def test_the_same_file_by_another_name(folder: Path, named: Callable[..., None] 
     )
 
 
-def test_a_slice_takes_no_place_of_a_trace(folder: Path) -> None:
-    """The slice of one trace would be another that is judged as well."""
+def test_slice_does_not_overwrite_an_input_trace(folder: Path) -> None:
+    """The slice of one trace would have the path of another input."""
     (folder / "a.jsonl").rename("a.slice.jsonl")
     shutil.copy("a.slice.jsonl", "a.jsonl")
 
@@ -134,8 +136,8 @@ def test_a_slice_takes_no_place_of_a_trace(folder: Path) -> None:
     assert (folder / "a.slice.jsonl").read_bytes() == TRACE.read_bytes()
 
 
-def test_what_is_apart_is_written(folder: Path) -> None:
-    """Another file, also an old one, is written, and a name of a reading is no file."""
+def test_output_that_is_not_an_input_is_written(folder: Path) -> None:
+    """An existing output file can be overwritten."""
     (folder / "mscs-page").write_text("old")
     result = CliRunner().invoke(app, ["review", "a.yaml", "--output", str(folder / "old")])
     again = CliRunner().invoke(app, ["review", "a.yaml", "--output", str(folder / "old")])

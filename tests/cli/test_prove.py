@@ -28,7 +28,7 @@ def _verdicts(*arguments: str) -> list[dict[str, object]]:
     return [{key: one[key] for key in told} for one in json.loads(out)]
 
 
-def test_jobs_change_nothing() -> None:
+def test_verdicts_do_not_depend_on_the_number_of_jobs() -> None:
     """One process and two print the same verdicts in the same order."""
     alone = _verdicts(*ONE_RULE, "--jobs", "1")
 
@@ -36,13 +36,13 @@ def test_jobs_change_nothing() -> None:
     assert _verdicts(*ONE_RULE, "--jobs", "2") == alone
 
 
-def test_no_jobs_are_a_usage_error() -> None:
+def test_zero_jobs_is_a_usage_error() -> None:
     """With no process nothing can be proved."""
     assert _run(*ONE_RULE, "--jobs", "0")[0] == 2
 
 
-def test_a_counterexample_is_a_table() -> None:
-    """Explained, a premise that is needed comes with its rule, and a table of steps."""
+def test_explain_prints_a_counterexample_as_a_table() -> None:
+    """A necessary premise is printed with its rule and a table of steps."""
     status, out, _ = _run("--explain", NEEDED)
 
     assert status == 0
@@ -60,7 +60,7 @@ def test_a_proof_is_explained_without_a_table() -> None:
     assert "Proved for any number of nodes, resources and keys." in out
 
 
-def test_an_explanation_in_json() -> None:
+def test_explain_json_lists_the_changes_of_each_step() -> None:
     """The JSON of an explanation has every step with what it changed."""
     status, out, _ = _run("--explain", NEEDED, "--format", "json")
     told = json.loads(out)
@@ -117,10 +117,10 @@ def test_certificates_are_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     assert [one["name"] for one in listed] == [one["name"] for one in json.loads(out)]
 
 
-def test_what_does_not_hold_gets_no_manifest(
+def test_unknown_proof_result_writes_no_manifest(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """If something is unknown, the status says so and there is no manifest to pass."""
+    """The exit status also reports the unknown result."""
     monkeypatch.setattr("clusckpt_proofs.unbounded.TIMEOUT_MILLISECONDS", 100)
 
     def one_only(*_: object) -> list[Obligation]:
@@ -134,8 +134,8 @@ def test_what_does_not_hold_gets_no_manifest(
     assert not (folder / "manifest.json").exists()
 
 
-def test_a_crashed_worker_is_no_pass(monkeypatch: pytest.MonkeyPatch) -> None:
-    """If a process ends before its work, the command says so and ends with status 3."""
+def test_crashed_worker_gives_status_3(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The command reports that a worker process ended early."""
 
     def crashing(*_: object) -> Iterator[tuple[int, list[object]]]:
         raise WorkerCrashed

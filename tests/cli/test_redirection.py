@@ -47,14 +47,14 @@ def redirected(*arguments):
         ("export", "--to", "cluster"),
     ],
 )
-def test_json_keeps_its_names(options):
+def test_redirected_json_preserves_non_ascii_names(options):
     """Every character is escaped."""
     text = Path(redirected(*options, "design.json")).read_text(encoding="utf-16")
 
     assert NAME in json.dumps(json.loads(text), ensure_ascii=False)
 
 
-def test_files_stay_readable():
+def test_output_file_keeps_non_ascii_names_unescaped():
     """`--output` writes UTF-8 without escapes."""
     run("export", "design.json", "--to", "cluster", "--output", "out")
 

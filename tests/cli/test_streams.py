@@ -65,16 +65,16 @@ def ended(command: str, stdout: int) -> tuple[int, str]:
 
 @POSIX
 @pytest.mark.parametrize("command", COMMANDS)
-def test_a_full_disk_is_told(command: str) -> None:
-    """Every command writes through the one stream that notices."""
+def test_full_disk_exits_2_with_a_message(command: str) -> None:
+    """Every command writes through the stream that detects write errors."""
     with Path("/dev/full").open("w", encoding="utf-8") as stdout:
         assert run_into(stdout, *command.split()) == (2, write_error("No space left on device"))
 
 
 @POSIX
 @pytest.mark.parametrize("command", COMMANDS[:4])
-def test_a_reader_who_has_seen_enough_is_not(command: str) -> None:
-    """Whoever writes: Typer and Rich have their own ideas of a broken pipe."""
+def test_broken_pipe_exits_141_silently(command: str) -> None:
+    """Typer and Rich would each handle a broken pipe differently."""
     with nobody() as stdout:
         assert ended(command, stdout) == (141, "")
 
@@ -91,8 +91,10 @@ def test_a_reader_who_has_seen_enough_is_not(command: str) -> None:
         ("--output {} >/dev/full", 1, ""),
     ],
 )
-def test_closed_streams(tmp_path: Path, streams: str, status: int, stderr: str) -> None:
-    """A stream that nothing is written to may be closed, and none is mistaken for another file."""
+def test_closed_or_full_stream_fails_only_if_output_needs_it(
+    tmp_path: Path, streams: str, status: int, stderr: str
+) -> None:
+    """An unused stream may be closed, and its descriptor is not confused with a file."""
     path = tmp_path / "answer"
     finished = subprocess.run(  # noqa: S603 - our own
         ["sh", "-c", f'"$@" {streams.format(path)}', "sh", *PROGRAM, "check", TRACE],  # noqa: S607

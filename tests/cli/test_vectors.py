@@ -24,7 +24,7 @@ def as_committed(monkeypatch: pytest.MonkeyPatch) -> dict[str, bytes]:
     return files
 
 
-def test_the_summary() -> None:
+def test_default_output_lists_each_file_with_its_counts() -> None:
     """Without options every file is listed with its counts."""
     shown = run()
 
@@ -39,7 +39,7 @@ def test_every_case_is_listed() -> None:
     assert len(run("--list").stdout.splitlines()) == count
 
 
-def test_the_cases_of_a_rule() -> None:
+def test_rule_option_filters_the_cases() -> None:
     """With --rule only the cases of the rule are listed; an unknown rule is a usage error."""
     expected = [
         one.id
@@ -52,8 +52,8 @@ def test_the_cases_of_a_rule() -> None:
     assert listed == expected
 
 
-def test_a_case_is_told() -> None:
-    """With --explain every event of a case is told, and what is never allowed."""
+def test_explain_prints_the_events_of_a_case() -> None:
+    """It also prints the outcomes that are never allowed."""
     case = next(one for one in committed()["capture.json"].cases if one.kills)
     shown = run("--explain", case.id).stdout
 
@@ -90,7 +90,7 @@ def test_a_changed_file_fails(as_committed: dict[str, bytes]) -> None:
     assert "clusckpt vectors --regenerate --output" in checked.stdout
 
 
-def test_what_is_shipped_is_written(tmp_path: Path) -> None:
+def test_output_option_exports_the_vectors_and_runners(tmp_path: Path) -> None:
     """With --output the committed files are written to a folder, with the runners."""
     written = run("--output", str(tmp_path))
     made = {path.name: path.read_bytes() for path in tmp_path.iterdir()}
@@ -106,8 +106,10 @@ def test_regenerate_needs_a_folder() -> None:
     assert "requires --output FOLDER" in told
 
 
-def test_files_are_generated_anew(as_committed: dict[str, bytes], tmp_path: Path) -> None:
-    """With --regenerate the files, the manifest and the ledger are made first."""
+def test_regenerate_reproduces_the_committed_files(
+    as_committed: dict[str, bytes], tmp_path: Path
+) -> None:
+    """The ledger is written too."""
     written = run("--regenerate", "--output", str(tmp_path / "made"))
 
     assert written.exit_code == 0

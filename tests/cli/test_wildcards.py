@@ -7,10 +7,10 @@ import pytest
 from clusckpt.cli.arguments import expand_wildcards
 
 
-def test_a_shell_of_windows_leaves_patterns_to_the_program(
+def test_wildcards_are_expanded_only_on_windows(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A pattern stands for its files; questions, options, variables and brackets are as typed."""
+    """Questions, options, variables and brackets are left unchanged."""
     monkeypatch.chdir(tmp_path)
     for name in ("b.jsonl", "a1.jsonl", "a[1].jsonl"):
         Path(name).touch()
@@ -25,7 +25,9 @@ def test_a_shell_of_windows_leaves_patterns_to_the_program(
     assert on_windows == ["check", "a1.jsonl", "a[1].jsonl", "b.jsonl", "a[1].jsonl", *plain]
 
 
-def test_explain_repeats_the_option(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_explain_expands_a_wildcard_into_repeated_file_options(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """--file takes one file, and no other argument of explain is a pattern."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("sys.platform", "win32")

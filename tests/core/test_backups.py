@@ -35,7 +35,9 @@ def cluster() -> Driver:
     ("choice", "crypto", "registry"),
     [("cpt-and-cpr", "CPR", "CPT"), ("all-cpt", "CPT", "CPT"), ("all-cpr", "CPR", "CPR")],
 )
-def test_files_of_a_backup(cluster: Driver, choice: str, crypto: str, registry: str) -> None:
+def test_backup_has_one_numbered_file_per_copy(
+    cluster: Driver, choice: str, crypto: str, registry: str
+) -> None:
     """Each copy is a numbered file in the folder of its resource, named by GUID or name (A35)."""
     reading = rules_with({AmbiguityID.A35: choice}).reading
 
@@ -47,7 +49,7 @@ def test_files_of_a_backup(cluster: Driver, choice: str, crypto: str, registry: 
 
 
 @pytest.mark.rule("CKPT-IN-BACKUP")
-def test_files_of_a_backup_of_one_kind(cluster: Driver) -> None:
+def test_registry_only_backup_has_no_crypto_files(cluster: Driver) -> None:
     """A backup without crypto checkpoints has no files for them (A36)."""
     files = manifest(backup_without_crypto(cluster.state), VCS_REGREP)
 
@@ -68,6 +70,6 @@ def test_files_of_a_backup_of_one_kind(cluster: Driver) -> None:
         ("D:\\quolog.log\\Backup", False),
     ],
 )
-def test_paths_with_a_file_name(path: str, expected: bool) -> None:  # noqa: FBT001 - expected
+def test_path_ending_in_backup_file_name_is_detected(path: str, expected: bool) -> None:  # noqa: FBT001 - expected
     """A path ends with a file name if its last part is one of the files of a backup."""
     assert has_file_name(path) is expected

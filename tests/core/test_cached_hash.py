@@ -6,8 +6,8 @@ import pickle
 from clusckpt.examples import two_nodes
 
 
-def test_the_hash_stays_behind() -> None:
-    """A state that goes to another process leaves its hash, for names have others there."""
+def test_cached_hash_is_not_copied() -> None:
+    """A copied state omits its cached hash, because string hashes differ between processes."""
     state = two_nodes()
     hash(state)
     travelled = pickle.loads(pickle.dumps(state))  # noqa: S301 - our own bytes

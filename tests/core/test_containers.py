@@ -25,8 +25,8 @@ parts = st.text(st.characters(exclude_characters="\\\0"), max_size=5)
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
 @given(types, parts, st.text(st.characters(exclude_characters="\0"), min_size=1, max_size=5))
-def test_written_and_read(number: int, provider: str, key: str) -> None:
-    """What is written from the parts is read as the parts, backslashes in the key included."""
+def test_container_name_round_trips(number: int, provider: str, key: str) -> None:
+    """Formatting and parsing a name returns its parts, including backslashes in the key."""
     name = ContainerName(number, provider, key)
 
     assert parse_container(str(name)) == name
@@ -53,7 +53,7 @@ def test_written_and_read(number: int, provider: str, key: str) -> None:
     ],
     ids=range(13),
 )
-def test_other_strings_are_refused(text: str) -> None:
+def test_malformed_container_name_is_rejected(text: str) -> None:
     r"""What is not `Type\Name\Key` with a decimal type of 32 bits is refused, and only itself."""
     with pytest.raises(InvalidContainer) as raised:
         parse_container(text)
@@ -65,7 +65,7 @@ def test_other_strings_are_refused(text: str) -> None:
     assert container_id(text) == fold(text)
 
 
-def test_backslash_in_the_key() -> None:
+def test_third_backslash_is_part_of_key_or_rejected() -> None:
     """Only the first two backslashes separate, or a third one is refused (A21)."""
     assert parse_container(r"1\P\K\L").key == r"K\L"
     with pytest.raises(InvalidContainer):
@@ -74,7 +74,7 @@ def test_backslash_in_the_key() -> None:
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.parametrize("number", DEFAULT_PROVIDERS)
-def test_default_provider(number: int) -> None:
+def test_omitted_provider_equals_the_default_provider(number: int) -> None:
     """A container is the same with the default provider named and left out, in any case."""
     named = rf"0{number}\{DEFAULT_PROVIDERS[number].upper()}\key"
 
@@ -82,13 +82,13 @@ def test_default_provider(number: int) -> None:
     assert container_id(named) != container_id(rf"{number}\Another Provider\Key")
 
 
-def test_no_documented_default() -> None:
-    """Where no default is documented, a provider that is left out is none that is named."""
+def test_omitted_provider_without_default_matches_no_provider() -> None:
+    """Without a documented default, an omitted provider differs from every named one."""
     assert container_id(r"75\\K") != container_id(rf"75\{STRONG}\K")
 
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
-def test_two_checkpoints_of_one_container() -> None:
+def test_container_aliases_are_distinct_checkpoint_names() -> None:
     """The two names are two names of checkpoints, compared as given (A20)."""
     one, other = crypto_checkpoint(r"1\\K"), crypto_checkpoint(rf"1\{STRONG}\K")
 
@@ -97,7 +97,7 @@ def test_two_checkpoints_of_one_container() -> None:
 
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
-def test_keys_are_where_they_were_generated() -> None:
+def test_container_is_found_under_both_aliases() -> None:
     """A node has one container under both names, generated or there from the start."""
     driver = Driver()
     driver.do(CryptGenKey("N1", rf"1\{STRONG}\K", "first"))

@@ -72,7 +72,7 @@ def test_public_names_are_documented(path: str) -> None:
     assert [name for name in public_names(module) if not is_documented(module, name)] == []
 
 
-def test_a_silent_function_is_found() -> None:
+def test_missing_docstring_or_example_is_detected() -> None:
     """A function without an example does not pass, nor does one without a docstring."""
     module = ModuleType("made_up", "An example of another function.\n\n>>> shown()\n")
 

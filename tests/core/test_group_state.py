@@ -27,7 +27,9 @@ COMING, GOING = ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING
         (COMING, FAILED, GroupState.FAILED),
     ],
 )
-def test_precedence(first: ResourceState, second: ResourceState, expected: GroupState) -> None:
+def test_failed_takes_precedence_over_pending_and_online(
+    first: ResourceState, second: ResourceState, expected: GroupState
+) -> None:
     """Any failed resource decides, then any pending one, then whether all or some are online."""
     cluster = Driver(MSCS_PAGE_RULES, Resource("A", group="GA"), Resource("C", group="GA"))
     state = cluster.state

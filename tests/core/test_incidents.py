@@ -42,8 +42,8 @@ def _verdict(lines: list[dict[str, Any]], rules: Rulebook, folder: Path) -> Repo
 
 
 @pytest.mark.parametrize("name", bundled_names())
-def test_what_was_observed_needs_these_readings(name: str) -> None:
-    """What was observed in the field is what the named readings predict, and no other of them."""
+def test_incident_conforms_to_exactly_the_expected_readings(name: str) -> None:
+    """Each incident conforms to the listed readings and to no others."""
     trace = bundled_trace(name)
     judgement = judge(trace.header, trace.lines, WINDOWS_READINGS)
 
@@ -97,8 +97,8 @@ def test_a_record_follows_only_with_a_checkpoint(name: str, tmp_path: Path) -> N
 
 
 @pytest.mark.rule("CKPT-ROOT-DELETED", "CKPT-RESTORE-BEFORE-ONLINE")
-def test_a_key_that_is_made_anew_is_not_followed(tmp_path: Path) -> None:
-    """Had a move brought what was written to the new key, it would not be Windows as measured."""
+def test_capture_of_recreated_key_violates_windows_observed(tmp_path: Path) -> None:
+    """A move that carries data written to a recreated key violates windows-observed."""
     lines = _lines("knandu-key-made-anew")
     lines[-1]["observed"]["registry"]["NODE2"]["SOFTWARE\\Probe"] = {"Intent": "v6"}
     report = _verdict(lines, WINDOWS_OBSERVED_RULES, tmp_path)
@@ -110,7 +110,9 @@ def test_a_key_that_is_made_anew_is_not_followed(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("reading", WINDOWS_READINGS, ids=lambda one: one.name)
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_a_checkpoint_that_is_not_restored(reading: Reading, tmp_path: Path) -> None:
+def test_unrestored_checkpoint_violates_restore_before_online(
+    reading: Reading, tmp_path: Path
+) -> None:
     """RC11: a setting that depends on the node breaks the rule about restoring before online."""
     report = _verdict(_lines("rc11-login-mode-flips"), rulebook(reading), tmp_path)
 
@@ -166,7 +168,7 @@ def test_every_incident_has_a_trace() -> None:
 
 
 @pytest.mark.parametrize("name", bundled_names())
-def test_traces_say_where_they_come_from(name: str) -> None:
+def test_every_trace_has_a_title_and_source(name: str) -> None:
     """Every trace has a title and a source, and admits an outcome that was not reported."""
     header = bundled_trace(name).header
     record = INCIDENTS.get(header.incident or "")
@@ -177,8 +179,8 @@ def test_traces_say_where_they_come_from(name: str) -> None:
         assert header.outcome == "inferred"
 
 
-def test_other_products_are_other_products() -> None:
-    """A product without a restore before online explains what no reading about Windows does."""
+def test_rc11_conforms_only_to_live_pair() -> None:
+    """Only the live-pair reading, which has no restore before online, explains RC11."""
     trace = bundled_trace("rc11-login-mode-flips")
     judgement = judge(trace.header, trace.lines, tuple(READINGS.values()))
 

@@ -27,7 +27,7 @@ def _header(*resources: Resource, owner: str | None = None) -> Header:
     )
 
 
-def test_everything_is_up_and_offline() -> None:
+def test_nodes_start_up_and_resources_start_offline() -> None:
     """At the start every node is up and every resource offline, with nothing restored."""
     state = initial_state(_header(Resource("R", group="g")))
 
@@ -37,7 +37,7 @@ def test_everything_is_up_and_offline() -> None:
 
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD")
-def test_copies_are_as_at_the_add() -> None:
+def test_initial_copies_come_from_the_owner() -> None:
     """A checkpoint has the copy of what its owner has; one whose root is missing has none."""
     roots = (RegistryCheckpoint("software\\a"), RegistryCheckpoint("Software\\Missing"))
     resource = Resource("R", group="G", registry_checkpoints=roots, crypto_checkpoints=("1\\\\c",))
@@ -63,7 +63,7 @@ def test_groups_have_an_owner(
     assert state.groups[fold("G")].owner == fold(expected)
 
 
-def test_registries_hold_what_is_written() -> None:
+def test_registries_contain_the_declared_keys() -> None:
     """A node has the written keys and those above them; other nodes have empty registries."""
     state = initial_state(_header())
 

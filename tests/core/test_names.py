@@ -14,7 +14,7 @@ def test_case_does_not_matter() -> None:
 
 
 @pytest.mark.rule("CKPT-NAMES-CASELESS")
-def test_letters_that_grow_stay() -> None:
+def test_folding_keeps_letters_with_multi_character_uppercase() -> None:
     """A letter whose upper case has two characters stays itself, as in Windows."""
     assert fold("ß") != fold("SS")
 

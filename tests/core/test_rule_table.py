@@ -53,7 +53,7 @@ def test_a_cell_without_entries_is_unexplained() -> None:
     assert cell.unexplained == tuple(Column)
 
 
-def test_a_reading_can_lack_a_rule() -> None:
+def test_rule_can_be_inapplicable_under_a_reading() -> None:
     """No capture at the add, or no restore before online: the reading does not have the rule."""
     later = Reading(
         "later",
@@ -71,8 +71,8 @@ def test_a_reading_can_lack_a_rule() -> None:
     assert why_not_applicable(RuleID.CAPTURE_ONLINE, LIVE_PAIR) is None
 
 
-def test_a_trace_can_speak_against_a_reading() -> None:
-    """What a reading does not explain is against it, in the cell of the rule that is broken."""
+def test_violating_trace_is_listed_against_the_reading() -> None:
+    """A trace that violates a reading is listed in the cell of the violated rule."""
     cells = {(cell.rule, cell.reading): cell for cell in table()}
     cell = cells[RuleID.RESTORE_BEFORE_ONLINE, MSCS_PAGE.name]
 

@@ -13,7 +13,7 @@ from tests.commands import run
 PATH = Path(__file__).parents[2] / "docs/examples/cluster.yaml"
 
 
-def test_paths_and_clusters():
+def test_review_accepts_paths_and_cluster_objects():
     """All three forms have the command's findings."""
     printed = msgspec.json.decode(
         run("review", PATH, "--format", "json").stdout, type=ReviewDocument
@@ -26,7 +26,7 @@ def test_paths_and_clusters():
 
 @pytest.mark.parametrize("function", [clusckpt.review, clusckpt.collision_graph])
 @pytest.mark.parametrize("argument", [7, [], {"nodes": []}, "missing.yaml"])
-def test_other_arguments(function, argument):
+def test_review_rejects_other_arguments(function, argument):
     """They are refused like a bad file."""
     with pytest.raises(UnusableInput):
         function(argument)

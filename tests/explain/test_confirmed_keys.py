@@ -158,7 +158,7 @@ def test_no_checkpoint_is_added_that_collides(key):
     assert "collide with that of Ledger" in answer["now"][-1]["text"]
 
 
-def test_combinations_of_options_and_files():
+def test_changing_commands_name_only_confirmed_keys():
     """Every key in a changing command is the given key, or a listed checkpoint that covers it."""
     checked = set()
     for history, key, service, files in COMBINATIONS[::11]:
@@ -183,7 +183,7 @@ def test_combinations_of_options_and_files():
     [advice for advice in WARNINGS if advice.example.resources[0].registry_checkpoints],
     ids=lambda advice: advice.id,
 )
-def test_no_example_of_the_catalog_is_added(tmp_path, advice):
+def test_checkpoint_with_a_warning_is_never_added(tmp_path, advice):
     """A checkpoint with a warning is added neither for the first time nor again."""
     design = advice.example
     (place, *_) = places_of_advice(design)[advice.id]
@@ -199,7 +199,7 @@ def test_no_example_of_the_catalog_is_added(tmp_path, advice):
 
 
 @pytest.mark.parametrize("trace", sorted(INCIDENTS.glob("*.jsonl")), ids=lambda path: path.stem)
-def test_repairs_of_traces(trace):
+def test_trace_repair_adds_no_checkpoint_with_a_warning(trace):
     """`check` prints the same repair."""
     answer = printed("It is gone.", "--file", trace)
 

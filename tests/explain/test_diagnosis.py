@@ -66,7 +66,7 @@ def run(*arguments):
         ("--online yes --then other-service", "shared"),
     ],
 )
-def test_options(options, expected):
+def test_only_established_faults_get_a_verified_plan(options, expected):
     """Every established fault comes with a verified plan, and nothing else does."""
     answer = run(*options.split())
     decided = answer["verdict"] != "open" and answer["causes"]
@@ -133,7 +133,7 @@ def test_a_terminal_asks_even_if_the_text_is_clear(monkeypatch, capsys, typed, v
     ],
 )
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
-def test_traces(tmp_path, name, cause, encoding):
+def test_trace_confirms_its_cause(tmp_path, name, cause, encoding):
     """A trace confirms its cause, also as Windows PowerShell saves it."""
     path = tmp_path / "trace.jsonl"
     path.write_text((INCIDENTS / f"{name}.jsonl").read_text(encoding="utf-8"), encoding=encoding)

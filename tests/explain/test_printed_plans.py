@@ -56,7 +56,7 @@ def commands(design, key, service, starts):
 
 @pytest.mark.parametrize(("design", "key", "service", "physical"), CASES)
 @pytest.mark.parametrize("starts", [True, False, None])
-def test_offline_edit_on_the_model(design, key, service, physical, starts):
+def test_offline_edit_plan_is_verified_on_the_model(design, key, service, physical, starts):
     """The plan is verified for the key where the data really are."""
     facts = replace(OFFLINE_EDIT, starts=starts)
     plan, states, setting = planned(facts, Names("Port", key, service), design)
@@ -101,7 +101,7 @@ def test_the_victim_of_a_shared_key_is_not_stopped():
     assert "saves the wrong value over it" in answer["good"]
 
 
-def test_a_service_that_starts_nowhere_loses_an_added_value():
+def test_plan_deletes_added_value_that_blocks_startup():
     """Without the step that deletes it, the bad value survives."""
     plan, states, setting = planned(replace(OFFLINE_EDIT, starts=False), Names())
     merging = tuple(step for step in plan if not isinstance(step.action, RegDeleteValue))

@@ -42,7 +42,7 @@ def result(answer):
 
 
 @pytest.mark.parametrize("call", load("published.yaml"), ids=lambda call: call["asked"][:40])
-def test_published_reports(call):
+def test_published_reports_get_expected_verdict_and_advice(call):
     """Each gets its verdict and the advice of its source."""
     answer = answer_to(call["asked"])
     text = " ".join(format_answer(answer).split())
@@ -52,7 +52,7 @@ def test_published_reports(call):
 
 
 @pytest.mark.parametrize(("expected", "text"), labelled("traps.yaml"))
-def test_misleading_reports(expected, text):
+def test_misleading_wording_does_not_mislead_the_verdict(expected, text):
     """Negation, names, order and language do not mislead."""
     assert result(answer_to(text)) == expected
 

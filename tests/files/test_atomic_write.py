@@ -34,8 +34,8 @@ def written_by(source: str) -> Iterator[int]:
                 yield node.lineno
 
 
-def test_one_module_writes_files() -> None:
-    """All others write through it, but for examples that stand alone."""
+def test_only_one_module_writes_files() -> None:
+    """All other modules write through it, except the standalone examples."""
     roots = [Path(package.__file__).parent for package in (clusckpt, clusckpt_proofs)]
     modules = [path for root in roots for path in root.rglob("*.py") if "data" not in path.parts]
     repository = roots[0].parent.parent
@@ -50,10 +50,10 @@ def test_one_module_writes_files() -> None:
 
 @pytest.mark.parametrize("ending", [RuntimeError, KeyboardInterrupt])
 @pytest.mark.parametrize("old", ["old", None])
-def test_half_a_file_is_never_there(
+def test_partial_file_is_never_visible(
     tmp_path: Path, ending: type[BaseException], old: str | None
 ) -> None:
-    """Until all is written the old file stays, or none; nothing else is left over."""
+    """The target is unchanged until the write completes, and no temporary file remains."""
     path = tmp_path / "a"
     if old is not None:
         path.write_text(old)
@@ -71,8 +71,8 @@ def test_half_a_file_is_never_there(
 
 
 @POSIX
-def test_what_a_file_was_it_stays(tmp_path: Path) -> None:
-    """A link leads to the new content, and the permissions are those of the old file."""
+def test_rewrite_keeps_symlink_and_permissions(tmp_path: Path) -> None:
+    """Writing through a symlink keeps the link and the mode of its target."""
     path, link = tmp_path / "a", tmp_path / "link"
     path.write_text("old")
     path.chmod(0o640)
@@ -85,8 +85,8 @@ def test_what_a_file_was_it_stays(tmp_path: Path) -> None:
     assert sorted(one.name for one in tmp_path.iterdir()) == ["a", "link"]
 
 
-def test_a_new_file_is_like_any_other(tmp_path: Path) -> None:
-    """Its permissions are those that the system gives, and its name may be as long as any."""
+def test_new_file_has_default_mode_and_may_have_long_name(tmp_path: Path) -> None:
+    """A new file gets the default permissions, and its name may have the maximum length."""
     write_file(tmp_path / "a", b"")
     (tmp_path / "b").write_text("")
     write_file(tmp_path / ("n" * 255), b"new")
@@ -96,8 +96,8 @@ def test_a_new_file_is_like_any_other(tmp_path: Path) -> None:
 
 
 @POSIX
-def test_a_pipe_is_written_to(tmp_path: Path) -> None:
-    """What is no regular file stays what it is."""
+def test_pipe_is_written_in_place(tmp_path: Path) -> None:
+    """A target that is not a regular file is not replaced."""
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)
     reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
@@ -118,7 +118,7 @@ def test_a_pipe_is_written_to(tmp_path: Path) -> None:
         pytest.param("/dev/full", "No space left on device", marks=POSIX),
     ],
 )
-def test_a_file_that_cannot_be_written(tmp_path: Path, name: str, reason: str) -> None:
+def test_write_error_names_file_reason_and_option(tmp_path: Path, name: str, reason: str) -> None:
     """The message names the file, the reason and the option."""
     path = tmp_path / name
     with pytest.raises(UnusableInput) as refusal:
@@ -131,7 +131,7 @@ def test_a_file_that_cannot_be_written(tmp_path: Path, name: str, reason: str) -
     )
 
 
-def test_a_folder_that_cannot_be_made(tmp_path: Path) -> None:
+def test_file_in_place_of_folder_is_rejected(tmp_path: Path) -> None:
     """A file where the folder should be is refused."""
     path = tmp_path / "a"
     path.write_text("old")

@@ -34,8 +34,8 @@ NAMES = ClusterNames.of(
         ),
     ],
 )
-def test_a_cmdlet_is_its_event(fields: dict[str, object], event: AnyEvent) -> None:
-    """A cmdlet that does what one event says is that event."""
+def test_cmdlet_name_is_an_alias_for_its_event(fields: dict[str, object], event: AnyEvent) -> None:
+    """A cmdlet that corresponds to one event is parsed as that event."""
     assert parse_line(json.dumps(fields), "a trace", 2, NAMES).event == event
 
 
@@ -62,8 +62,8 @@ def test_a_cmdlet_is_its_event(fields: dict[str, object], event: AnyEvent) -> No
         ("Sing", "see docs/reference/formats.md for the format"),
     ],
 )
-def test_others_are_answered_with_what_to_write(call: str, advice: str) -> None:
-    """What is no single event is refused, with the events that say it."""
+def test_unsupported_call_error_suggests_events(call: str, advice: str) -> None:
+    """A call with no single matching event is rejected with the events to use."""
     with pytest.raises(UnusableInput) as refused:
         parse_line(json.dumps({"call": call, "node": "N1"}), "a trace", 2, NAMES)
 

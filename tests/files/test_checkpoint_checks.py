@@ -14,7 +14,7 @@ def resource_with(*keys: tuple[str, View], crypto: tuple[str, ...] = ()) -> Reso
     return Resource("R", "G", registry_checkpoints=checkpoints, crypto_checkpoints=crypto)
 
 
-def test_good_checkpoints() -> None:
+def test_distinct_checkpoints_are_accepted() -> None:
     """Different keys, nested keys and different containers are allowed together."""
     resource = resource_with(
         (r"Software\A", "native"),
@@ -28,7 +28,7 @@ def test_good_checkpoints() -> None:
 
 @pytest.mark.rule(RuleID.ADD_REGISTRY)
 @pytest.mark.parametrize("view", ["native", "32", "64"])
-def test_key_twice(view: View) -> None:
+def test_duplicate_key_is_rejected(view: View) -> None:
     """The same key a second time is refused in any spelling and any view."""
     resource = resource_with((r"Software\A", "native"), (r"SOFTWARE\a", view))
 
@@ -45,7 +45,7 @@ def test_key_twice(view: View) -> None:
     ]
 
 
-def test_crypto_checkpoint_twice() -> None:
+def test_duplicate_crypto_checkpoint_is_rejected() -> None:
     """Exactly the same crypto checkpoint a second time is refused."""
     resource = resource_with(crypto=(r"1\P\K", r"1\P\K"))
 
@@ -61,8 +61,8 @@ def test_crypto_checkpoint_twice() -> None:
     ]
 
 
-def test_badly_written_checkpoints() -> None:
-    """Each badly written checkpoint is reported where it stands."""
+def test_malformed_checkpoints_are_reported() -> None:
+    """Each malformed checkpoint is reported with its location."""
     resource = resource_with((r"\A", "native"), ("", "64"), crypto=("K",))
 
     assert [location for location, _ in checkpoint_faults(resource, ("resources", 0))] == [

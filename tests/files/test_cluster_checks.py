@@ -19,7 +19,7 @@ def faults_of(cluster: Cluster) -> dict[Location, str]:
     return {location: fault.came for location, fault in cluster_faults(cluster)}
 
 
-def test_good_cluster() -> None:
+def test_valid_cluster_is_accepted() -> None:
     """References in any spelling are resolved, and an unknown owner is no fault."""
     cluster = cluster_of(
         Resource("Disk", "g", id="1"),
@@ -31,7 +31,7 @@ def test_good_cluster() -> None:
     assert faults_of(cluster) == {}
 
 
-def test_no_nodes() -> None:
+def test_cluster_without_nodes_is_rejected() -> None:
     """A cluster without nodes is refused: nothing could ever collide in it."""
     assert list(cluster_faults(cluster_of(nodes=(), groups=()))) == [
         (
@@ -45,8 +45,8 @@ def test_no_nodes() -> None:
     ]
 
 
-def test_repeated_names() -> None:
-    """Nodes, groups, resources and ids are there once, in any spelling."""
+def test_duplicate_names_are_rejected() -> None:
+    """Nodes, groups, resources and IDs must be unique in any spelling."""
     cluster = cluster_of(
         Resource("R", "G", id="ab"),
         Resource("r", "G", id="AB"),
@@ -62,7 +62,7 @@ def test_repeated_names() -> None:
     }
 
 
-def test_empty_names() -> None:
+def test_empty_names_are_rejected() -> None:
     """Nodes, groups and resources have names."""
     cluster = cluster_of(Resource("", "G"), nodes=("N1", ""), groups=(Group("G"), Group("")))
 
@@ -73,7 +73,7 @@ def test_empty_names() -> None:
     }
 
 
-def test_unknown_names() -> None:
+def test_undefined_references_are_rejected() -> None:
     """Owners, groups, possible owners and dependencies are in the cluster."""
     cluster = cluster_of(
         Resource("R", "X", possible_owners=("N1", "N9"), dependencies=("Y",)),
@@ -88,7 +88,7 @@ def test_unknown_names() -> None:
     }
 
 
-def test_preferred_owners() -> None:
+def test_preferred_owners_must_be_known_and_unique() -> None:
     """The nodes to which a group fails back are in the cluster, each once."""
     cluster = cluster_of(groups=(Group("G", preferred_owners=("n2", "N9", "N2")),))
 
@@ -100,7 +100,7 @@ def test_preferred_owners() -> None:
     }
 
 
-def test_possible_owners() -> None:
+def test_possible_owners_must_be_nonempty_and_unique() -> None:
     """If possible owners are given, there is at least one, and each once."""
     cluster = cluster_of(
         Resource("R", "G", possible_owners=()), Resource("Q", "G", possible_owners=("N1", "n1"))
@@ -130,7 +130,7 @@ def test_dependencies_stay_in_the_group() -> None:
     ]
 
 
-def test_dependency_twice() -> None:
+def test_duplicate_dependency_is_rejected() -> None:
     """A dependency is named once."""
     cluster = cluster_of(Resource("R", "G"), Resource("Q", "G", dependencies=("R", "r")))
 
@@ -160,7 +160,7 @@ def test_dependencies_form_no_cycle() -> None:
     assert faults_of(alone) == {("resources", 0, "dependencies"): 'dependency cycle: "R", "R"'}
 
 
-def test_long_chain_of_dependencies() -> None:
+def test_long_dependency_chain_is_checked_without_recursion() -> None:
     """Ten thousand resources in a row are checked without recursion."""
     chain = [Resource(f"R{place}", "G", dependencies=(f"R{place + 1}",)) for place in range(10_000)]
 

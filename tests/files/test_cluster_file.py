@@ -58,7 +58,7 @@ def message_of(tmp_path: Path, raw: bytes) -> str:
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le"])
-def test_yaml_and_json(tmp_path: Path, encoding: str) -> None:
+def test_yaml_and_json_give_the_same_cluster(tmp_path: Path, encoding: str) -> None:
     """The same cluster is read from YAML and from JSON, in each accepted encoding."""
     path = tmp_path / "a"
     path.write_bytes(YAML.encode(encoding))
@@ -88,7 +88,7 @@ NAMES = st.text("aäß \\'\"#:-1", min_size=1, max_size=4)
 
 
 @given(st.lists(NAMES, min_size=1, unique_by=str.upper), NAMES, NAMES)
-def test_dump_and_parse(nodes: list[str], group: str, resource: str) -> None:
+def test_dump_and_parse_round_trip(nodes: list[str], group: str, resource: str) -> None:
     """Reading what was written gives the same cluster, whatever the names."""
     resources = (Resource(resource, group, possible_owners=tuple(nodes)),)
     cluster = Cluster("clusckpt-cluster/1", tuple(nodes), (Group(group, nodes[0]),), resources)
@@ -202,7 +202,9 @@ def test_dump_and_parse(nodes: list[str], group: str, resource: str) -> None:
         ),
     ],
 )
-def test_one_fault(tmp_path: Path, old: str, new: str, message: str) -> None:
+def test_invalid_field_is_reported_with_its_line(
+    tmp_path: Path, old: str, new: str, message: str
+) -> None:
     """One change to a good file gives the complete message, with the line of the change."""
     assert old in YAML
     printed = message_of(tmp_path, YAML.replace(old, new, 1).encode())
@@ -230,13 +232,13 @@ def test_one_fault(tmp_path: Path, old: str, new: str, message: str) -> None:
         (b"# nothing", "FILE: got invalid value null; "),
     ],
 )
-def test_malformed(tmp_path: Path, raw: bytes, message: str) -> None:
-    """Files that are no cluster at all are refused by what they are."""
+def test_malformed_file_is_rejected(tmp_path: Path, raw: bytes, message: str) -> None:
+    """The error describes what the file contains instead of a cluster."""
     assert message_of(tmp_path, raw).startswith(message)
 
 
-def test_cluster_without_lines() -> None:
-    """A cluster from elsewhere is checked just the same, with no line to name."""
+def test_cluster_without_source_lines_is_validated() -> None:
+    """A cluster that has no source text is validated, and the error has no line."""
     plain = {"format": "clusckpt-cluster/1", "nodes": [], "groups": [], "resources": []}
     with pytest.raises(UnusableInput) as refused:
         parse_cluster(plain, FileLine("an export"))

@@ -80,8 +80,10 @@ CORRECT = "correct the value; see docs/reference/formats.md for the format"
         ),
     ],
 )
-def test_bad_fields(fields: dict[str, object], came: str, allowed: str, advice: str) -> None:
-    """A field that cannot be is refused with what came, what is allowed and what to do."""
+def test_invalid_fields_are_rejected(
+    fields: dict[str, object], came: str, allowed: str, advice: str
+) -> None:
+    """The error gives the value, the allowed values and the next step."""
     with pytest.raises(UnusableInput) as raised:
         parsed(**fields)
 

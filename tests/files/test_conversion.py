@@ -31,8 +31,8 @@ def message_of(content: object, kind: type) -> str:
     return str(refused.value)
 
 
-def test_document_that_fits() -> None:
-    """A document that fits becomes the structure."""
+def test_valid_document_is_converted() -> None:
+    """A valid document is converted to the structure."""
     assert to_struct(cluster_with(), Cluster, FileLine("a")).nodes == ("N1",)
 
 
@@ -112,8 +112,8 @@ def test_document_that_fits() -> None:
         ),
     ],
 )
-def test_cluster_that_does_not_fit(content: object, message: str) -> None:
-    """The message names the place, what stood there and what the format allows there."""
+def test_cluster_type_error_names_location_and_value(content: object, message: str) -> None:
+    """The message gives the location, the value and the expected type."""
     assert message_of(content, Cluster) == f"a: {message}"
 
 
@@ -165,12 +165,12 @@ def test_cluster_that_does_not_fit(content: object, message: str) -> None:
         ),
     ],
 )
-def test_observation_that_does_not_fit(content: object, message: str) -> None:
-    """The entry of an object that does not fit is found, although msgspec does not name it."""
+def test_observation_type_error_names_the_entry(content: object, message: str) -> None:
+    """The invalid entry of an object is located, although msgspec does not name it."""
     assert message_of(content, Observation) == f"a: {message}"
 
 
-def test_entry_among_many_is_found() -> None:
+def test_invalid_entry_in_large_object_is_located() -> None:
     """The one wrong entry among a hundred thousand is found quickly."""
     states: dict[str, object] = {f"R{number}": "Online" for number in range(100_000)}
     states["R77777"] = None
@@ -180,7 +180,7 @@ def test_entry_among_many_is_found() -> None:
     )
 
 
-def test_entry_inside_an_embedded_document() -> None:
+def test_error_in_embedded_document_has_full_location() -> None:
     """The place inside a larger document is complete."""
     content = {
         "format": "clusckpt-trace/1",

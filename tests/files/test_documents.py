@@ -11,7 +11,7 @@ from clusckpt.files.locations import Fault
 
 @pytest.mark.parametrize("text", ['{"nodes": ["N1"]}', ' \n{"nodes": ["N1"]}', "nodes: [N1]"])
 @pytest.mark.parametrize("name", ["a.json", "a.yaml", "a.txt"])
-def test_contents_decide(tmp_path: Path, text: str, name: str) -> None:
+def test_syntax_is_detected_from_content(tmp_path: Path, text: str, name: str) -> None:
     """JSON and YAML are told apart by the first character, whatever the file is called."""
     path = tmp_path / name
     path.write_text(text)
@@ -27,7 +27,7 @@ def test_is_json() -> None:
 
 
 @pytest.mark.parametrize("text", ['{"a": [1,\n2,\n3]}', "a:\n- 1\n- 2\n", '"a":\n- 1\n- 2'])
-def test_refusal_has_the_line(text: str) -> None:
+def test_error_has_line_number(text: str) -> None:
     """A fault is reported on the line of its location, in JSON as in YAML."""
     document = parse_document(text, "a")
     place = 2 if is_json(text) else 1
@@ -56,7 +56,7 @@ def test_refusal_has_the_line(text: str) -> None:
         pytest.param("nodes: [Größe]".encode("cp1252"), id="Windows code page"),
     ],
 )
-def test_malformed(tmp_path: Path, raw: bytes) -> None:
+def test_malformed_file_raises_unusable_input(tmp_path: Path, raw: bytes) -> None:
     """Every malformed file is refused as unusable input, and in no other way."""
     path = tmp_path / "a"
     path.write_bytes(raw)

@@ -26,7 +26,7 @@ def test_hostile_file_name_stays_on_one_line() -> None:
     assert str(error) == r"a\u000a\u001b[2Jb: got x; allowed: y; next: z"
 
 
-def test_it_travels_between_processes() -> None:
+def test_error_survives_pickling() -> None:
     """Pickling keeps every part, so workers can report it."""
     error = UnusableInput("a.json", 3, "x", "y", "z")
 

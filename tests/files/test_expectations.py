@@ -37,13 +37,13 @@ from clusckpt_spec.formats.trace import Observation
         (RegSetValueEx, (), 'an object with the fields "call", "node", "key", "name", "value"'),
     ],
 )
-def test_expectation(kind: type, location: Location, expected: str) -> None:
+def test_expected_type_is_found_for_location(kind: type, location: Location, expected: str) -> None:
     """The type at a location is found through lists, objects and alternatives."""
     assert expectation(type_at(kind, location)).startswith(expected)
 
 
 @pytest.mark.parametrize("location", [("foo",), (0,), ("nodes", "a"), ("nodes", 0, "a")])
-def test_location_that_does_not_exist(location: Location) -> None:
+def test_unknown_location_uses_nearest_parent_type(location: Location) -> None:
     """Beyond the structure, the type of the nearest place above is given."""
     assert expectation(type_at(Cluster, location)) in {
         "text",
@@ -52,7 +52,7 @@ def test_location_that_does_not_exist(location: Location) -> None:
     }
 
 
-def test_fields_of() -> None:
+def test_event_fields_start_with_call_field() -> None:
     """The fields of an event begin with the one that names its call; text has none."""
     fields = ["call", "node", "key", "name", "value", "view"]
 

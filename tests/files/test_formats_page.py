@@ -10,7 +10,7 @@ from tests import documents
 PAGE = documents.page("reference/formats.md")
 
 
-def test_error_example(tmp_path):
+def test_documented_error_matches_output(tmp_path):
     """The documented command prints the documented error for the documented file."""
     (design,) = re.findall(r"```text\n(.*?)```", PAGE, re.DOTALL)
     ((arguments, expected),) = re.findall(r"```console\n\$ (.*?)\n(.*?)```", PAGE, re.DOTALL)
@@ -24,7 +24,7 @@ def test_error_example(tmp_path):
     assert (result.returncode, result.stderr) == (2, expected)
 
 
-def test_cmdlet_table():
+def test_documented_cmdlet_aliases_match_parser():
     """Each listed cmdlet is read as the call in its row."""
     rows = re.findall(r"^\| (`[A-Z]\w+-[A-Z].*`) \| `(\w+)` \|$", PAGE, re.MULTILINE)
     calls = {cmdlet: call for cell, call in rows for cmdlet in re.findall(r"`(.*?)`", cell)}

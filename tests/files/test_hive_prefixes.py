@@ -38,8 +38,8 @@ def trace(key: str, *lines: dict[str, object]) -> str:
 
 
 @pytest.mark.parametrize("hive", HIVES)
-def test_designs_and_fixtures(hive: str) -> None:
-    """The checkpoints of a design and of the cluster of a test are below the hive."""
+def test_prefix_is_removed_in_designs_and_fixtures(hive: str) -> None:
+    """Checkpoint keys in designs and test clusters are relative to the hive."""
     (owned,) = parse_cluster(cluster(hive + KEY), FileLine("a.json")).resources
     header = SmallCluster(resources={"SQL": (hive + KEY,)}).header
 
@@ -49,8 +49,8 @@ def test_designs_and_fixtures(hive: str) -> None:
 
 
 @pytest.mark.parametrize("hive", HIVES)
-def test_traces(hive: str) -> None:
-    """In the header, in events and in what was seen."""
+def test_prefix_is_removed_in_traces(hive: str) -> None:
+    """The prefix is removed in the header, in events and in observations."""
     written = {"call": "RegSetValueEx", "node": "N1", "key": hive + KEY, "name": "v", "value": 1}
     lost = {"call": "LoseStoredCopy", "resource": "SQL", "checkpoint": hive + KEY}
     seen = {
@@ -72,8 +72,8 @@ def test_traces(hive: str) -> None:
     assert observed.logged == (LoggedEvent(1024, "SQL", KEY),)
 
 
-def test_what_a_control_code_had_stays() -> None:
-    """The buffer of a control code and the list that it answered are as they were."""
+def test_prefix_is_kept_in_control_code_input_and_output() -> None:
+    """The input buffer and the observed checkpoint list are not normalized."""
     sent = {"call": "ClusterResourceControl", "resource": "SQL", "code": 1, "input": "HKLM\\A"}
     seen = {"checkpoints": {"SQL": ["HKLM\\A"]}}
     (line,) = parse_trace(trace(KEY, sent | {"observed": seen}), "a trace").lines
@@ -83,8 +83,8 @@ def test_what_a_control_code_had_stays() -> None:
     assert line.observed.checkpoints == {"SQL": ("HKLM\\A",)}
 
 
-def test_a_key_with_and_without_the_hive_is_there_twice() -> None:
-    """No value is lost where both spellings stand in one tree: the second is refused."""
+def test_key_with_and_without_prefix_is_a_duplicate() -> None:
+    """If a tree has both spellings, the second is rejected so that no value is lost."""
     seen = {"registry": {"N1": {KEY: {"v": 1}, f"HKLM\\{KEY}": {"v": 2}}}}
     crash = {"call": "NodeCrash", "node": "N1", "observed": seen}
     with pytest.raises(UnusableInput) as refused:
@@ -95,8 +95,8 @@ def test_a_key_with_and_without_the_hive_is_there_twice() -> None:
     )
 
 
-def test_readings(tmp_path: Path) -> None:
-    """The keys that a product leaves out are below the hive."""
+def test_prefix_is_removed_in_reading_files(tmp_path: Path) -> None:
+    """The excluded keys of a product are relative to the hive."""
     path = tmp_path / "ours.toml"
     path.write_text(
         'format = "clusckpt-reading/1"\nname = "ours"\nsummary = "Ours."\nbase = "vcs-regrep"\n'

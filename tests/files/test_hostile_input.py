@@ -111,7 +111,9 @@ def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
 @example(raw=b"%")
 @example(raw=b"\x85")
 @settings(max_examples=150)
-def test_any_bytes(path: Path, reader: Callable[[Path], object], raw: bytes) -> None:
+def test_random_input_never_crashes_a_reader(
+    path: Path, reader: Callable[[Path], object], raw: bytes
+) -> None:
     """Random bytes and random text never raise anything else."""
     path.write_bytes(raw)
 
@@ -121,8 +123,10 @@ def test_any_bytes(path: Path, reader: Callable[[Path], object], raw: bytes) -> 
 @pytest.mark.parametrize("reader", READERS, ids=lambda reader: reader.__name__)
 @given(raw=spoilt_files())
 @settings(max_examples=400)
-def test_spoilt_files(path: Path, reader: Callable[[Path], object], raw: bytes) -> None:
-    """Good files with some bytes spoilt never raise anything else."""
+def test_corrupted_files_never_crash_a_reader(
+    path: Path, reader: Callable[[Path], object], raw: bytes
+) -> None:
+    """Valid files with corrupted bytes raise nothing but `UnusableInput`."""
     path.write_bytes(raw)
 
     assert survives(reader, path)
@@ -137,8 +141,10 @@ def test_spoilt_files(path: Path, reader: Callable[[Path], object], raw: bytes) 
         ("checkpoint table", read_facts),
     ],
 )
-def test_good_files(path: Path, name: str, reader: Callable[[Path], object]) -> None:
-    """The files that the test above spoils are good before."""
+def test_uncorrupted_files_are_valid(
+    path: Path, name: str, reader: Callable[[Path], object]
+) -> None:
+    """The seed files for the corruption test are valid."""
     path.write_bytes(GOOD[name])
 
     assert reader(path)

@@ -41,7 +41,11 @@ PLAIN = st.recursive(
 
 
 @given(PLAIN, st.booleans(), st.sampled_from([None, 2]))
-def test_both_readings_agree(content: object, ascii_only: bool, indent: int | None) -> None:  # noqa: FBT001
+def test_tokenizer_agrees_with_standard_library(
+    content: object,
+    ascii_only: bool,
+    indent: int | None,  # noqa: FBT001
+) -> None:
     """The standard library and our own tokens read the same from every document."""
     text = json.dumps(content, ensure_ascii=ascii_only, indent=indent)
 
@@ -51,24 +55,24 @@ def test_both_readings_agree(content: object, ascii_only: bool, indent: int | No
 
 @pytest.mark.parametrize("levels", [33, 100, 100_000])
 @pytest.mark.parametrize("opening", ["[", '{"a":', '[{"a":'])
-def test_deep_nesting(levels: int, opening: str) -> None:
+def test_nesting_beyond_the_limit_is_rejected(levels: int, opening: str) -> None:
     """Nesting of any depth beyond the limit gives the same message, and no recursion."""
     assert message_of(opening * levels) == f"a.json:1: {DEEP}"
 
 
-def test_nesting_at_the_limit() -> None:
+def test_nesting_at_the_limit_is_accepted() -> None:
     """Thirty-two levels are read, and brackets inside text do not count."""
     text = '["[[[[{{{{\\"[[", ' * 31 + "[]" + "]" * 31
 
     assert str(parse_json(text, "a.json")).count("[[[[") == 31
 
 
-def test_many_brackets_that_close_again() -> None:
+def test_many_shallow_lists_are_accepted() -> None:
     """Only depth is limited, not the number of lists."""
     assert parse_json("[" + "[]," * 100 + "[]]", "a.json") == [[]] * 101
 
 
-def test_deep_line() -> None:
+def test_depth_error_names_the_line() -> None:
     """The line of the first bracket that is too deep is named."""
     assert message_of("[\n" * 100) == f"a.json:33: {DEEP}"
 
@@ -99,14 +103,14 @@ def test_deep_line() -> None:
         ),
     ],
 )
-def test_what_the_formats_do_not_allow(text: str, message: str) -> None:
-    """What JSON or Python lets through and the formats do not is refused on its line."""
+def test_unsupported_json_is_rejected_with_its_line(text: str, message: str) -> None:
+    """Input that JSON or Python accepts but the formats forbid is rejected."""
     assert message_of(text) == f"a.json:{message}"
 
 
 @pytest.mark.parametrize("word", ["NaNx", "1e999x", "18446744073709551616.", "-Infinityx"])
-def test_number_with_more_behind_it(word: str) -> None:
-    """What only begins as a number that is not allowed is refused as what it is."""
+def test_number_with_trailing_text_is_unquoted_text(word: str) -> None:
+    """A word that only starts like a forbidden number is reported as unquoted text."""
     assert message_of(f"[{word}]") == (
         f'a.json:1: got unquoted text "{word}"; allowed: JSON (RFC 8259) without comments; next: '
         "put text in double quotes"
@@ -162,8 +166,8 @@ def nearly_json(draw):
 
 @given(nearly_json() | st.lists(LEXEMES, max_size=12).map("".join))
 @settings(max_examples=1000)
-def test_nothing_but_json_is_read(text: str) -> None:
-    """Whatever is read is JSON for the standard library as well, and says the same."""
+def test_accepted_text_is_standard_json(text: str) -> None:
+    """The standard library parses every accepted text to the same value."""
     try:
         content = parse_json(text, "a.json")
     except UnusableInput:
@@ -183,7 +187,7 @@ def test_number_of_values_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
     )
 
 
-def test_surrogate_pair() -> None:
+def test_surrogate_pair_is_one_character() -> None:
     """A complete pair of escapes is one character."""
     assert parse_json('"\\ud83d\\ude00"', "a.json") == "\N{GRINNING FACE}"
 
@@ -228,19 +232,19 @@ def test_surrogate_pair() -> None:
         ),
     ],
 )
-def test_not_json(text: str, message: str) -> None:
-    """Text that is not JSON is refused with the place and a way out."""
+def test_invalid_json_is_rejected(text: str, message: str) -> None:
+    """The error gives the position and a hint."""
     assert message_of(text) == f"a.json:{message}"
 
 
 @pytest.mark.parametrize("text", ["[1,\nNaN]", '{"a": 1,\n"a": 2}', "[1,\nx]", "[" * 32 + "\n["])
-def test_first_line_counts(text: str) -> None:
+def test_line_numbers_start_at_the_given_line(text: str) -> None:
     """Lines count on from the line of the file on which the text starts."""
     assert message_of(text, first_line=7).startswith("a.json:8: ")
 
 
 @pytest.mark.parametrize("text", ['"' + '\\"' * 1_000_000, '["' + "\\" * 2_000_001, "[" + '"' * 99])
-def test_unterminated_text_takes_no_time(text: str) -> None:
+def test_unterminated_string_is_scanned_once(text: str) -> None:
     """Quotes and backslashes without end are read once, not again from every quote."""
     assert message_of("[" * 40 + text).startswith("a.json:1: ")
     assert message_of(text).startswith("a.json:1: ")

@@ -23,7 +23,7 @@ CRYPTO = r"Type\Name\Key with a decimal provider type (CKPT-ADD-CRYPTO)"
         r"HKLMSoftware",
     ],
 )
-def test_well_written_keys(key: str) -> None:
+def test_valid_keys_are_accepted(key: str) -> None:
     """Keys that products checkpoint are accepted."""
     assert key_fault(key) is None
 
@@ -93,8 +93,8 @@ def test_well_written_keys(key: str) -> None:
         ),
     ],
 )
-def test_badly_written_keys(key: str, fault: Fault) -> None:
-    """Every other way to write a key is refused with the rule and a way out."""
+def test_malformed_keys_are_rejected(key: str, fault: Fault) -> None:
+    """The error gives the syntax rule and a hint."""
     assert key_fault(key) == fault
 
 
@@ -108,7 +108,7 @@ def test_badly_written_keys(key: str, fault: Fault) -> None:
         r"1\Provider\Key\with\backslashes",
     ],
 )
-def test_well_written_crypto_checkpoints(checkpoint: str) -> None:
+def test_valid_crypto_checkpoints_are_accepted(checkpoint: str) -> None:
     """Both published forms are accepted, and everything after the second backslash is the key."""
     assert crypto_fault(checkpoint) is None
 
@@ -127,7 +127,7 @@ def test_well_written_crypto_checkpoints(checkpoint: str) -> None:
         "\N{ARABIC-INDIC DIGIT ONE}\\P\\K",
     ],
 )
-def test_badly_written_crypto_checkpoints(checkpoint: str) -> None:
+def test_malformed_crypto_checkpoints_are_rejected(checkpoint: str) -> None:
     """A missing part and a type that is not decimal are refused."""
     assert crypto_fault(checkpoint) == Fault(
         f'invalid crypto checkpoint "{checkpoint}"',
@@ -136,7 +136,7 @@ def test_badly_written_crypto_checkpoints(checkpoint: str) -> None:
     )
 
 
-def test_control_character_in_a_key_container() -> None:
+def test_control_character_in_key_container_is_explained() -> None:
     """A backslash that became a line break is explained, with the word of the caller."""
     assert crypto_fault("1\\Provider\new", "key container") == Fault(
         r'invalid key container "1\Provider\u000aew"',

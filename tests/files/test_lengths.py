@@ -52,8 +52,8 @@ def written(place: str, key: str) -> str:
 
 
 @pytest.mark.parametrize("place", ["design", "start", "event", "observed", "code"])
-def test_a_part_of_a_key(tmp_path: Path, place: str) -> None:
-    """255 characters are taken, and one more is refused, as the registry counts them."""
+def test_key_component_is_limited_to_255_characters(tmp_path: Path, place: str) -> None:
+    """The length is counted as the registry counts it."""
     path = tmp_path / "file.json"
     load = load_cluster if place == "design" else load_trace
     path.write_text(written(place, f"Software\\{LONGEST}\\{LONGEST}"), encoding="utf-8")
@@ -68,14 +68,14 @@ def test_a_part_of_a_key(tmp_path: Path, place: str) -> None:
         assert refusal.value.advice.startswith("use the key name as it appears in the registry")
 
 
-def test_a_key_in_an_option() -> None:
-    """What is told on the command line keeps to it, too."""
+def test_overlong_key_in_option_is_rejected() -> None:
+    """The limit also applies to command-line options."""
     with pytest.raises(BadParameter, match=r"overlong key component .*256 characters\)"):
         parse_key_option(TOO_LONG)
 
 
-def test_a_key_in_a_reading(tmp_path: Path) -> None:
-    """A key that is left out of replication is one of the registry."""
+def test_overlong_key_in_reading_file_is_rejected(tmp_path: Path) -> None:
+    """The limit also applies to `exclude-keys`."""
     path = tmp_path / "ours.toml"
     path.write_text(
         'format = "clusckpt-reading/1"\nname = "ours"\nsummary = "Ours."\nbase = "vcs-regrep"\n'
@@ -86,8 +86,8 @@ def test_a_key_in_a_reading(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("call", ["RegSetValueEx", "RegDeleteValue"])
-def test_the_name_of_a_value(tmp_path: Path, call: str) -> None:
-    """It may have 16,383 characters, whether it is written or seen."""
+def test_value_name_is_limited_to_16383_characters(tmp_path: Path, call: str) -> None:
+    """The limit applies to written and to observed values."""
     path = tmp_path / "file.jsonl"
     value = {"value": 1} if call == "RegSetValueEx" else {}
     for name, seen in (("v" * 16_384, "v"), ("v", "v" * 16_384), ("v" * 16_383, "v" * 16_383)):

@@ -18,8 +18,8 @@ def _lines() -> CachingLineParser:
     return CachingLineParser("trace.jsonl", ClusterNames.of(cluster))
 
 
-def test_only_the_number_differs() -> None:
-    """The same text at a third place is the same event with another number."""
+def test_repeated_line_reuses_the_cached_event() -> None:
+    """A repeated line gives the same event object with its own line number."""
     lines = _lines()
     text = CRASH.replace("}", ', "returned": 0, "at": 1.5, "clock": "N1"}')
     lines.parsed(text, 1)
@@ -30,7 +30,7 @@ def test_only_the_number_differs() -> None:
     assert (second.returned, second.at, second.clock) == (0, 1.5, "N1")
 
 
-def test_a_refusal_is_not_known() -> None:
+def test_rejected_line_is_not_cached() -> None:
     """A line that was refused before its resource was created is read again after that."""
     lines = _lines()
     with pytest.raises(UnusableInput):
@@ -41,8 +41,8 @@ def test_a_refusal_is_not_known() -> None:
 
 
 @pytest.mark.parametrize("limit", ["MAX_CACHED_LINES", "MAX_CACHED_LENGTH"])
-def test_what_is_known_is_bounded(monkeypatch: pytest.MonkeyPatch, limit: str) -> None:
-    """After many other lines, and if it is long, a line is read again."""
+def test_cache_size_is_bounded(monkeypatch: pytest.MonkeyPatch, limit: str) -> None:
+    """Old lines are evicted, and long lines are not cached."""
     monkeypatch.setattr(known_lines, limit, 1)
     lines = _lines()
     first = lines.parsed(CRASH, 2)
@@ -59,8 +59,10 @@ WRITE = (
 
 
 @pytest.mark.parametrize("value", ["2", '"two"', '{"type": "REG_BINARY", "hex": "02"}'])
-def test_another_value_needs_no_other_check(monkeypatch: pytest.MonkeyPatch, value: str) -> None:
-    """A line that differs in values alone from one that was allowed is what it says."""
+def test_line_with_only_new_values_skips_validation(
+    monkeypatch: pytest.MonkeyPatch, value: str
+) -> None:
+    """A line that differs from a cached one only in values takes the fast path."""
     lines = _lines()
     lines.parsed(WRITE, 2)
     text = WRITE.replace("1,", f"{value},")
@@ -87,8 +89,8 @@ def test_another_value_needs_no_other_check(monkeypatch: pytest.MonkeyPatch, val
         WRITE.replace('"node": "N1"', '"node": "N2"'),
     ],
 )
-def test_what_is_wrong_is_found_next_to_what_is_known(text: str) -> None:
-    """A line that is like one that was allowed, and is not allowed itself, is refused."""
+def test_invalid_line_similar_to_a_cached_one_is_rejected(text: str) -> None:
+    """The cache does not hide an error in a similar line."""
     lines = _lines()
     lines.parsed(WRITE, 2)
 
@@ -96,8 +98,10 @@ def test_what_is_wrong_is_found_next_to_what_is_known(text: str) -> None:
         lines.parsed(text, 3)
 
 
-def test_nor_does_a_line_as_powershell_has_it(monkeypatch: pytest.MonkeyPatch) -> None:
-    """With the name of a cmdlet, and the hive in front of its keys."""
+def test_powershell_spelling_of_cached_line_skips_validation(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """A cmdlet name and a hive prefix still take the fast path."""
     lines = _lines()
     plain = lines.parsed(WRITE, 2)
     text = WRITE.replace('"S"', r'"HKLM:\\S"').replace("RegSetValueEx", "Set-ItemProperty")

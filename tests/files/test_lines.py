@@ -47,13 +47,15 @@ JSON = """
         (("nodes", 0, "name"), 2, 2),
     ],
 )
-def test_line_at(location: Location, in_yaml: int, in_json: int) -> None:
+def test_location_maps_to_its_line_or_nearest_parent(
+    location: Location, in_yaml: int, in_json: int
+) -> None:
     """A location has the line of its name, or of the nearest place above that exists."""
     assert line_at(yaml_tokens(YAML, "a"), location) == in_yaml
     assert line_at(json_tokens(JSON, "a"), location) == in_json
 
 
-def test_nothing_has_no_line() -> None:
+def test_empty_document_has_no_line() -> None:
     """A document without contents has no lines to name."""
     assert line_at(yaml_tokens("# only a comment", "a"), ("nodes",)) is None
 
@@ -78,8 +80,8 @@ def locations_of(content: object, at: Location = ()) -> list[Location]:
 
 
 @given(PLAIN)
-def test_every_location_is_found(content: object) -> None:
-    """In indented JSON each value stands on a line of its own, and each is found in order."""
+def test_every_location_maps_to_its_line(content: object) -> None:
+    """In indented JSON each value is on its own line, and each is found in order."""
     text = json.dumps(content, indent=1)
     lines = [line_at(json_tokens(text, "a"), at) for at in locations_of(content)]
 

@@ -16,8 +16,8 @@ CONTENT = {"resources": [{"name": "R"}]}
         (("registry", "N\n1"), r"registry.N\u000a1"),
     ],
 )
-def test_spelled(location: Location, expected: str) -> None:
-    """Fields are joined by dots, places in lists stand in brackets, nothing breaks the line."""
+def test_location_is_formatted_with_dots_and_brackets(location: Location, expected: str) -> None:
+    """Fields are joined by dots, indexes are in brackets, and the result is one line."""
     assert format_location(location) == expected
 
 
@@ -36,7 +36,7 @@ def test_value_at(location: Location, expected: object) -> None:
     assert value_at(CONTENT, location) == expected
 
 
-def test_file_line_refusal() -> None:
+def test_embedded_document_error_has_full_location() -> None:
     """A fault inside an embedded document is reported with its whole location."""
     source = FileLine("a.jsonl", 1, ("cluster",))
 
@@ -45,7 +45,7 @@ def test_file_line_refusal() -> None:
     )
 
 
-def test_refusal_of_the_whole() -> None:
+def test_document_level_error_has_no_location() -> None:
     """A fault of the whole document is reported without a location."""
     assert str(FileLine("a.json").refusal((), Fault("null", "an object", "correct it"))) == (
         "a.json: got null; allowed: an object; next: correct it"

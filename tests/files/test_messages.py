@@ -23,12 +23,12 @@ from clusckpt.files.messages import (
         ("\ud800", r"\ud800"),
     ],
 )
-def test_escaped(text: str, expected: str) -> None:
+def test_unprintable_characters_are_escaped(text: str, expected: str) -> None:
     """Printable text stays as it is, and everything else is written out."""
     assert escaped(text) == expected
 
 
-def test_long_text_is_cut() -> None:
+def test_long_text_is_truncated() -> None:
     """Text of any length takes little room, and the message says how long it was."""
     assert cut("x" * 81) == "x" * 80 + "…"
     assert quoted("x" * 10_000_000) == '"' + "x" * 80 + '…" (10000000 characters)'
@@ -47,19 +47,19 @@ def test_long_text_is_cut() -> None:
         ([1, 2], "a list of length 2"),
     ],
 )
-def test_shown(value: object, expected: str) -> None:
+def test_scalars_are_shown_as_json_and_containers_by_size(value: object, expected: str) -> None:
     """Single values are shown in the notation of JSON, and others by their size."""
     assert format_value(value) == expected
 
 
-def test_listed() -> None:
+def test_name_list_is_truncated_after_twelve() -> None:
     """Twelve names are listed, and only counted after that."""
     assert listed([]) == "none"
     assert listed(["a"] * 12).count('"a"') == 12
     assert listed(["a"] * 14).endswith('"a" and 2 more')
 
 
-def test_closest() -> None:
+def test_closest_name_matches_only_misspellings() -> None:
     """A misspelt name is recognised, a different one and a huge one are not."""
     known = ["OnlineClusterResource", "NodeCrash"]
 
@@ -68,7 +68,7 @@ def test_closest() -> None:
     assert closest("N" * 1_000_000, known) is None
 
 
-def test_did_you_mean() -> None:
+def test_hint_suggests_closest_name_or_fallback() -> None:
     """The advice names the closest name, or else what the caller says."""
     assert did_you_mean("NodeCrsh", ["NodeCrash"], "x") == 'did you mean "NodeCrash"?'
     assert did_you_mean("Backup", ["NodeCrash"], "look it up") == "look it up"
@@ -81,7 +81,7 @@ def test_did_you_mean() -> None:
         ("win32", 'clusckpt check "C:\\my traces\\a.jsonl"'),
     ],
 )
-def test_commands_are_for_the_shell_that_is_there(
+def test_commands_are_quoted_for_the_platform_shell(
     monkeypatch: pytest.MonkeyPatch, platform: str, expected: str
 ) -> None:
     """A command that is printed can be typed as it is."""

@@ -9,7 +9,7 @@ def of_nodes(names: list[str]) -> list[tuple[tuple[str | int, ...], str]]:
     return [(("nodes", place), name) for place, name in enumerate(names)]
 
 
-def test_repeated() -> None:
+def test_duplicate_name_is_reported_with_the_first() -> None:
     """Each further spelling of a name is reported with the first one."""
     fault = Fault(
         'duplicate node "n1" (first defined as "N1")',
@@ -22,7 +22,7 @@ def test_repeated() -> None:
     assert list(duplicate_faults("node", of_nodes(["N1", "N2"]))) == []
 
 
-def test_faulty() -> None:
+def test_empty_names_and_control_characters_are_rejected() -> None:
     """A name is not empty and holds no control characters."""
     found = list(invalid_name_faults("node", of_nodes(["N1", "", "N\n2", "N\x7f"])))
 
@@ -34,7 +34,7 @@ def test_faulty() -> None:
     )
 
 
-def test_known_names() -> None:
+def test_only_known_names_are_accepted() -> None:
     """A known name is accepted in any spelling, and an unknown one is reported."""
     known = KnownNames("node", ["N1", "Größe"])
 

@@ -9,7 +9,7 @@ CLUSTER = Cluster("clusckpt-cluster/1", ("N1", "N2"), (Group("G", "N1"),), (Reso
 NAMES = ClusterNames.of(CLUSTER)
 
 
-def test_good_observation() -> None:
+def test_valid_observation_is_accepted() -> None:
     """Everything that can be observed of known names is accepted."""
     observation = Observation(
         states={"r": "OnlinePending"},
@@ -28,7 +28,7 @@ def test_good_observation() -> None:
     assert list(observation_faults(observation, NAMES)) == []
 
 
-def test_bad_observation() -> None:
+def test_unknown_names_in_observation_are_reported() -> None:
     """Unknown names are found in every field of an observation."""
     observation = Observation(
         states={"Q": "Online", "R": "ONLINE"},
@@ -67,7 +67,7 @@ def test_bad_observation() -> None:
     }
 
 
-def test_state() -> None:
+def test_resource_state_must_be_an_api_state_name() -> None:
     """A state is spelled as the labels of the API states are."""
     ((_, fault),) = observation_faults(Observation(states={"R": "Pendin"}), NAMES)
 
@@ -79,7 +79,7 @@ def test_state() -> None:
     )
 
 
-def test_state_of_a_group() -> None:
+def test_group_state_must_be_an_api_state_name() -> None:
     """A state of a group is spelled as the labels of the API states are."""
     ((_, fault),) = observation_faults(Observation(groups={"G": "Partial Online"}), NAMES)
 

@@ -36,8 +36,8 @@ def _outcome(given: ReviewInput) -> tuple[int, list[tuple[str, int]], int]:
 
 
 @pytest.mark.parametrize("design", DESIGNS, ids=lambda one: one.name)
-def test_a_review_comes_to_the_same(design: Path) -> None:
-    """With stand-ins there are the same findings and advice, and nothing more is proved."""
+def test_pseudonyms_preserve_review_findings(design: Path) -> None:
+    """The findings and advice are the same, and no more is proved collision-free."""
     given = read_design([design])
     changed = with_pseudonyms(given, Pseudonyms())
 
@@ -46,7 +46,7 @@ def test_a_review_comes_to_the_same(design: Path) -> None:
 
 
 @pytest.mark.parametrize("incident", sorted(INCIDENTS.glob("*.jsonl")), ids=lambda one: one.stem)
-def test_a_trace_gets_the_same_verdict(incident: Path) -> None:
+def test_pseudonyms_preserve_trace_verdicts(incident: Path) -> None:
     """Every reading judges a trace of an incident as before, at the same line, by the same rule."""
     trace = load_trace(incident)
     stand_ins = Pseudonyms()
@@ -76,7 +76,7 @@ def _design(**fields: object) -> Cluster:
     return msgspec.convert(content, Cluster)
 
 
-def test_no_name_is_left() -> None:
+def test_all_names_are_replaced() -> None:
     """Nodes, domains, groups, resources, types, keys, instances and containers are replaced."""
     keys = [
         r"SOFTWARE\Contoso\Payroll",
@@ -101,16 +101,16 @@ def test_no_name_is_left() -> None:
     assert changed.crypto_checkpoints == (r"1\Container1\Container2",)
 
 
-def test_a_name_in_other_case_has_its_stand_in_in_other_case() -> None:
-    """What a reading tells apart stays apart, and what it takes for the same stays so."""
+def test_pseudonyms_preserve_case_differences() -> None:
+    """Names that differ only in case get pseudonyms that differ only in case."""
     stand_ins = Pseudonyms()
     named = [stand_ins.key(one) for one in ("Acme", "ACME", "Acme", "Other", "acme")]
 
     assert named == ["Key1", "key1", "Key1", "Key2", "KEy1"]
 
 
-def test_names_keep_their_stand_ins(tmp_path: Path) -> None:
-    """The list of an earlier report is gone on with."""
+def test_existing_pseudonym_mapping_is_reused(tmp_path: Path) -> None:
+    """The mapping from an earlier report is extended."""
     first, path = Pseudonyms(), tmp_path / "names.json"
     first.node("SQL1"), first.key(r"Software\Acme")
     path.write_text(dump_pseudonyms(first), encoding="utf-8")
@@ -120,8 +120,8 @@ def test_names_keep_their_stand_ins(tmp_path: Path) -> None:
     assert [again.node("SQL2"), again.node("sql1"), again.key("Acme")] == ["Node2", "node1", "Key1"]
 
 
-def test_the_bytes_of_a_buffer_are_refused() -> None:
-    """They have names in them, and their number depends on the names."""
+def test_raw_buffers_are_rejected() -> None:
+    """Raw bytes contain names, and their length depends on the names."""
     trace = load_trace(INCIDENTS / "knandu-value-follows-move.jsonl")
     event = msgspec.structs.replace
     line = event(trace.lines[0], observed=event(trace.lines[0].observed, bytes_returned=12))
@@ -134,8 +134,8 @@ def test_the_bytes_of_a_buffer_are_refused() -> None:
     )
 
 
-def test_answers_with_stand_ins(tmp_path: Path) -> None:
-    """`review`, `check` and `export` share one list, and say nothing that stands in it."""
+def test_commands_share_a_mapping_and_hide_real_names(tmp_path: Path) -> None:
+    """`review`, `check` and `export` share one mapping and print no mapped name."""
     names, design = tmp_path / "names.json", EXPORTS / "sql-key-management"
     trace = INCIDENTS / "knandu-value-follows-move.jsonl"
     told = [
@@ -154,8 +154,8 @@ def test_answers_with_stand_ins(tmp_path: Path) -> None:
         assert name not in "".join(one.stdout for one in told)
 
 
-def test_stand_ins_beside_what_has_the_names() -> None:
-    """An older review has the names, so that it cannot be compared."""
+def test_since_option_is_rejected_with_pseudonyms() -> None:
+    """An older review has the real names, so it cannot be compared."""
     done = CliRunner().invoke(app, ["review", "x", "--stand-ins", "n", "--since", "y"])
 
     assert done.exit_code == 2

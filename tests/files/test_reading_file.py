@@ -62,8 +62,8 @@ def reads(content: object) -> bool:
 @pytest.mark.parametrize(
     ("decided", "choice"), [({}, "followed"), ({"A45": "not-followed"}, "not-followed")]
 )
-def test_an_older_file_means_what_it_meant(decided: dict[str, str], choice: str) -> None:
-    """A question that came after the format is answered by the file itself, not by its base."""
+def test_older_reading_file_keeps_its_meaning(decided: dict[str, str], choice: str) -> None:
+    """An ambiguity added after the format is decided by the file, not by its base."""
     document = plain(base="windows-observed", choices=decided, reasons=decided, product={})
     reading = parse_reading(document, FileLine("FILE"))
 
@@ -71,7 +71,7 @@ def test_an_older_file_means_what_it_meant(decided: dict[str, str], choice: str)
     assert reading.reasons.get(AmbiguityID.A45) == decided.get("A45")
 
 
-def test_difference_is_applied(tmp_path: Path) -> None:
+def test_overrides_are_applied_to_the_base_reading(tmp_path: Path) -> None:
     """The reading is its base with the choices, reasons and product of the file."""
     path = tmp_path / "ours.toml"
     path.write_text(TEXT, encoding="utf-8")
@@ -86,7 +86,7 @@ def test_difference_is_applied(tmp_path: Path) -> None:
     )
 
 
-def test_nothing_different(tmp_path: Path) -> None:
+def test_file_without_overrides_is_accepted(tmp_path: Path) -> None:
     """A file may take every choice of its base."""
     path = tmp_path / "ours.toml"
     path.write_text('format="clusckpt-reading/1"\nname="o"\nsummary="S."\nbase="mscs-page"\n')
@@ -96,8 +96,8 @@ def test_nothing_different(tmp_path: Path) -> None:
     assert reading.product == MSCS
 
 
-def test_example_is_a_reading() -> None:
-    """The example that ships is valid for the schema and is read, with what it shows in it."""
+def test_bundled_example_is_valid() -> None:
+    """The bundled example matches the schema and loads with its settings."""
     text = EXAMPLE.read_text(encoding="utf-8")
     shown = text.partition("#   [product]\n")[2]
     product = tomllib.loads("\n".join(line[4:] for line in shown.splitlines()))
@@ -333,7 +333,9 @@ SEE = "see docs/reference/formats.md for the format"
         ),
     ],
 )
-def test_one_fault(tmp_path: Path, old: str, new: str, message: str) -> None:
+def test_invalid_field_is_reported_with_its_line(
+    tmp_path: Path, old: str, new: str, message: str
+) -> None:
     """One change to a good file gives the complete message, with the line of the change."""
     assert old in TEXT
     assert message_of(tmp_path, TEXT.replace(old, new, 1)) == message
@@ -358,13 +360,13 @@ def test_one_fault(tmp_path: Path, old: str, new: str, message: str) -> None:
         (TEXT.encode() + b"choices = 1\n", 'FILE:14: got unknown field "choices" at product.'),
     ],
 )
-def test_malformed(tmp_path: Path, raw: bytes, message: str) -> None:
-    """Files that are no reading at all are refused by what they are."""
+def test_malformed_file_is_rejected(tmp_path: Path, raw: bytes, message: str) -> None:
+    """The error describes what the file contains instead of a reading."""
     assert message_of(tmp_path, raw).startswith(message)
 
 
-def test_no_file(tmp_path: Path) -> None:
-    """A file that is not there, and a directory, are refused by what they are."""
+def test_missing_file_and_directory_are_rejected(tmp_path: Path) -> None:
+    """The error states which of the two it is."""
     for path, came in ((tmp_path / "none.toml", "no such file"), (tmp_path, "a directory")):
         with pytest.raises(UnusableInput) as refused:
             load_reading(path)
@@ -397,13 +399,13 @@ def test_no_file(tmp_path: Path) -> None:
         [],
     ],
 )
-def test_wrong_shape(document: object) -> None:
+def test_schema_and_reader_reject_invalid_structure(document: object) -> None:
     """Schema and reader both refuse a document of the wrong shape."""
     assert not VALIDATOR.is_valid(document)
     assert not reads(document)
 
 
-def test_right_shape() -> None:
+def test_schema_and_reader_accept_valid_structure() -> None:
     """Schema and reader both take the document that the others above are made from."""
     assert VALIDATOR.is_valid(plain())
     assert reads(plain())
@@ -419,7 +421,7 @@ def test_right_shape() -> None:
         plain(choices={"A1": "immediate"}),
     ],
 )
-def test_beyond_the_schema(document: dict[str, Any]) -> None:
+def test_reader_rejects_what_the_schema_cannot_express(document: dict[str, Any]) -> None:
     """What the description calls beyond the schema is refused by the reader alone."""
     assert VALIDATOR.is_valid(document)
     assert not reads(document)
@@ -427,8 +429,10 @@ def test_beyond_the_schema(document: dict[str, Any]) -> None:
 
 @given(data=st.data())
 @settings(max_examples=300)
-def test_spoilt_files(tmp_path_factory: pytest.TempPathFactory, data: st.DataObject) -> None:
-    """A good file with some bytes spoilt is read, or refused with a message on one line."""
+def test_corrupted_file_never_crashes_the_reader(
+    tmp_path_factory: pytest.TempPathFactory, data: st.DataObject
+) -> None:
+    """A corrupted file is either read or rejected with a one-line message."""
     raw = TEXT.encode()
     start = data.draw(st.integers(0, len(raw)))
     end = data.draw(st.integers(start, min(len(raw), start + 20)))

@@ -14,7 +14,7 @@ from clusckpt.files.locations import Fault
 from clusckpt_spec.formats.values import RawValue, RegistryType
 
 
-def test_good_tree() -> None:
+def test_valid_tree_is_accepted() -> None:
     """Missing keys, missing values, the default value and raw values are all allowed."""
     tree: Tree = {
         r"Software\A": {"": "x", "Mode": 1, "Gone": None, "Raw": RawValue("REG_BINARY", "00fF")},
@@ -24,8 +24,8 @@ def test_good_tree() -> None:
     assert list(tree_faults(("registry", "N1"), tree)) == []
 
 
-def test_bad_tree() -> None:
-    """Each fault of a tree is reported where it stands."""
+def test_tree_errors_are_reported_with_location() -> None:
+    """Each error in a tree is reported with its location."""
     tree: Tree = {
         r"Software\A": {"Mode": 1, "MODE": 2, "Raw": RawValue("REG_BINARY", "0")},
         r"SOFTWARE\a": {},
@@ -52,7 +52,7 @@ def test_every_type_can_be_written_raw(registry_type: str) -> None:
 
 
 @pytest.mark.parametrize("digits", ["0", "zz", "00 11", "00\n", "0x00"])
-def test_bytes(digits: str) -> None:
+def test_bytes_must_be_pairs_of_hex_digits(digits: str) -> None:
     """Bytes are pairs of hexadecimal digits and nothing else."""
     fault = value_fault(RawValue("REG_BINARY", digits))
 
@@ -60,7 +60,7 @@ def test_bytes(digits: str) -> None:
     assert fault.allowed == "two hexadecimal digits for each byte"
 
 
-def test_unknown_type() -> None:
+def test_unknown_type_error_lists_valid_types() -> None:
     """A type with another name is refused with all names."""
     fault = value_fault(RawValue("REG_SZ\n", "00"))
 
@@ -72,12 +72,12 @@ def test_unknown_type() -> None:
 
 
 @pytest.mark.parametrize("value", ["text", "", 0, None])
-def test_plain_values(value: str | int | None) -> None:
+def test_plain_values_are_accepted(value: str | int | None) -> None:
     """Text, numbers and missing values have nothing to check."""
     assert value_fault(value) is None
 
 
-def test_containers() -> None:
+def test_containers_use_crypto_checkpoint_syntax() -> None:
     """Containers are written like crypto checkpoints."""
     found = list(container_faults(("containers", "N1"), [r"1\P\K", r"1\\K", "K"]))
 
@@ -86,7 +86,7 @@ def test_containers() -> None:
     assert container_fault(r"1\\K") is None
 
 
-def test_stored_copies() -> None:
+def test_stored_copies_are_validated() -> None:
     """Roots are keys or containers, keys are there once, and copies are checked like any tree."""
     found = {
         location: fault.came
@@ -113,8 +113,8 @@ def test_stored_copies() -> None:
     }
 
 
-def test_one_key_under_two_names() -> None:
-    """A key that is there under the names of two control sets is refused where it is again."""
+def test_same_key_in_two_control_sets_is_rejected() -> None:
+    """The error is reported at the second occurrence."""
     names = r"System\CurrentControlSet\A", r"System\ControlSet001\a", r"System\ControlSet002\A"
     found = list(tree_faults(("registry", "N1"), {name: {} for name in names}))
 
@@ -126,7 +126,7 @@ def test_one_key_under_two_names() -> None:
     ]
 
 
-def test_one_container_under_two_names() -> None:
+def test_duplicate_container_is_rejected_in_any_spelling() -> None:
     """A container is there once, in whatever case and with or without its default provider."""
     named = r"1\Microsoft Strong Cryptographic Provider\K"
     found = list(container_faults(("containers", "N1"), [r"1\\K", r"1\\k", named, r"1\P\K"]))

@@ -39,7 +39,7 @@ def test_utf_16_with_the_other_byte_order(tmp_path: Path) -> None:
     assert read_source_text(path) == TEXT
 
 
-def test_declared_code_page(tmp_path: Path) -> None:
+def test_code_page_declared_in_xml_is_used(tmp_path: Path) -> None:
     """The letters of a code page of Windows are known where XML declares it."""
     path = tmp_path / "a.xml"
     text = '<?xml version="1.0" encoding="Windows-1252"?><a>Größe</a>'
@@ -63,8 +63,10 @@ def test_declared_code_page(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_not_text(tmp_path: Path, raw: bytes, message: str) -> None:
-    """Bytes that are no text are refused with the line they stand on."""
+def test_undecodable_bytes_are_rejected_with_their_line(
+    tmp_path: Path, raw: bytes, message: str
+) -> None:
+    """The error names the line of the invalid bytes."""
     path = tmp_path / "a.yaml"
     path.write_bytes(raw)
     with pytest.raises(UnusableInput) as refused:
@@ -74,7 +76,7 @@ def test_not_text(tmp_path: Path, raw: bytes, message: str) -> None:
 
 
 @pytest.mark.parametrize("raw", [b"", b"\xef\xbb\xbf", b" \r\n\t\n", b"\xff\xfe"])
-def test_empty(tmp_path: Path, raw: bytes) -> None:
+def test_empty_file_is_rejected(tmp_path: Path, raw: bytes) -> None:
     """A file without contents is called empty."""
     path = tmp_path / "a.yaml"
     path.write_bytes(raw)
@@ -87,7 +89,7 @@ def test_empty(tmp_path: Path, raw: bytes) -> None:
     )
 
 
-def test_no_such_file(tmp_path: Path) -> None:
+def test_missing_file_is_named_in_the_error(tmp_path: Path) -> None:
     """A missing file is named."""
     with pytest.raises(UnusableInput) as refused:
         read_source_text(tmp_path / "none")
@@ -95,8 +97,8 @@ def test_no_such_file(tmp_path: Path) -> None:
     assert str(refused.value) == f"{tmp_path / 'none'}: file not found"
 
 
-def test_directory(tmp_path: Path) -> None:
-    """A directory is called one."""
+def test_directory_is_rejected(tmp_path: Path) -> None:
+    """The error states that the path is a directory."""
     with pytest.raises(UnusableInput) as refused:
         read_source_text(tmp_path)
 
@@ -104,13 +106,13 @@ def test_directory(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["a\0b", "x" * 5000])
-def test_impossible_name(name: str) -> None:
+def test_invalid_file_name_is_rejected(name: str) -> None:
     """A name that no file can have is refused like any unreadable file."""
     with pytest.raises(UnusableInput, match="cannot read the file"):
         opened(name)
 
 
-def test_file_without_permission() -> None:
+def test_permission_error_is_reported() -> None:
     """The reason of the operating system is passed on."""
     error = unreadable("a.yaml", PermissionError(13, "Permission denied"))
 
@@ -137,8 +139,8 @@ def test_size_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Non
     assert FILE_LIMIT == 268435456
 
 
-def test_archive() -> None:
-    """What Windows shows as a folder, and a workbook, are named for what they are."""
+def test_archives_and_workbooks_are_identified() -> None:
+    """The error states that the file is an archive or a workbook."""
     with pytest.raises(UnusableInput, match=r"got a ZIP archive .*; next: extract the archive"):
         decoded_text(b"PK\3\4\x14\0", "a.zip")
 

@@ -6,8 +6,8 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import DEPTH_LIMIT, Token, assemble
 
 
-def test_assemble() -> None:
-    """Objects and lists come out as the steps describe them."""
+def test_tokens_are_assembled_into_objects_and_lists() -> None:
+    """Objects and lists match the token sequence."""
     steps = [
         Token("mapping", 1),
         Token("scalar", 1, "nodes"),
@@ -23,12 +23,12 @@ def test_assemble() -> None:
     assert assemble(steps, "a.json") == {"nodes": ["N1", None], "name": ""}
 
 
-def test_no_steps() -> None:
-    """Nothing becomes null."""
+def test_empty_token_stream_gives_null() -> None:
+    """A document without tokens is null."""
     assert assemble([], "a.yaml") is None
 
 
-def test_key_twice() -> None:
+def test_duplicate_key_is_rejected() -> None:
     """The second of two equal keys is refused on its own line."""
     steps = [
         Token("mapping", 1),
@@ -46,7 +46,7 @@ def test_key_twice() -> None:
 
 
 @pytest.mark.parametrize("key", [Token("scalar", 2, 7), Token("scalar", 2), Token("mapping", 2)])
-def test_key_that_is_not_text(key: Token) -> None:
+def test_non_string_key_is_rejected(key: Token) -> None:
     """A number, null or an object is no key."""
     with pytest.raises(UnusableInput) as refused:
         assemble([Token("mapping", 1), key], "a.yaml")
@@ -57,7 +57,7 @@ def test_key_that_is_not_text(key: Token) -> None:
     )
 
 
-def test_depth() -> None:
+def test_nesting_depth_is_limited() -> None:
     """The limit is reached without harm, and one level more is refused."""
     deep = [Token("sequence", 1)] * DEPTH_LIMIT
     with pytest.raises(UnusableInput) as refused:

@@ -18,7 +18,7 @@ def lines_of(path: Path, raw: bytes) -> list[tuple[int, str]]:
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
-def test_lines_and_numbers(tmp_path: Path, encoding: str) -> None:
+def test_lines_are_stripped_and_numbered_from_one(tmp_path: Path, encoding: str) -> None:
     """Lines come without their breaks, counted from 1, in each accepted encoding."""
     lines = lines_of(tmp_path / "a", "ä\r\n\nb\u2028c\n".encode(encoding))
 
@@ -39,16 +39,16 @@ def test_last_line_without_a_break(tmp_path: Path) -> None:
         ("ab".encode("utf-16")[:-1], ": got truncated UTF-16 character at the end of the file"),
     ],
 )
-def test_not_text(tmp_path: Path, raw: bytes, message: str) -> None:
-    """The line that is no text is named."""
+def test_undecodable_line_is_named_in_the_error(tmp_path: Path, raw: bytes, message: str) -> None:
+    """The error gives the number of the line that cannot be decoded."""
     with pytest.raises(UnusableInput) as refused:
         lines_of(tmp_path / "a", raw)
 
     assert str(refused.value).startswith(f"{tmp_path / 'a'}{message}")
 
 
-def test_lines_before_a_bad_one_are_given(tmp_path: Path) -> None:
-    """What stands before a bad line can be read."""
+def test_lines_before_an_invalid_one_are_yielded(tmp_path: Path) -> None:
+    """The lines before an invalid line can be read."""
     path = tmp_path / "a"
     path.write_bytes(b"good\nb\xff\n")
     with text_lines(path) as numbered:
@@ -93,7 +93,7 @@ class FailingStream(io.BytesIO):
         return self.getvalue()[:2]
 
 
-def test_disk_that_fails_later(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_io_error_is_reported_with_its_line(monkeypatch: pytest.MonkeyPatch) -> None:
     """An error of the operating system is reported on whichever line it comes."""
     monkeypatch.setattr(module, "opened", lambda _path: FailingStream(b"12345\n78" * 9))
     with text_lines("a") as numbered:
@@ -105,7 +105,7 @@ def test_disk_that_fails_later(monkeypatch: pytest.MonkeyPatch) -> None:
     assert str(refused.value) == "a: cannot read the file: Input/output error"
 
 
-def test_disk_that_fails_at_once() -> None:
+def test_io_error_on_first_read_is_reported() -> None:
     """A file that opens but cannot be read is refused before its first line."""
     with (
         pytest.raises(UnusableInput, match="cannot read the file"),
@@ -114,7 +114,7 @@ def test_disk_that_fails_at_once() -> None:
         pass
 
 
-def test_directory(tmp_path: Path) -> None:
+def test_directory_is_rejected(tmp_path: Path) -> None:
     """A directory is refused like in any other reader."""
     with pytest.raises(UnusableInput, match="is a directory"), text_lines(tmp_path):
         pass

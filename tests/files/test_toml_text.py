@@ -40,7 +40,7 @@ def read_or_refused(text: str) -> bool:
     return line is None or 1 <= line <= len(text.splitlines())
 
 
-def test_content() -> None:
+def test_result_matches_the_standard_parser() -> None:
     """A document is what the standard parser makes of it."""
     assert parse_toml(TEXT, "FILE").content == {
         "name": "a",
@@ -64,13 +64,13 @@ def test_content() -> None:
         ((), None),
     ],
 )
-def test_lines(location: Location, line: int | None) -> None:
+def test_field_maps_to_its_line_or_its_table(location: Location, line: int | None) -> None:
     """A field is found on its line, and one that is missing on the line of its table."""
     assert parse_toml(TEXT, "FILE").line_of(location) == line
 
 
-def test_no_line_is_better_than_a_wrong_one() -> None:
-    """With text of several lines in a document, no line is told at all."""
+def test_multiline_string_disables_line_numbers() -> None:
+    """No line is reported for a document with a multiline string."""
     text = 'reason = """\nA1 = "no field"\n"""\nA1 = "field"\n'
 
     assert parse_toml(text, "FILE").line_of(("A1",)) is None
@@ -91,13 +91,13 @@ def test_no_line_is_better_than_a_wrong_one() -> None:
     ],
     ids=["value", "text", "table", "twice", "json", "deep", "long-deep", "long-line", "huge"],
 )
-def test_refused(text: str, message: str) -> None:
-    """What is not TOML, or is out of bounds, is refused by what it is."""
+def test_invalid_or_oversized_toml_is_rejected(text: str, message: str) -> None:
+    """The error names the specific problem."""
     assert message_of(text).startswith(message)
 
 
-def test_message_says_what_to_do() -> None:
-    """The message is complete: what came, what is allowed, what to do next."""
+def test_error_includes_next_step() -> None:
+    """The message gives the input, what is allowed and the next step."""
     assert message_of("a = 1\nb") == (
         "FILE: got invalid TOML (Expected '=' after a key in a key/value pair); allowed: TOML "
         "1.0; next: fix the syntax at that position; keys must be unique and strings must be "
@@ -114,6 +114,6 @@ def test_long_dotted_keys_are_bounded() -> None:
 
 
 @given(st.text(max_size=60) | st.text("[]{}=.'\"\n\\a1 #", max_size=60))
-def test_any_text(text: str) -> None:
+def test_random_text_never_crashes_the_parser(text: str) -> None:
     """Any text is read, or refused with a message on one line."""
     assert read_or_refused(text)

@@ -58,7 +58,7 @@ NAMES = ClusterNames.of(CLUSTER)
         CaptureCheckpoint("R", "anything"),
     ],
 )
-def test_good_events(event: AnyEvent) -> None:
+def test_valid_events_are_accepted(event: AnyEvent) -> None:
     """Known names in any spelling are accepted, and arguments of calls are not judged."""
     assert list(event_faults(event, NAMES)) == []
 
@@ -114,14 +114,14 @@ def test_good_events(event: AnyEvent) -> None:
         ),
     ],
 )
-def test_bad_events(event: AnyEvent, field: str, came: str) -> None:
+def test_invalid_event_field_is_reported(event: AnyEvent, field: str, came: str) -> None:
     """The field with the unknown name or the badly written key is reported."""
     assert [(place, fault.came) for place, fault in event_faults(event, NAMES)] == [
         ((field,), came)
     ]
 
 
-def test_good_header() -> None:
+def test_valid_header_is_accepted() -> None:
     """A header with contents for known nodes is accepted."""
     header = Header(
         "clusckpt-trace/1",
@@ -133,7 +133,7 @@ def test_good_header() -> None:
     assert list(header_faults(header)) == []
 
 
-def test_bad_header() -> None:
+def test_invalid_header_is_reported() -> None:
     """Faults of the cluster, of the nodes, of keys and of containers are found."""
     cluster = Cluster("clusckpt-cluster/1", ("N1",), (), (Resource("R", "X"),))
     header = Header(

@@ -70,7 +70,7 @@ def message_of(tmp_path: Path, raw: bytes) -> str:
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le"])
 @pytest.mark.parametrize("line_break", ["\n", "\r\n"])
-def test_dump_and_load(tmp_path: Path, encoding: str, line_break: str) -> None:
+def test_dump_and_load_round_trip(tmp_path: Path, encoding: str, line_break: str) -> None:
     """Reading what was written gives the same trace, in each accepted encoding."""
     path = tmp_path / "a"
     path.write_bytes(TEXT.replace("\n", line_break).encode(encoding))
@@ -98,7 +98,7 @@ LINES = st.builds(
 
 
 @given(lines=st.lists(LINES, max_size=5), title=st.text())
-def test_any_trace(
+def test_arbitrary_trace_round_trips(
     tmp_path_factory: pytest.TempPathFactory, lines: list[tuple[RegSetValueEx, int]], title: str
 ) -> None:
     """Any values, names and statuses come back as they were written."""
@@ -123,7 +123,7 @@ def test_dump_leaves_defaults_out() -> None:
     ]
 
 
-def test_lines_are_read_as_they_are_asked_for(tmp_path: Path) -> None:
+def test_lines_are_read_lazily(tmp_path: Path) -> None:
     """A fault on a later line does not keep the lines before it from being read."""
     path = tmp_path / "a"
     path.write_text(f'{HEADER}\n{{"call": "NodeCrash", "node": "N1"}}\nbroken')
@@ -136,7 +136,7 @@ def test_lines_are_read_as_they_are_asked_for(tmp_path: Path) -> None:
     assert first == TraceLine(2, NodeCrash("N1"))
 
 
-def test_endless_trace_takes_no_memory(tmp_path: Path) -> None:
+def test_long_trace_is_read_in_constant_memory(tmp_path: Path) -> None:
     """Fifty thousand lines are read with never more than one of them in memory."""
     path = tmp_path / "a"
     path.write_text(f"{HEADER}\n" + '{"call": "NodeCrash", "node": "N1"}\n' * 50_000)
@@ -174,8 +174,8 @@ def test_endless_trace_takes_no_memory(tmp_path: Path) -> None:
         (b"[1]", "FILE:1: got invalid value (a list of length 1) instead of a trace header; "),
     ],
 )
-def test_malformed(tmp_path: Path, raw: bytes, message: str) -> None:
-    """Files that are no trace are refused with the line and what stood there."""
+def test_malformed_file_is_rejected(tmp_path: Path, raw: bytes, message: str) -> None:
+    """The error gives the line and its content."""
     assert message_of(tmp_path, raw).startswith(message)
 
 
@@ -222,7 +222,9 @@ def test_malformed(tmp_path: Path, raw: bytes, message: str) -> None:
         ),
     ],
 )
-def test_bad_header(tmp_path: Path, changes: dict[str, object], message: str) -> None:
+def test_invalid_header_is_rejected(
+    tmp_path: Path, changes: dict[str, object], message: str
+) -> None:
     """One change to a good header gives the complete message."""
     header = json.dumps(json.loads(HEADER) | changes)
 

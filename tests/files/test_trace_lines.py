@@ -45,12 +45,12 @@ def crash(**fields: object) -> str:
     return json.dumps({"call": "NodeCrash", "node": "N1"} | fields)
 
 
-def test_event_alone() -> None:
-    """A line may say no more than what happened."""
+def test_status_and_observation_are_optional() -> None:
+    """A line may contain only an event."""
     assert parse_line(crash(), "a.jsonl", 5, NAMES) == TraceLine(5, NodeCrash("N1"))
 
 
-def test_event_with_everything() -> None:
+def test_event_status_and_observation_are_parsed() -> None:
     """The fields of the event, the status and the observation are kept apart."""
     line = json.dumps(
         {
@@ -72,7 +72,7 @@ def test_event_with_everything() -> None:
     )
 
 
-def test_null_says_nothing() -> None:
+def test_null_field_is_treated_as_absent() -> None:
     """A null status or observation is the same as none."""
     assert parse_line(crash(returned=None, observed=None), "a.jsonl", 5, NAMES) == TraceLine(
         5, NodeCrash("N1")
@@ -80,13 +80,13 @@ def test_null_says_nothing() -> None:
 
 
 @pytest.mark.parametrize("returned", [0, 183, -1, 2**32 - 1, -(2**31), "NTE_BAD_KEY"])
-def test_returned(returned: int | str) -> None:
+def test_status_is_kept_as_written(returned: int | str) -> None:
     """A status is kept as it was written: a number of 32 bits or a known name."""
     assert parse_line(crash(returned=returned), "a.jsonl", 5, NAMES).returned == returned
 
 
 @pytest.mark.parametrize("returned", [2**32, -(2**31) - 1, True, 1.0, [], "ERROR_UNKNOWN", ""])
-def test_no_status(returned: object) -> None:
+def test_invalid_status_error_lists_valid_names(returned: object) -> None:
     """Anything else is no status, and the message lists the names."""
     message = message_of(crash(returned=returned))
 
@@ -98,14 +98,14 @@ def test_no_status(returned: object) -> None:
     ) in message
 
 
-def test_misspelt_status() -> None:
+def test_misspelled_status_gets_a_suggestion() -> None:
     """A status that is nearly right is recognised."""
     message = message_of(crash(returned="ERROR_ALREADY_EXIST"))
 
     assert message.endswith('; next: did you mean "ERROR_ALREADY_EXISTS"?')
 
 
-def test_status_number() -> None:
+def test_status_name_and_number_are_equivalent() -> None:
     """Names and numbers of the same status are one number."""
     assert status_number("NTE_BAD_KEYSET") == 0x80090016
     assert status_number(-1) == status_number("UNSPECIFIED_FAILURE") == -1
@@ -188,12 +188,12 @@ def test_status_number() -> None:
         ),
     ],
 )
-def test_bad_line(text: str, message: str) -> None:
-    """Every message says file, line, what came, what is allowed and what to do next."""
+def test_invalid_line_gets_a_complete_error(text: str, message: str) -> None:
+    """Every error gives the file, line, input, what is allowed and the next step."""
     assert message_of(text) == f"a.jsonl:5: got {message}"
 
 
-def test_what_a_line_creates_can_be_named() -> None:
+def test_created_resource_can_be_referenced() -> None:
     """A resource that an event creates is known on its line and on those after it, in any case."""
     names = ClusterNames.of(
         Cluster("clusckpt-cluster/1", ("N1",), (Group("G", "N1"),), (Resource("R", "G"),))
@@ -208,6 +208,6 @@ def test_what_a_line_creates_can_be_named() -> None:
     assert parse_line(online, "a.jsonl", 4, names).event == OnlineClusterResource("NEW")
 
 
-def test_every_call_is_known() -> None:
+def test_call_names_match_the_event_types() -> None:
     """A trace can name each event, and nothing else."""
     assert ", ".join(CALLS) == ALL_CALLS.removeprefix("one of ")

@@ -47,7 +47,7 @@ def message_of(text: str) -> str:
         ("text: |\n  a\n  b\n", {"text": "a\nb\n"}),
     ],
 )
-def test_plain_values(text: str, expected: object) -> None:
+def test_scalars_follow_yaml_1_1_except_dates(text: str, expected: object) -> None:
     """Values are what YAML 1.1 takes them for, but dates stay text."""
     assert parse_yaml(text, "a.yaml") == expected
 
@@ -122,25 +122,25 @@ def test_plain_values(text: str, expected: object) -> None:
         ),
     ],
 )
-def test_what_the_formats_do_not_allow(text: str, message: str) -> None:
-    """What goes beyond plain values is refused on its line."""
+def test_unsupported_yaml_is_rejected_with_its_line(text: str, message: str) -> None:
+    """YAML features beyond plain values are rejected."""
     assert message_of(text) == f"a.yaml:{message}"
 
 
 @pytest.mark.parametrize("text", ["a: \x01", "a: [", "a: 'b", "\t- a", "%YAML 9.0\n---\na"])
-def test_not_yaml(text: str) -> None:
+def test_invalid_yaml_is_rejected(text: str) -> None:
     """Other text that is not YAML is refused as such."""
     assert "got invalid JSON or YAML (" in message_of(text)
 
 
 @pytest.mark.parametrize("levels", [100, 100_000])
 @pytest.mark.parametrize("opening", ["[", "- ", "{a: "])
-def test_deep_nesting(levels: int, opening: str) -> None:
+def test_nesting_beyond_the_limit_is_rejected(levels: int, opening: str) -> None:
     """Nesting of any depth beyond the limit gives the same message, and no recursion."""
     assert message_of(opening * levels) == f"a.yaml:1: {DEEP}"
 
 
-def test_nesting_at_the_limit() -> None:
+def test_nesting_at_the_limit_is_accepted() -> None:
     """Thirty-two levels are read."""
     assert str(parse_yaml("- " * 32 + "x", "a.yaml")) == "[" * 32 + "'x'" + "]" * 32
 

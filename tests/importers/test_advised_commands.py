@@ -62,7 +62,7 @@ def transcript(folder, command):
     return facts
 
 
-def test_lists_of_checkpoints(tmp_path):
+def test_checkpoint_lists_are_read_as_complete(tmp_path):
     """Both kinds are complete, although the first row has no Type and Key."""
     commands = advised("Get-ClusterCheckpoint")
     assert commands
@@ -76,14 +76,14 @@ def test_lists_of_checkpoints(tmp_path):
 
 
 @pytest.mark.parametrize("command", [LIST_OWNERS, WHOSE.partition("command: ")[2]])
-def test_list_of_owners(tmp_path, command):
+def test_long_owner_list_is_read_completely(tmp_path, command):
     """PowerShell prints only four items of a list by default."""
     (resource,) = transcript(tmp_path, command).resources
 
     assert resource.possible_owners == NODES
 
 
-def test_events(tmp_path):
+def test_event_output_gives_resource_and_full_key(tmp_path):
     """The resource and the whole key are shown."""
     commands = advised("Get-WinEvent")
     assert commands
@@ -94,7 +94,7 @@ def test_events(tmp_path):
 
 
 @pytest.mark.parametrize("separator", [" :", ":"])
-def test_no_events(tmp_path, separator):
+def test_no_events_error_is_accepted(tmp_path, separator):
     """On a healthy cluster Get-WinEvent prints an error, in PowerShell 5.1 and 7."""
     text = (
         "PS C:\\> Get-WinEvent -FilterHashtable @{LogName='System'; Id=1024,1121}\n"
@@ -108,7 +108,7 @@ def test_no_events(tmp_path, separator):
     assert (status, unreadable) == (0, [])
 
 
-def test_no_events_in_another_language(tmp_path):
+def test_localized_no_events_error_is_accepted(tmp_path):
     """The identifier of the error is not localised."""
     text = (
         "Get-WinEvent : Es wurden keine Ereignisse gefunden.\n"
@@ -118,7 +118,7 @@ def test_no_events_in_another_language(tmp_path):
     assert review(DESIGN, saved(tmp_path, text))[0] == 0
 
 
-def test_export_of_the_database():
+def test_database_export_gives_every_list():
     """The export of the key that the advice names has every list."""
     facts = read_facts(EVIDENCE.parent / "exports" / "sql-key-management" / "cluster.reg")
 

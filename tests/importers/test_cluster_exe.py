@@ -39,13 +39,13 @@ def of_sql(*keys: str, containers: tuple[str, ...] = ()) -> ResourceFacts:
         r'"C:\Program Files\x\cluster.exe" res "SQL Server" /addcheck:"Software\A" && echo done',
     ],
 )
-def test_ways_of_writing(command: str) -> None:
+def test_documented_syntax_variants_are_read(command: str) -> None:
     """Prompts, paths, short forms and quotes are those of the documented syntax."""
     assert read(command).resources == (of_sql(r"Software\A"),)
 
 
-def test_what_is_there_in_the_end() -> None:
-    """Commands are carried out in their order, whatever stands between them."""
+def test_commands_are_applied_in_order() -> None:
+    """Commands are applied in order, regardless of the text between them."""
     text = (
         f"echo Checkpoints\r\n{ADDED},Software\\B\r\nnet stop x\r\n"
         'cluster CLU1 res "sql server" /removecheck:"software\\a"\r\n'
@@ -87,7 +87,7 @@ def test_what_is_there_in_the_end() -> None:
         ),
     ],
 )
-def test_unclear_commands(command: str, reason: str) -> None:
+def test_ambiguous_commands_are_reported(command: str, reason: str) -> None:
     """A command that does not say by itself what it does is reported."""
     first = r'cluster C1 res "SQL Server" /addcheck:Software\A'
 
@@ -107,12 +107,12 @@ def test_unclear_commands(command: str, reason: str) -> None:
         "cluster res X /check\nPS C:\\>Get-ClusterNode",
     ],
 )
-def test_other_text(text: str) -> None:
+def test_other_commands_and_prose_are_not_recognized(text: str) -> None:
     """Other commands, and text about commands, are left to other readers."""
     assert not CLUSTER_EXE.recognises(FileContents("a.cmd", f"rem\n{text}".encode()))
 
 
-def test_only_a_listing() -> None:
+def test_listing_without_commands_is_rejected() -> None:
     """A saved listing alone is refused, with another way to the same facts."""
     with pytest.raises(UnusableInput) as refused:
         read("C:\\>cluster res /checkpoints\n\nListing\n")
@@ -124,8 +124,8 @@ def test_only_a_listing() -> None:
     )
 
 
-def test_listing_in_the_same_console() -> None:
-    """A console that lists the resources and adds a checkpoint says both."""
+def test_listing_and_edit_in_one_transcript_are_both_read() -> None:
+    """A transcript that lists resources and adds a checkpoint gives both facts."""
     table = (
         "Resource             Group                Node            Status\n"
         "-------------------- -------------------- --------------- ------\n"
@@ -140,7 +140,7 @@ def test_listing_in_the_same_console() -> None:
     )
 
 
-def test_quotes_of_a_word_processor() -> None:
+def test_typographic_quotes_are_accepted() -> None:
     """Typographic quotes around a name are quotes."""
     command = ADDED.replace('res "', "res \u201c").replace('r" /', "r\u201d /")
 

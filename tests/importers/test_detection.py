@@ -32,7 +32,7 @@ def refused(path: Path, text: str) -> str:
     ],
 )
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
-def test_cluster(tmp_path: Path, text: str, encoding: str) -> None:
+def test_cluster_file_is_detected(tmp_path: Path, text: str, encoding: str) -> None:
     """A cluster is recognised in each accepted encoding, in JSON and YAML."""
     path = tmp_path / "export.dat"
     path.write_bytes(text.encode(encoding))
@@ -40,7 +40,7 @@ def test_cluster(tmp_path: Path, text: str, encoding: str) -> None:
     assert read_facts(path).nodes == ("N1",)
 
 
-def test_published_output() -> None:
+def test_microsoft_example_is_detected() -> None:
     """Microsoft's own example is recognised."""
     assert {one.name.lower() for one in read_facts(PUBLISHED).resources} == {"cluster name"}
 
@@ -55,7 +55,7 @@ def test_published_output() -> None:
         "exports/sql-key-management/cluster.reg",
     ],
 )
-def test_contents_in_memory(name: str) -> None:
+def test_in_memory_contents_give_same_facts_as_file(name: str) -> None:
     """Contents that are in memory say the same as the file that they come from."""
     path = DATA / name
 
@@ -63,7 +63,7 @@ def test_contents_in_memory(name: str) -> None:
 
 
 @pytest.mark.parametrize("text", [HEADER, f'{HEADER}\n{{"call": "NodeCrash", "node": "N1"}}\n'])
-def test_trace(tmp_path: Path, text: str) -> None:
+def test_trace_is_rejected_with_the_command_to_use(tmp_path: Path, text: str) -> None:
     """A trace has nothing to review; the message names the command that reads it."""
     path = tmp_path / "a"
 
@@ -74,14 +74,14 @@ def test_trace(tmp_path: Path, text: str) -> None:
 
 
 @pytest.mark.parametrize("text", ['{"nodes": ["N1"]}', "just some text", "Hello: this: is\n\tnot"])
-def test_no_format(tmp_path: Path, text: str) -> None:
+def test_unknown_format_error_lists_supported_formats(tmp_path: Path, text: str) -> None:
     """What no reader recognises is refused with the formats that can be read."""
     assert refused(tmp_path / "a", text) == (
         f": got unrecognized file format; allowed: {format_names()}; {NEXT}"
     )
 
 
-def test_another_format_of_ours(tmp_path: Path) -> None:
+def test_other_clusckpt_format_is_rejected(tmp_path: Path) -> None:
     """Another format of the project is refused where it is named."""
     assert refused(tmp_path / "a", '{\n"format": "clusckpt-vectors/1"}') == (
         ':2: got unexpected format "clusckpt-vectors/1" at format; allowed: "clusckpt-cluster/1"; '
@@ -89,13 +89,13 @@ def test_another_format_of_ours(tmp_path: Path) -> None:
     )
 
 
-def test_empty(tmp_path: Path) -> None:
+def test_empty_file_is_rejected(tmp_path: Path) -> None:
     """An empty file is refused as such."""
     assert refused(tmp_path / "a", " \n").startswith(": got empty file; allowed: ")
 
 
-def test_cluster_without_its_format(tmp_path: Path) -> None:
-    """Whoever writes a design by hand and forgets the first line is told just that."""
+def test_missing_format_field_is_reported(tmp_path: Path) -> None:
+    """A design without its format line gets an error about that line."""
     text = (
         "nodes: [N1]\ngroups: [{name: G}]\nresources: [{name: R, group: G, possible_owners: [N1]}]"
     )

@@ -23,7 +23,7 @@ def test_failed_restore_is_reported(number):
 
 
 @pytest.mark.parametrize("number", ["12", "25"])
-def test_one_checkpoint_and_the_rest_unknown(number):
+def test_partial_evidence_gives_an_incomplete_list(number):
     """A command or a partial query gives one checkpoint, and no complete list."""
     status, report, unreadable = review(numbered(number))
     (resource,) = read_facts(numbered(number)).resources
@@ -40,7 +40,7 @@ def test_command_after_the_list_creates_a_collision():
     assert (status, unreadable) == (1, [])
 
 
-def test_unknown_subtree_of_the_database():
+def test_unknown_database_subtree_is_reported():
     """The subtree is named and not parsed, and the advice is not to export the database again."""
     status, report, unreadable = review(numbered("27"))
 
@@ -51,7 +51,7 @@ def test_unknown_subtree_of_the_database():
     assert not any(entry.registry_checkpoints for entry in read_facts(numbered("27")).resources)
 
 
-def test_table_without_the_columns_of_crypto_checkpoints():
+def test_advice_names_missing_crypto_columns():
     """The advised command names the columns that the table lacks."""
     status, report, _ = review(numbered("28"))
 
@@ -66,7 +66,7 @@ def test_table_without_the_columns_of_crypto_checkpoints():
         ("42", ".yaml:4: invalid JSON or YAML (tab in the indentation)"),
     ],
 )
-def test_refusal_names_the_cause(number, cause):
+def test_error_names_the_cause(number, cause):
     """A missing column and a tab are named, with their line."""
     done = run("review", numbered(number))
 

@@ -51,8 +51,8 @@ def keys(text: str) -> set[tuple[str, str]]:
     ],
     ids=["nothing", "fence", "fence and prose"],
 )
-def test_every_format(text: str, around: str) -> None:
-    """Each format is read out of a fence, out of a mail, and out of a mail in another mail."""
+def test_every_format_is_read_from_fences_and_email_quotes(text: str, around: str) -> None:
+    """Each format is read from a code fence, an email quote and a nested quote."""
     pasted = around.format(text)
 
     for one in (pasted, quoted(pasted), quoted(f"Anna wrote:\n{quoted(pasted)}")):
@@ -68,7 +68,7 @@ def test_lines_keep_their_numbers() -> None:
     ]
 
 
-def test_tables_beside_a_fence() -> None:
+def test_tables_outside_or_in_several_fences_are_read() -> None:
     """Nothing is left out if there are tables outside the fence, or in several."""
     other = TABLE.replace("R  ", "T  ")
 
@@ -76,39 +76,39 @@ def test_tables_beside_a_fence() -> None:
     assert len(keys(f"```\n{TABLE}```\nand\n```\n{other}```")) == 3
 
 
-def test_commands_beside_a_quote() -> None:
+def test_quote_like_script_line_hides_no_commands() -> None:
     """A line of a script that only begins like a quote hides nothing."""
     assert keys('cluster res R /addcheck:"SOFTWARE\\A"\n> log.txt echo done\n') == {
         ("R", r"SOFTWARE\A")
     }
 
 
-def test_a_command_that_goes_on() -> None:
-    """The marks that a console writes where a command goes on are no quotes of a mail."""
+def test_continuation_prompt_is_not_an_email_quote() -> None:
+    """The console's continuation prompt is not treated as an email quote marker."""
     console = "PS C:\\> Get-ClusterGroup |\n>> Get-ClusterOwnerNode\n"
 
     assert strip_markup(console) == console
     assert strip_markup(quoted(console)) == console
 
 
-def test_marks_with_a_margin() -> None:
+def test_indented_quote_markers_are_removed() -> None:
     """The mark of a quote may be indented, on some lines or on all."""
     assert strip_markup("> a\n > b\n  >c\n") == "a\nb\nc\n"
 
 
-def test_a_long_line_that_a_mail_broke() -> None:
-    """What a mail program wrapped without a mark is no answer, which stands between gaps."""
+def test_wrapped_quote_line_is_kept_and_reply_is_dropped() -> None:
+    """An unmarked line inside a quote is kept; a reply between blank lines is dropped."""
     assert strip_markup("> a\nb\n> c\n\nNo.\n\n> d\n") == "a\nb\nc\n\n\n\nd\n"
 
 
-def test_characters_that_look_like_others() -> None:
-    """Blanks of every kind are blanks, and what takes no room is not there."""
+def test_unicode_spaces_are_normalized() -> None:
+    """Unicode spaces become ASCII spaces, and zero-width characters are removed."""
     assert normalize_text("SQL\u00a0Server\u202f(A)\u200b\ufeff") == "SQL Server (A)"
     assert normalize_text("Größe") == "Größe"
 
 
 @pytest.mark.parametrize("text", [TABLE, CSV, JSON], ids=["table", "CSV", "JSON"])
-def test_blanks_in_exports(text: str) -> None:
+def test_no_break_space_in_export_is_read_as_space(text: str) -> None:
     """A no-break space in an export is a blank."""
     assert keys(text.replace("A B", "A\u00a0B", 1)) == keys(text)
 
@@ -122,8 +122,8 @@ def own(text: str) -> Facts:
     ("written", "line"),
     [("- key: SOFTWARE\\A\u00a0B", 8), ('[{key: "SOFTWARE\\\\A\\u00a0B"}]', 11)],
 )
-def test_blanks_in_a_cluster(written: str, line: int) -> None:
-    """In our own format the key is taken for the one that is meant, and that is said."""
+def test_no_break_space_in_design_is_normalized_and_reported(written: str, line: int) -> None:
+    """The key is read with a plain space, and the assumption is reported."""
     plainly = written.replace("\u00a0", " ").replace("\\u00a0", " ")
     facts = own(OWN.replace(plainly, written))
 
@@ -134,7 +134,7 @@ def test_blanks_in_a_cluster(written: str, line: int) -> None:
     )
 
 
-def test_keys_that_only_differ_in_a_blank() -> None:
+def test_keys_differing_only_in_space_type_are_merged() -> None:
     """A resource with both spellings of a key has it once; such a file is not refused."""
     both = OWN.replace(
         "  - key: SOFTWARE\\A B\n", "  - key: SOFTWARE\\A B\n  - key: SOFTWARE\\A\u00a0B\n"
@@ -144,6 +144,6 @@ def test_keys_that_only_differ_in_a_blank() -> None:
     assert own(both).resources == own(OWN).resources
 
 
-def test_old_line_ends() -> None:
+def test_legacy_line_endings_are_accepted() -> None:
     """Lines may end as they did on old systems."""
     assert keys(CSV.replace("\n", "\r")) == keys(CSV)

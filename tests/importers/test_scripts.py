@@ -40,7 +40,7 @@ def status_of(folder, script):
         ("edit-before-first-start.ps1", 0, "edits a checkpointed key before it starts"),
     ],
 )
-def test_sample(name, status, message):
+def test_sample_script_is_read_completely(name, status, message):
     """Each sample is read completely."""
     actual, text, unreadable = review(BIRCH, DESIGNS / name)
 
@@ -112,7 +112,7 @@ def test_addition_is_read(tmp_path, script):
         "To uninstall, don't forget:\n%s",
     ],
 )
-def test_removal_that_may_be_skipped(tmp_path, add, remove, form):
+def test_conditional_removal_hides_no_collision(tmp_path, add, remove, form):
     """A removal that does not always run hides no collision."""
     assert status_of(tmp_path, f"{add}\n{form % remove}") == 1
 
@@ -139,7 +139,7 @@ def test_removal_that_may_be_skipped(tmp_path, add, remove, form):
         f"PS C:\\> {ADD}\n<#\n{REMOVE}\n#>",
     ],
 )
-def test_other_removal_that_may_be_skipped(tmp_path, script):
+def test_conditional_removal_in_other_forms_hides_no_collision(tmp_path, script):
     """The same holds for options, guides, batch files and scripts pasted into a transcript."""
     assert status_of(tmp_path, script) == 1
 
@@ -156,7 +156,7 @@ def test_other_removal_that_may_be_skipped(tmp_path, script):
         "Add-ClusterGenericServiceRole -ServiceName $service -StaticAddress 10.0.0.1",
     ],
 )
-def test_script_without_collision(tmp_path, script):
+def test_script_without_collision_passes(tmp_path, script):
     """Comments, messages and certain removals do not block a clean verdict."""
     assert status_of(tmp_path, script) == 0
 
@@ -202,7 +202,7 @@ def test_script_without_collision(tmp_path, script):
         f"{ADD_KEY} {'(' * 400}$key{')' * 400}",
     ],
 )
-def test_unresolved_script(tmp_path, script):
+def test_unresolved_script_is_reported_as_unknown(tmp_path, script):
     """What the text does not determine is reported as not known."""
     assert status_of(tmp_path, script) == 3
 
@@ -219,7 +219,7 @@ def test_unresolved_script(tmp_path, script):
         r"-CheckpointKey:'SOFTWARE\A','SOFTWARE\B'",
     ],
 )
-def test_role_cmdlet(tmp_path, cmdlet, prompt, keys):
+def test_checkpoint_key_parameter_adds_keys_to_new_role(tmp_path, cmdlet, prompt, keys):
     """Each key of -CheckpointKey belongs to the new role, whose list stays incomplete."""
     facts = read_facts(saved(tmp_path, f"{prompt}Add-ClusterGeneric{cmdlet} -Name R {keys}\n"))
 
@@ -228,7 +228,7 @@ def test_role_cmdlet(tmp_path, cmdlet, prompt, keys):
     assert (resource.name, resource.whole, facts.unread) == ("R", frozenset(), ())
 
 
-def test_oversized_script(tmp_path):
+def test_oversized_script_hides_no_collision(tmp_path):
     """A file that is too large for the parser still hides no collision."""
     padding = "x" * MAX_SCRIPT_BYTES
 
@@ -256,7 +256,7 @@ READD = r"Add-ClusterCheckpoint Ledger -Reg SOFTWARE\Birch\Ledger"
         ([r"reg query HKLM\SOFTWARE\Birch\Ledger", START], False),
     ],
 )
-def test_edit_before_start(tmp_path, lines, warns, hidden):
+def test_edit_overwritten_by_start_gets_a_warning(tmp_path, lines, warns, hidden):
     """Only an edit that the start overwrites gets the warning, also with pseudonyms."""
     options = ["--stand-ins", tmp_path / "names.json"] if hidden else []
     script = saved(tmp_path, "\n".join(lines))

@@ -32,8 +32,8 @@ def named(control: Control) -> str:
     "CKPT-NOT-PASSED-TO-DLL",
 )
 @pytest.mark.parametrize("control", CODE_CONTROLS, ids=named)
-def test_wrong_answer_of_a_code_is_accused(control: Control) -> None:
-    """A wrong answer or effect of a control code breaks exactly the rule it should."""
+def test_wrong_control_code_result_is_reported(control: Control) -> None:
+    """A wrong result or effect of a control code violates exactly the expected rule."""
     assert control.accused(doctored=True) == [control.rule]
 
 
@@ -45,8 +45,8 @@ def test_wrong_answer_of_a_code_is_accused(control: Control) -> None:
     "CKPT-FAILOVER",
 )
 @pytest.mark.parametrize("control", GROUP_CONTROLS, ids=named)
-def test_wrong_turn_of_a_group_is_accused(control: Control) -> None:
-    """A wrong answer, order or owner breaks exactly the rule it should."""
+def test_wrong_group_transition_is_reported(control: Control) -> None:
+    """A wrong status, order or owner violates exactly the expected rule."""
     assert control.accused(doctored=True) == [control.rule]
 
 
@@ -57,19 +57,19 @@ def test_wrong_turn_of_a_group_is_accused(control: Control) -> None:
     "CKPT-FAILOVER",
 )
 @pytest.mark.parametrize("control", SERVICE_CONTROLS, ids=named)
-def test_wrong_conduct_of_the_service_is_accused(control: Control) -> None:
+def test_wrong_service_behaviour_is_reported(control: Control) -> None:
     """A wrong container, event log or quorum breaks exactly the rule it should."""
     assert control.accused(doctored=True) == [control.rule]
 
 
 @pytest.mark.parametrize("control", CONTROLS, ids=named)
-def test_step_of_the_model_is_not_accused(control: Control) -> None:
-    """The same step as the model takes it breaks nothing."""
+def test_correct_model_step_has_no_violation(control: Control) -> None:
+    """The same step, as executed by the model, violates no rule."""
     assert control.accused(doctored=False) == []
 
 
-def test_every_monitor_has_a_control_for_each_rule() -> None:
-    """Each monitor can accuse of each rule that it is marked with, and of no other."""
+def test_every_monitor_rule_has_a_negative_control() -> None:
+    """Each monitor can report every rule that it declares, and no other."""
     controlled = {
         (f"{one.judge.__module__}.{one.judge.__qualname__}", one.rule) for one in CONTROLS
     }

@@ -71,7 +71,7 @@ def stays_without_checkpoints(
     return outcomes
 
 
-def test_program_is_shortened() -> None:
+def test_program_shrinks_to_the_required_events() -> None:
     """Of seven events three are needed; a node does not join that did not stop."""
     run, violation = shrink_run(begun(), happened(*LONG))
 
@@ -79,8 +79,8 @@ def test_program_is_shortened() -> None:
     assert tuple(one.event for one in run.program) == NEEDED
 
 
-def test_shortened_program_breaks_the_same_rule() -> None:
-    """A shorter part that breaks another rule is not taken for the program."""
+def test_shrunk_program_violates_the_same_rule() -> None:
+    """Shrinking rejects a shorter program that violates a different rule."""
     stuck = replace(begun(), behaviour=stays_without_checkpoints)
     other, same = first_violation(stuck, happened(MOVE)), shrink_run(stuck, happened(*MOVED))
 
@@ -98,15 +98,15 @@ def test_program_ends_with_its_first_violation() -> None:
     assert found[0].program[-1].event == AGAIN
 
 
-def test_program_that_breaks_nothing_is_refused() -> None:
-    """There is nothing to shorten where no rule is broken, and the message says so."""
+def test_shrinking_a_passing_program_is_rejected() -> None:
+    """A program that violates no rule cannot be shrunk, and the error says so."""
     with pytest.raises(ValueError, match="violates no rule") as refused:
         shrink_run(start_run(MSCS_PAGE_RULES, cluster()), happened(*LONG))
 
     assert str(refused.value) == ("cannot shrink a program that violates no rule")
 
 
-def test_broken_rule_is_told_with_its_program() -> None:
+def test_violation_message_includes_the_program() -> None:
     """The message has the rule, got, allowed and because, and the program as a list."""
     run, violation = shrink_run(begun(), happened(*LONG))
 

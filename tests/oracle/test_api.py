@@ -162,8 +162,10 @@ def header(**changed: object) -> Header:
         (lambda: rulebook(None), "rulebook: got invalid value null", a_reading("windows-observed")),
     ],
 )
-def test_wrong_arguments(call: Callable[[], object], came: str, allowed: str) -> None:
-    """Each is refused with a complete message, whatever a type checker would have said."""
+def test_invalid_arguments_raise_unusable_input(
+    call: Callable[[], object], came: str, allowed: str
+) -> None:
+    """The message has the invalid value and what is allowed."""
     with pytest.raises(UnusableInput) as refused:
         call()
 
@@ -171,14 +173,14 @@ def test_wrong_arguments(call: Callable[[], object], came: str, allowed: str) ->
 
 
 @pytest.mark.parametrize("released", [KeyError, ValueError])
-def test_what_was_raised_before_is_raised(released: type[Exception]) -> None:
-    """Who catches what the first release raised for an unknown node or a bad value still does."""
+def test_unknown_node_error_is_a_key_error_and_a_value_error(released: type[Exception]) -> None:
+    """Code that catches the exception types of the first release still works."""
     with pytest.raises(released, match="unknown node"):
         step(STATE, NodeCrash("N3"))
 
 
-def test_a_reading_is_shown_in_brief() -> None:
-    """A reading in place of its rulebook or its name is answered with what to write."""
+def test_misplaced_reading_is_abbreviated_in_the_error() -> None:
+    """A reading was passed where its rulebook or its name is expected."""
     with pytest.raises(UnusableInput) as no_rules:
         step(STATE, CHANGE, KB174070)
     with pytest.raises(UnknownReading) as no_name:
@@ -191,8 +193,8 @@ def test_a_reading_is_shown_in_brief() -> None:
     assert str(no_name.value).startswith("unknown reading 'Reading(name=")
 
 
-def test_a_call_may_name_what_there_is_not() -> None:
-    """A resource that nobody has is no mistake of the program: the call answers so."""
+def test_call_on_an_unknown_resource_returns_not_found() -> None:
+    """It is a valid call with an error status, not an invalid argument."""
     (outcome,) = step(STATE, OnlineClusterResource("Web"))
     line = TraceLine(2, OnlineClusterResource("Web"), "ERROR_RESOURCE_NOT_FOUND")
     created = TraceLine(
@@ -210,8 +212,8 @@ def test_a_key_may_begin_with_its_hive() -> None:
     assert outcomes[0] == outcomes[1]
 
 
-def test_files_are_read(tmp_path: Path) -> None:
-    """What a trace and a cluster file say goes straight into the functions."""
+def test_loaded_trace_and_cluster_work_with_the_api(tmp_path: Path) -> None:
+    """The loaded values need no conversion."""
     trace, cluster = tmp_path / "trace.jsonl", tmp_path / "cluster.json"
     begin = '{"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resources": []}'
     cluster.write_text(begin, encoding="utf-8")
@@ -224,8 +226,8 @@ def test_files_are_read(tmp_path: Path) -> None:
     assert replay(read.header, read.lines, KB).explained == 1
 
 
-def test_the_module_shows_its_public_names() -> None:
-    """Before any is imported, `dir` has them all and nothing else, and a slip is answered."""
+def test_dir_lists_exactly_the_public_names() -> None:
+    """This holds before any lazy import, and a misspelled name gets a suggestion."""
     program = "import clusckpt; print(*dir(clusckpt)); clusckpt.stepp"
     command = [sys.executable, "-c", program]
     ended = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)  # noqa: S603 - our own

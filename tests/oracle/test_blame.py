@@ -52,10 +52,10 @@ OTHER_COPY = Observation(stored={"R": {KEY: {KEY: {"v": 7}}}})
         ((), RegSetValueEx("N1", KEY, "v", 7), OTHER_COPY, RuleID.OFFLINE_OVERWRITTEN),
     ],
 )
-def test_the_rule_that_is_named(
+def test_wrong_observation_is_blamed_on_the_expected_rule(
     before: tuple[AnyEvent, ...], event: AnyEvent, observed: Observation, rule: RuleID
 ) -> None:
-    """A state or a copy is not as it should be after the last event."""
+    """A state or a stored copy is wrong after the last event."""
     lines = [TraceLine(at, one) for at, one in enumerate(before, start=2)]
     report = replay(HEADER, [*lines, TraceLine(9, event, observed=observed)], MSCS_PAGE_RULES)
 

@@ -45,7 +45,7 @@ def output(*keys: str, ending: Ending = Ending.DOUBLE) -> str:
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
 @pytest.mark.parametrize("order", [KEYS, KEYS[::-1]])
-def test_a_right_list(order: tuple[str, ...]) -> None:
+def test_correct_list_conforms_in_any_order(order: tuple[str, ...]) -> None:
     """The list in any order, with its size, conforms."""
     seen = Observation(output=output(*order), bytes_returned=SIZE)
 
@@ -69,8 +69,8 @@ def test_a_right_list(order: tuple[str, ...]) -> None:
         ),
     ],
 )
-def test_a_wrong_form(seen: Observation, got: str, allowed: str) -> None:
-    """A wrong size or ending breaks the contract of the list code."""
+def test_wrong_size_or_terminator_violates(seen: Observation, got: str, allowed: str) -> None:
+    """The violated rule is the contract of the list control code."""
     violation = judged(0, seen).violation
 
     assert violation is not None
@@ -78,7 +78,7 @@ def test_a_wrong_form(seen: Observation, got: str, allowed: str) -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
-def test_a_root_that_is_not_listed() -> None:
+def test_missing_root_violates_the_add_contract() -> None:
     """A list without a root that was added breaks the contract of the code that added it."""
     violation = judged(0, Observation(output=output(KEYS[0]))).violation
 
@@ -89,7 +89,7 @@ def test_a_root_that_is_not_listed() -> None:
 
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
-def test_the_order_of_the_adds() -> None:
+def test_wrong_order_violates_if_the_reading_requires_order() -> None:
     """Under the reading that lists in order, another order breaks the contract (A15)."""
     choices = {AmbiguityID.A15: "order-of-add"}
     violation = judged(0, Observation(output=output(*KEYS[::-1])), choices=choices).violation
@@ -105,7 +105,7 @@ def test_the_order_of_the_adds() -> None:
     ("returned", "told", "right"),
     [(234, SIZE, True), (234, 8, False), (0, SIZE, False), (0, 8, False)],
 )
-def test_a_buffer_that_is_too_small(returned: int, told: int, right: bool) -> None:  # noqa: FBT001
+def test_small_buffer_must_return_the_required_size(returned: int, told: int, right: bool) -> None:  # noqa: FBT001
     """A buffer of eight bytes is answered with the required size, and with nothing else."""
     event = ClusterResourceControl("A", GET, output_size=8)
     report = judged(returned, Observation(bytes_returned=told), event)
@@ -114,8 +114,8 @@ def test_a_buffer_that_is_too_small(returned: int, told: int, right: bool) -> No
 
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
-def test_a_buffer_of_unknown_size() -> None:
-    """A trace without the size of the buffer is not accused of either answer."""
+def test_unknown_buffer_size_allows_success_and_more_data() -> None:
+    """Neither status violates if the trace omits the buffer size."""
     event = ClusterResourceControl("A", GET)
 
     assert judged(234, Observation(bytes_returned=SIZE), event).violation is None
@@ -124,7 +124,7 @@ def test_a_buffer_of_unknown_size() -> None:
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
 @pytest.mark.parametrize("size", [0, 2, 4])
-def test_an_empty_list(size: int) -> None:
+def test_allowed_empty_list_encodings_depend_on_the_reading(size: int) -> None:
     """Every form of an empty list conforms; under one reading only its own does (A16)."""
     seen = Observation(output=bytes(size).hex(), bytes_returned=size)
     one_form = {AmbiguityID.A16: "one-terminator"}
@@ -134,8 +134,8 @@ def test_an_empty_list(size: int) -> None:
 
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
-def test_size_and_bytes_belong_together() -> None:
-    """The size that is told is that of the bytes, also where several would be allowed."""
+def test_byte_count_must_match_the_output_length() -> None:
+    """This holds even if several lengths are allowed."""
     violation = judged(0, Observation(output="0000", bytes_returned=4), keys=()).violation
 
     assert violation is not None
@@ -154,7 +154,7 @@ def test_nothing_is_written_without_a_buffer() -> None:
     assert violation.allowed == ("output buffer for A: none: lpOutBuffer is NULL",)
 
 
-def test_calls_that_fail_are_not_judged_by_their_buffer() -> None:
+def test_buffer_of_a_failed_call_is_ignored() -> None:
     """What a call that fails leaves in the buffer and in lpcbBytesReturned is unreliable."""
     event = ClusterResourceControl("A", GET, output_size=8, output_null=True)
 

@@ -72,7 +72,7 @@ def test_a_failed_restore_is_explained_by_an_open_key_and_an_online() -> None:
     ]
 
 
-def test_a_resource_that_is_online_was_offline_in_between() -> None:
+def test_later_failed_restore_implies_another_online() -> None:
     """A restore that fails later on is explained by another online, if there was no move."""
     report = _replayed(EVERY, (OnlineClusterResource("A"), None), NOT_SAVED, NOT_RESTORED)
 
@@ -84,7 +84,7 @@ def test_a_resource_that_is_online_was_offline_in_between() -> None:
     )
 
 
-def test_a_container_that_was_not_restored_was_locked() -> None:
+def test_failed_container_restore_is_explained_by_a_lock() -> None:
     """Event 1121 is explained by a container that the cluster service may not write."""
     seen = _logs(1121, BOX, "N2")
     report = _replayed(EVERY, (RestoreCheckpoint("A", BOX), seen))
@@ -124,7 +124,7 @@ def test_a_capture_is_explained_by_a_change() -> None:
     ("step", "needed"),
     [(NOT_RESTORED, "hindrances"), (NOT_SAVED, "registry"), (NOT_SAVED, "lifecycle")],
 )
-def test_a_log_that_has_the_cause_is_taken_at_its_word(
+def test_cause_is_not_inferred_if_the_log_would_show_it(
     step: tuple[AnyEvent, Observation], needed: Missing
 ) -> None:
     """The positive control: where the log would show the cause and does not, a rule is broken."""
@@ -134,7 +134,7 @@ def test_a_log_that_has_the_cause_is_taken_at_its_word(
 
 
 @pytest.mark.parametrize("about", ["Software\\Other", "\\\\", ""])
-def test_what_is_no_checkpoint_of_the_resource_has_no_cause(about: str) -> None:
+def test_entry_about_a_key_without_a_checkpoint_violates(about: str) -> None:
     """An entry about a key that the resource does not have is not explained."""
     report = _replayed(EVERY, (CaptureDelayPasses(), _logs(1024, about)))
 

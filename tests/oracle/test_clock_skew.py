@@ -40,7 +40,7 @@ def _replayed(skew: float | None, *moments: tuple[AnyEvent, float, str]) -> Repo
     return replay(header, lines, MSCS_PAGE_RULES)
 
 
-def test_lines_of_close_moments_may_be_the_other_way_round() -> None:
+def test_lines_within_the_skew_may_be_reordered() -> None:
     """A move that one node logs a second before a write may have come after it."""
     report = _replayed(2.0, (MOVE, 10.0, "N2"), (WRITE, 11.0, "N1"))
 
@@ -64,14 +64,14 @@ def test_lines_of_one_clock_are_in_order() -> None:
     assert report.kind is VerdictKind.VIOLATES
 
 
-def test_without_a_skew_the_file_is_in_order() -> None:
-    """Moments alone change nothing."""
+def test_file_order_applies_without_a_skew() -> None:
+    """Timestamps alone do not allow reordering."""
     assert _replayed(None, (MOVE, 10.0, "N2"), (WRITE, 11.0, "N1")).kind is VerdictKind.VIOLATES
     assert _replayed(None, (WRITE, 11.0, "N1"), (MOVE, 10.0, "N2")).kind is VerdictKind.CONFORMS
 
 
-def test_what_fits_in_no_order_is_a_violation() -> None:
-    """Orders are tried, not forgiven: a value that nobody wrote is wrong in each of them."""
+def test_trace_that_fits_no_order_violates() -> None:
+    """A value that was never written is wrong in every order."""
     other = RegSetValueEx("N1", KEY, "v", "third")
     report = _replayed(2.0, (MOVE, 10.0, "N2"), (other, 11.0, "N1"))
 
@@ -123,8 +123,8 @@ def test_a_long_window_is_searched_completely():
     assert _replayed(2.0, (MOVE, 10.0, "N2"), *writes, (wrong, 11.0, "N1")).violation.line == 3
 
 
-def test_a_line_without_a_moment_stands_where_it_stands() -> None:
-    """What has no clock is in order with everything."""
+def test_line_without_a_timestamp_is_not_reordered() -> None:
+    """It also separates the lines before it from the lines after it."""
     lines = [
         TraceLine(2, WRITE, 0, None, 10.0, "N1"),
         TraceLine(3, WRITE, 0),

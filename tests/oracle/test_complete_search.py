@@ -194,7 +194,7 @@ def test_a_value_that_nobody_wrote_violates_in_a_large_group():
 
 
 @pytest.mark.parametrize("reading", READINGS)
-def test_a_step_that_a_reading_never_takes_is_enabled_in_no_reachable_state(reading):
+def test_step_excluded_by_a_reading_is_never_enabled(reading):
     """The argument that makes such a line a violation is compared with the model."""
     rules = rulebook(READINGS[reading])
     steps = (events.CaptureCheckpoint("R", KEY), events.RestoreCheckpoint("R", KEY))

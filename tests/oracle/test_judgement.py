@@ -16,15 +16,17 @@ from clusckpt_spec.readings import LIVE_PAIR, MS_CMRP, MSCS_PAGE, READINGS, WIND
         ("rc11-login-mode-flips", JudgementKind.VIOLATES),
     ],
 )
-def test_kinds(name: str, kind: JudgementKind) -> None:
-    """All, some or none of the readings about Windows explain a trace."""
+def test_verdict_depends_on_how_many_readings_allow_the_trace(
+    name: str, kind: JudgementKind
+) -> None:
+    """All, some or none of the Windows readings allow the trace."""
     trace = bundled_trace(name)
 
     assert judge(trace.header, trace.lines, tuple(READINGS.values())).kind is kind
 
 
-def test_lines_are_read_once_and_no_further_than_needed() -> None:
-    """A trace that every reading has left is not read to its end, if it is not to go on."""
+def test_judge_stops_once_every_reading_rejects_the_trace() -> None:
+    """With `goes_on=False`, the remaining lines are not consumed."""
     trace = bundled_trace("rc11-login-mode-flips")
     lines = iter((*trace.lines, *trace.lines))
     judge(trace.header, lines, WINDOWS_READINGS, goes_on=False)
@@ -32,8 +34,8 @@ def test_lines_are_read_once_and_no_further_than_needed() -> None:
     assert len(list(lines)) == len(trace.lines)
 
 
-def test_undecided_is_no_violation(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Where no reading explains a trace and for some it is open, the judgement is open."""
+def test_undecided_reading_gives_an_undecided_judgement(monkeypatch: pytest.MonkeyPatch) -> None:
+    """No reading allows the trace, but it is not reported as a violation."""
     monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 0)
     trace = bundled_trace("rc01-service-root-key")
     judgement = judge(trace.header, trace.lines, [LIVE_PAIR], [LIVE_PAIR])
@@ -51,8 +53,8 @@ def test_only_the_deciding_readings_make_the_verdict() -> None:
     assert judgement.consistent == (LIVE_PAIR.name,)
 
 
-def test_the_telling_report_explains_most() -> None:
-    """Of several violations the one that comes last is told."""
+def test_deciding_report_has_the_latest_violation() -> None:
+    """The reading that accepts the most lines is reported."""
     early = Report(MS_CMRP.name, VerdictKind.VIOLATES, 1)
     late = Report(WINDOWS_OBSERVED.name, VerdictKind.VIOLATES, 5)
     judgement = Judgement({early.reading: early, late.reading: late}, (early.reading, late.reading))

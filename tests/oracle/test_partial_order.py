@@ -72,8 +72,8 @@ def test_an_unwritten_value_violates_past_the_state_limit(monkeypatch, states) -
     assert _moved(states).kind is VerdictKind.VIOLATES
 
 
-def test_what_is_online_waits_for_nothing_more() -> None:
-    """B came online before A failed: that A comes back is no condition for C, which needs B."""
+def test_online_resource_does_not_wait_for_its_dependency() -> None:
+    """B came online before A failed, so C, which depends on B, does not wait for A."""
     resources = (Resource("A", "G"), Resource("B", "G", dependencies=("A",)))
     cluster = Cluster(
         CLUSTER_FORMAT,
@@ -112,10 +112,10 @@ EVENTS: st.SearchStrategy[AnyEvent] = st.one_of(
     names=st.sets(st.sampled_from(NAMES[:3]), min_size=2),
     are_tied=st.booleans(),
 )
-def test_no_state_that_fits_is_lost(
+def test_reduction_keeps_every_matching_state(
     happened: list[AnyEvent], reading: Reading, names: set[str], *, are_tied: bool
 ) -> None:
-    """Of the states in which some resources are online, all are found, under every reading."""
+    """The reduced and the full closure agree on matching states, under every reading."""
     rules, online = rulebook(reading), frozenset(map(fold, names))
     start = _header(NAMES[:3], are_tied=are_tied)
     found = [Candidate(initial_state(start), NO_PROVENANCE)]

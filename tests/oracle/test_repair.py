@@ -63,8 +63,8 @@ def test_every_violation_of_a_trace_is_reported() -> None:
     assert judgement.deciding_report.explained == 2
 
 
-def test_what_was_seen_is_taken_as_it_is() -> None:
-    """Data that came about against the rules are the data from then on."""
+def test_violating_data_becomes_the_current_state() -> None:
+    """Later lines are checked against the observed data."""
     wrong = (OnlineClusterResource("A"), 0, _sees("N1", "foreign"))
     same = _judged(wrong, (OfflineClusterResource("A"), 0, _sees("N1", "foreign")))
     other = _judged(wrong, (OfflineClusterResource("A"), 0, _sees("N1", "old")))
@@ -83,8 +83,8 @@ def test_a_wrong_status_is_one_violation() -> None:
     assert [line for line, _ in _broken(judgement)] == [2]
 
 
-def test_what_cannot_happen_has_happened() -> None:
-    """An online out of nowhere is reported, and the resource is online from then on."""
+def test_impossible_event_is_reported_and_then_applied() -> None:
+    """An unexpected Online is a violation, and the resource is online afterwards."""
     judgement = _judged(
         (DllOnline("A"), None, None),
         (OfflineClusterResource("A"), 0, Observation(states={"A": "Offline"})),
@@ -93,8 +93,8 @@ def test_what_cannot_happen_has_happened() -> None:
     assert _broken(judgement) == [(2, RuleID.RESTORE_BEFORE_ONLINE)]
 
 
-def test_states_owners_and_copies_are_taken_over() -> None:
-    """Whatever part was seen otherwise, the same observation is right the next time."""
+def test_repeated_wrong_observation_is_reported_once() -> None:
+    """The oracle adopts the observed states, owners, registry and stored copies."""
     seen = Observation(
         states={"A": "Online"},
         owners={"G": "N2"},

@@ -62,7 +62,7 @@ def _registry(node: str, text: str | None) -> Observation:
     return Observation(registry={node: {KEY: {"v": text}}})
 
 
-def test_unseen_steps_of_the_service_are_followed() -> None:
+def test_unlogged_service_steps_are_considered() -> None:
     """After a crash the service may have failed the group over and finished, or not yet."""
     for owner, state in (("N1", "Offline"), ("N2", "OnlinePending"), ("N2", "Online")):
         seen = Observation(states={"A": state}, owners={"GA": owner})
@@ -76,7 +76,7 @@ def test_unseen_steps_of_the_service_are_followed() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_online_without_the_restore() -> None:
+def test_online_without_a_restore_violates() -> None:
     """A resource that is online on a node whose tree was not restored breaks that rule."""
     seen = Observation(states={"A": "Online"}, registry={"N2": {KEY: None}})
     report = _checked(
@@ -92,7 +92,7 @@ def test_online_without_the_restore() -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_a_copy_that_was_not_taken() -> None:
+def test_stale_copy_violates_the_capture_rule() -> None:
     """A copy that is older than a change made while online breaks the rule about capture."""
     stale = Observation(stored={"A": {KEY: {KEY: {"v": "old"}}}})
     report = _checked(
@@ -109,7 +109,7 @@ def test_a_copy_that_was_not_taken() -> None:
 
 
 @pytest.mark.rule("CKPT-OFFLINE-OVERWRITTEN")
-def test_an_offline_change_that_reached_the_copy() -> None:
+def test_captured_offline_change_violates() -> None:
     """A copy that follows a change made while offline breaks the rule about offline changes."""
     followed = Observation(stored={"A": {KEY: {KEY: {"v": "new"}}}})
     report = _checked(_header(KEY), (RegSetValueEx("N1", KEY, "v", "new"), 0, followed))
@@ -119,7 +119,7 @@ def test_an_offline_change_that_reached_the_copy() -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
-def test_a_wrong_status() -> None:
+def test_successful_duplicate_add_violates() -> None:
     """A second add that succeeds breaks the contract of the control code."""
     report = _checked(_header(KEY), (ClusterResourceControl("A", ADD, KEY), 0, None))
 
@@ -152,7 +152,7 @@ def test_lists_are_compared_as_sets() -> None:
     assert kind(KEY.upper(), "Software\\Other") is VerdictKind.VIOLATES
 
 
-def test_what_cannot_happen() -> None:
+def test_dll_online_before_the_restore_violates() -> None:
     """The resource DLL's Online before the restore is an event that cannot happen."""
     report = _checked(
         _header(KEY), (OnlineClusterResource("A"), 997, None), (DllOnline("A"), None, None)
@@ -190,15 +190,15 @@ def test_steps_of_the_service_can_be_logged() -> None:
         (_registry("N1", None), "Software\\Acme on N1: v = no such value"),
     ],
 )
-def test_every_kind_of_observation_counts(seen: Observation, what: str) -> None:
-    """An observation of any kind that is not so is reported as what it is."""
+def test_wrong_observation_of_any_kind_is_reported(seen: Observation, what: str) -> None:
+    """The violation names the kind of observation."""
     report = _checked(_header(KEY), (OfflineClusterResource("A"), 0, seen))
 
     assert report.violation is not None
     assert report.violation.got == what
 
 
-def test_allowed_values_are_listed_by_number_and_not_all() -> None:
+def test_allowed_values_are_sorted_and_truncated() -> None:
     """Under a delayed reading many values are possible: the first are listed, the rest counted."""
     numbers = [*range(7, 12), 1, 2, 3, 4, 5]
     steps: list[tuple[AnyEvent, int | None, Observation | None]] = [
@@ -228,8 +228,8 @@ def test_too_many_states_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
     )
 
 
-def test_closing_keeps_each_state_once() -> None:
-    """The closure of a state that goes nowhere by itself is that state."""
+def test_closure_keeps_each_state_once() -> None:
+    """The closure of a state without automatic steps is that state."""
     state = initial_state(_header(KEY))
     only = [Candidate(state, NO_PROVENANCE)]
 

@@ -16,8 +16,8 @@ SEEN = Observation(states={"A": "Failed", "B": "Online", "C": "Failed"})
 
 
 @pytest.mark.parametrize("event", [OnlineClusterResource("A"), MoveClusterGroup("G")])
-def test_a_failure_follows(event: AnyEvent) -> None:
-    """Each resource that has failed fails after the event; what was seen was seen after that."""
+def test_failure_event_is_inserted_for_each_failed_resource(event: AnyEvent) -> None:
+    """The failures follow the event, and the observation moves to the last of them."""
     line = TraceLine(7, event, "ERROR_IO_PENDING", SEEN)
 
     lines = WithImpliedFailures([line])
@@ -40,6 +40,6 @@ def test_a_failure_follows(event: AnyEvent) -> None:
         TraceLine(2, RegDeleteTree("N1", "A"), observed=SEEN),
     ],
 )
-def test_other_lines_stay(line: TraceLine) -> None:
-    """Nothing is added where nothing failed, or where the answer says that all went well."""
+def test_lines_without_an_implied_failure_are_unchanged(line: TraceLine) -> None:
+    """Nothing is inserted if no resource failed or the call returned success."""
     assert list(WithImpliedFailures([line])) == [line]

@@ -24,8 +24,8 @@ CLUSTER = Cluster("clusckpt-cluster/1", ("N1",), (Group("G"),), (Resource("R", "
 HEADER = Header("clusckpt-trace/1", CLUSTER)
 
 
-def test_a_save_at_offline_is_tested_where_there_is_one() -> None:
-    """RC01 tests the save at offline under the reading that has it, and under the page does not."""
+def test_save_at_offline_is_covered_only_if_the_reading_has_it() -> None:
+    """RC01 tests the rule under kb174070, but not under mscs-page."""
     trace = bundled_trace("rc01-service-root-key")
     with_save, without = (rules_tested(trace, one) for one in (KB174070_RULES, MSCS_PAGE_RULES))
 
@@ -33,8 +33,8 @@ def test_a_save_at_offline_is_tested_where_there_is_one() -> None:
     assert {RuleID.CAPTURE_ONLINE, RuleID.OFFLINE_OVERWRITTEN} <= without
 
 
-def test_a_broken_rule_is_tested() -> None:
-    """The rule that a trace breaks counts, and what comes after does not."""
+def test_violated_rule_counts_as_tested() -> None:
+    """RC11 violates the restore rule under mscs-page."""
     tested = rules_tested(bundled_trace("rc11-login-mode-flips"), MSCS_PAGE_RULES)
 
     assert RuleID.RESTORE_BEFORE_ONLINE in tested
@@ -55,8 +55,8 @@ def test_a_broken_rule_is_tested() -> None:
         (TraceLine(2, BackupClusterDatabase("p"), 0), {RuleID.IN_BACKUP}),
     ],
 )
-def test_what_was_not_looked_at_tests_nothing(line: TraceLine, tested: set[RuleID]) -> None:
-    """An event alone tests no rule; what it answered and what was seen do."""
+def test_only_statuses_and_observations_test_rules(line: TraceLine, tested: set[RuleID]) -> None:
+    """An event alone tests no rule."""
     assert rules_tested(Trace(HEADER, (line,)), MSCS_PAGE_RULES) == tested
 
 
@@ -73,14 +73,14 @@ def _grounds(*steps: tuple[AnyEvent, Observation | None]) -> VerdictBasis | None
     return verdict_basis(header, lines, WINDOWS_OBSERVED_RULES)
 
 
-def test_what_the_service_wrote_and_nobody_read() -> None:
-    """A move without a look at the new node rests on nothing, and the place is named."""
+def test_unobserved_restore_is_listed_and_tests_no_rule() -> None:
+    """The result names the line, the key and the node."""
     found = _grounds((ONLINE, None), (WRITE, None), (MOVE, None))
 
     assert found == VerdictBasis((), (UnreadTree(4, KEY, "N2"),), 3)
 
 
-def test_what_was_read_later_was_looked_at() -> None:
+def test_observation_on_a_later_line_tests_the_restore() -> None:
     """A value that was read after a move, with the next line, shows that it was restored."""
     seen = Observation(registry={"N2": {KEY: {"v": 2}}})
     found = _grounds((ONLINE, None), (WRITE, None), (MOVE, None), (ONLINE, seen))
@@ -96,8 +96,8 @@ def test_what_was_read_later_was_looked_at() -> None:
         (FailClusterResource("R"), Observation(states={"R": "Failed"})),
     ],
 )
-def test_what_no_rule_decides_shows_nothing(event: AnyEvent, seen: Observation) -> None:
-    """What somebody has just written, what never changed, and a failure are no test of a rule."""
+def test_trivial_observations_test_no_rule(event: AnyEvent, seen: Observation) -> None:
+    """A value just written, an unchanged state and a failure depend on no rule."""
     start = [] if isinstance(event, RegSetValueEx) else [(ONLINE, None)]
     found = _grounds(*start, (event, seen))
 
@@ -105,8 +105,8 @@ def test_what_no_rule_decides_shows_nothing(event: AnyEvent, seen: Observation) 
     assert found.rules == ()
 
 
-def test_a_trace_that_cannot_be_followed_has_no_grounds(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Where too many states remain possible, nothing is said."""
+def test_verdict_basis_is_none_past_the_state_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Coverage is not reported if too many states are possible."""
     monkeypatch.setattr(line_module, "closure", _too_many)
     seen = Observation(registry={"N2": {KEY: {"v": 3}}})
 

@@ -40,8 +40,8 @@ def _lines(*steps: tuple[AnyEvent, Observation | None]) -> tuple[TraceLine, ...]
 ONLINE = [(OnlineClusterResource(name), None) for name in NAMES]
 
 
-def test_one_run_is_enough(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A trace that leaves more states possible than are followed conforms if a likely run fits."""
+def test_one_matching_run_shows_conformance_past_the_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A trace with too many states conforms if a sampled run matches it."""
     monkeypatch.setattr(candidates, "MAX_CANDIDATES", 10)
     monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 1)
     last = Observation(states=dict.fromkeys(NAMES, "Online"), owners={"G": "N2"})
@@ -51,8 +51,8 @@ def test_one_run_is_enough(monkeypatch: pytest.MonkeyPatch) -> None:
     assert judge(header, lines, [MSCS_PAGE], [MSCS_PAGE]).kind is JudgementKind.CONFORMS
 
 
-def test_a_violation_needs_every_state(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Where no likely run fits and not every state can be followed, it is open."""
+def test_trace_is_undecided_if_no_sampled_run_matches(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A sample of the states cannot show a violation."""
     monkeypatch.setattr(candidates, "MAX_CANDIDATES", 10)
     monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 1)
     last = Observation(states={"A": "Failed"})

@@ -36,8 +36,8 @@ def _judged(trace: Trace) -> JudgementKind:
     return with_open_choices(judgement, trace.header, trace.lines, WINDOWS_READINGS).kind
 
 
-def test_a_choice_that_no_reading_makes_is_unspecified() -> None:
-    """What a single other choice explains is told with that choice, and is no violation."""
+def test_trace_allowed_only_by_an_open_choice_is_unspecified() -> None:
+    """The result names the ambiguity and the choice."""
     assert judge(STRIPPED.header, STRIPPED.lines, WINDOWS_READINGS).kind is JudgementKind.VIOLATES
     assert _judged(STRIPPED) is JudgementKind.UNSPECIFIED
 
@@ -45,26 +45,26 @@ def test_a_choice_that_no_reading_makes_is_unspecified() -> None:
     assert (found.ambiguity, found.choice) == (AmbiguityID.A7, "stripped")
 
 
-def test_what_no_choice_explains_is_a_violation() -> None:
+def test_trace_that_no_choice_allows_violates() -> None:
     """The positive control: a trace that no choice explains violates a rule all the same."""
     assert _judged(IMPOSSIBLE) is JudgementKind.VIOLATES
 
 
-def test_what_a_reading_explains_is_not_asked() -> None:
-    """A trace that conforms is judged as before."""
+def test_conforming_trace_is_unaffected_by_open_choices() -> None:
+    """The verdict is still conforms."""
     assert _judged(_trace(TraceLine(2, OnlineClusterResource("A"), 0))) is JudgementKind.CONFORMS
 
 
-def test_only_so_much_is_tried(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Of a trace that is too long to be replayed for every choice it is said that some are left."""
+def test_search_past_the_line_limit_is_marked_incomplete(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A long trace is not replayed for every choice."""
     monkeypatch.setattr(underspecified, "MAX_SEARCH_LINES", 1)
     found = underspecified.open_choices(IMPOSSIBLE.header, IMPOSSIBLE.lines, WINDOWS_READINGS)
 
     assert found == underspecified.OpenChoices((), is_complete=False)
 
 
-def test_a_choice_that_was_not_asked_for_is_not_tried() -> None:
-    """Where no backslash leads a path, nobody asks what becomes of it."""
+def test_irrelevant_choice_is_not_tried() -> None:
+    """A7 is not consulted if no path has a leading backslash."""
     assert AmbiguityID.A7 in _asked(STRIPPED)
     assert AmbiguityID.A7 not in _asked(IMPOSSIBLE)
 
@@ -76,10 +76,10 @@ def _asked(trace: Trace) -> set[AmbiguityID]:
     }
 
 
-def test_what_is_read_last_is_not_explained_by_what_was_not_read(
+def test_violation_past_the_search_limit_still_violates(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """A rule that is broken further on than is read is no less broken."""
+    """A choice that allows only the searched prefix does not make the trace unspecified."""
     monkeypatch.setattr(underspecified, "MAX_SEARCH_LINES", 3)
     before = [TraceLine(at, OnlineClusterResource("A"), 0) for at in range(2, 6)]
     (broken,) = IMPOSSIBLE.lines
@@ -87,8 +87,8 @@ def test_what_is_read_last_is_not_explained_by_what_was_not_read(
     assert _judged(_trace(*before, broken)) is JudgementKind.VIOLATES
 
 
-def test_what_is_settled_is_not_open() -> None:
-    """A choice that somebody has seen made explains nothing if it is made otherwise."""
+def test_settled_ambiguity_is_not_an_open_choice() -> None:
+    """An ambiguity resolved by observation cannot make a trace unspecified."""
     lines, settled = STRIPPED.lines, {AmbiguityID.A7}
 
     assert underspecified.open_choices(HEADER, lines, [MSCS_PAGE]).found != ()

@@ -57,7 +57,7 @@ def test_a_write_that_was_not_logged_is_assumed(rules: Rulebook) -> None:
     assert isinstance(assumed.events[0], RegSetValueEx)
 
 
-def test_what_is_logged_in_full_is_not_assumed() -> None:
+def test_fully_logged_event_type_is_not_assumed() -> None:
     """The positive control: where the log has every write, the same trace violates."""
     assert _replayed((), ONLINE, MOVED).kind is VerdictKind.VIOLATES
     assert _replayed(("lifecycle", "ownership"), ONLINE, MOVED).kind is VerdictKind.VIOLATES
@@ -72,7 +72,7 @@ def test_a_move_and_an_online_are_assumed() -> None:
     assert _replayed(("ownership",), step).kind is VerdictKind.VIOLATES
 
 
-def test_what_no_event_explains_is_a_violation() -> None:
+def test_trace_that_no_missing_event_explains_violates() -> None:
     """No write makes an offline request fail. Unlogged crashes of all nodes would."""
     report = _replayed(("registry",), ONLINE, (OfflineClusterResource("A"), 5, None))
 
@@ -80,8 +80,8 @@ def test_what_no_event_explains_is_a_violation() -> None:
     assert report.assumed == ()
 
 
-def test_a_trace_that_fits_assumes_nothing() -> None:
-    """Nothing is made up where nothing is missing."""
+def test_conforming_trace_needs_no_assumed_events() -> None:
+    """No event is assumed if none is missing."""
     report = _replayed(("registry",), ONLINE, (MoveClusterGroup("G", "N2"), 0, _sees("N2", "old")))
 
     assert report.kind is VerdictKind.CONFORMS

@@ -33,8 +33,8 @@ def panel(driver: webdriver.Chrome) -> str:
     return driver.find_element(By.CSS_SELECTOR, ".panel").text
 
 
-def test_choosing_a_step_tells_it(opened: webdriver.Chrome) -> None:
-    """A click on a step shows its event, its answer, what was observed and what is violated."""
+def test_clicking_a_step_shows_its_details(opened: webdriver.Chrome) -> None:
+    """The details are the event, its result, the observations and any violation."""
     first, broken = opened.find_elements(By.CSS_SELECTOR, "a.step")
     first.click()
     assert "R is asked to come online" in panel(opened)
@@ -50,12 +50,12 @@ def test_choosing_a_step_tells_it(opened: webdriver.Chrome) -> None:
     assert logged(opened) == []
 
 
-def test_the_violation_is_chosen_at_first(opened: webdriver.Chrome) -> None:
-    """Before anybody chooses a step, the violating one is told."""
+def test_violating_step_is_selected_initially(opened: webdriver.Chrome) -> None:
+    """The report shows the violating step until the user selects another."""
     assert panel(opened).startswith("Step 2")
 
 
-def test_steps_are_chosen_with_the_keyboard(opened: webdriver.Chrome) -> None:
+def test_keyboard_selects_steps(opened: webdriver.Chrome) -> None:
     """An arrow key goes to the next step; the space bar chooses the one that has the focus."""
     first, broken = opened.find_elements(By.CSS_SELECTOR, "a.step")
     opened.execute_script("arguments[0].focus()", first)
@@ -68,8 +68,8 @@ def test_steps_are_chosen_with_the_keyboard(opened: webdriver.Chrome) -> None:
     assert opened.switch_to.active_element == broken
 
 
-def test_an_error_would_be_noticed(opened: webdriver.Chrome) -> None:
-    """What goes wrong is logged: a script that the page does not contain is refused."""
+def test_blocked_script_is_logged_as_an_error(opened: webdriver.Chrome) -> None:
+    """A foreign script is blocked and logged, so the check for errors can fail."""
     opened.execute_script(
         "const one = document.createElement('script');"
         "one.textContent = 'document.title = 1';"

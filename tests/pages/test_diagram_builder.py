@@ -74,7 +74,7 @@ def test_a_change_while_offline_is_lost() -> None:
     assert moved(online) == [("restore", "N1", "A"), ("lost", "N1", "C")]
 
 
-def test_what_another_node_still_has_is_not_lost() -> None:
+def test_data_that_another_node_has_is_not_lost() -> None:
     """A restore over data that the other node has as well loses nothing."""
     *_, online = steps(MSCS_PAGE_RULES, ONLINE, OFFLINE, write("new"), ONLINE)
 
@@ -97,8 +97,8 @@ def test_a_lost_copy_is_marked() -> None:
     assert moved(gone) == [("lost", NOWHERE, "A")]
 
 
-def test_what_is_open_is_a_question_mark() -> None:
-    """Where captures wait for a timer, the copy is open until the delay has passed."""
+def test_undetermined_copy_is_a_question_mark() -> None:
+    """With delayed captures, the stored copy is undetermined until the delay has passed."""
     _, written, passed = steps(WINDOWS_OBSERVED_RULES, ONLINE, write("newer"), CaptureDelayPasses())
 
     assert shown(written, ON_N1, COPY) == ("C", UNCERTAIN)
@@ -106,14 +106,14 @@ def test_what_is_open_is_a_question_mark() -> None:
     assert moved(passed) == [("capture", "N1", "C")]
 
 
-def test_a_node_that_stopped_is_down() -> None:
-    """After a crash the node is down, and who owns the group is open."""
+def test_crashed_node_is_shown_as_down() -> None:
+    """After a crash, the node is down and the group's owner is undetermined."""
     _, crashed = steps(MSCS_PAGE_RULES, ONLINE, CRASH)
 
     assert shown(crashed, Place("node", fold("N1")), OWNER) == ("down", UNCERTAIN)
 
 
-def test_a_violation_shows_what_was_seen_and_what_is_allowed() -> None:
+def test_violation_shows_observed_and_allowed_data() -> None:
     """The step that breaks a rule has the data that was seen, and beside it what is allowed."""
     _, broken = diagram(unrestored()).steps
 
@@ -144,10 +144,10 @@ def test_long_traces_are_drawn_around_the_violation() -> None:
     assert [step.number for step in drawn.steps if step.violation] == [301]
 
 
-def test_where_too_many_states_remain_likely_ones_are_drawn(
+def test_likely_states_are_drawn_if_there_are_too_many(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Of more states than can be drawn the likely ones are, and the diagram says so."""
+    """The diagram notes that it shows only the likely states."""
     monkeypatch.setattr(diagram_builder, "MAX_STATES", 2)
     crowded = diagram(trace(ONLINE, CRASH))
 
@@ -156,8 +156,8 @@ def test_where_too_many_states_remain_likely_ones_are_drawn(
     assert not diagram(trace(ONLINE)).is_likely
 
 
-def test_what_cannot_be_drawn_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A violation after which too many states remain is blank, with why."""
+def test_undrawable_step_is_blank_with_a_reason(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A violation that leaves too many states is drawn blank, with the reason."""
     monkeypatch.setattr(diagram_builder, "MAX_STATES", 1)
     wrong = (WRITE_BACK, Observation(states={"R": "Failed"}))
     first, _, crashed = diagram(trace(ONLINE, CRASH, wrong)).steps

@@ -23,8 +23,8 @@ def written(folder: Path, name: str, example: Trace) -> Path:
     return path
 
 
-def test_html_goes_to_the_file(tmp_path: Path) -> None:
-    """The page is in the file that was named, standard output is empty, the status is 1."""
+def test_html_is_written_to_the_output_file(tmp_path: Path) -> None:
+    """The report is in the named file, standard output is empty, and the status is 1."""
     path, page = written(tmp_path, "bad.jsonl", unrestored()), tmp_path / "report.html"
     status = check(path, "--format", "html", "--output", page)
 
@@ -33,7 +33,7 @@ def test_html_goes_to_the_file(tmp_path: Path) -> None:
     assert page.read_text(encoding="utf-8").endswith("</html>\n")
 
 
-def test_html_of_a_long_trace_draws_what_explains_the_violation(tmp_path: Path) -> None:
+def test_html_of_long_trace_draws_only_relevant_lines(tmp_path: Path) -> None:
     """Of hundreds of lines only those are drawn that contradict the rule, with their numbers."""
     many = [write(str(at)) for at in range(MAX_STEPS)]
     long = trace(ONLINE, *many, (MOVE, holding("N2", "new")))
@@ -44,7 +44,7 @@ def test_html_of_a_long_trace_draws_what_explains_the_violation(tmp_path: Path) 
     assert f"Step 3, line {MAX_STEPS + 3}: Group G is moved to N2" in page
 
 
-def test_html_says_how_much_of_a_long_trace_is_not_drawn(tmp_path: Path) -> None:
+def test_html_counts_omitted_lines_of_a_long_trace(tmp_path: Path) -> None:
     """Of a trace that conforms the first lines are drawn, and all others are counted."""
     long = trace(*(write(str(at)) for at in range(MAX_STEPS + 300)))
 
@@ -54,8 +54,8 @@ def test_html_says_how_much_of_a_long_trace_is_not_drawn(tmp_path: Path) -> None
     )
 
 
-def test_html_by_one_reading(tmp_path: Path) -> None:
-    """With a reading the page has its verdict alone, and the command names it."""
+def test_html_shows_only_the_selected_reading(tmp_path: Path) -> None:
+    """The report has only that reading's verdict, and its command names the reading."""
     status, page = check(
         written(tmp_path, "good.jsonl", trace(ONLINE, MOVE)),
         *("--format", "html", "--reading", "windows-observed"),
@@ -66,8 +66,8 @@ def test_html_by_one_reading(tmp_path: Path) -> None:
     assert "mscs-page" not in page
 
 
-def test_html_with_evidence(tmp_path: Path) -> None:
-    """With --evidence the page says what the trace says about open choices."""
+def test_html_includes_evidence_on_request(tmp_path: Path) -> None:
+    """With --evidence, the report shows what the trace implies about open choices."""
     path = written(tmp_path, "good.jsonl", trace(ONLINE, MOVE))
 
     assert "Evidence on ambiguous rules" in check(path, "--format", "html", "--evidence")[1]

@@ -55,7 +55,7 @@ def test_a_violation_fails_and_says_why() -> None:
     assert lines[-1] == "rerun: clusckpt check --reading mscs-page t.jsonl"
 
 
-def test_what_conforms_passes() -> None:
+def test_conforming_trace_passes() -> None:
     """A trace that follows the rules is a case without failure, and every reading is listed."""
     found = suite(judged(trace(ONLINE, MOVE), "t.jsonl"))
 
@@ -64,7 +64,7 @@ def test_what_conforms_passes() -> None:
 
 
 @pytest.mark.parametrize("kind", [JudgementKind.UNSPECIFIED, JudgementKind.UNDECIDED])
-def test_what_cannot_be_judged_is_an_error(kind: JudgementKind) -> None:
+def test_undecided_or_unspecified_trace_is_an_error(kind: JudgementKind) -> None:
     """A trace that is undecided or unspecified is neither passed nor failed."""
     found = suite(replace(judged(unrestored()), judgement=not_judged(kind)))
     error = found.find("testcase/error")
@@ -74,7 +74,7 @@ def test_what_cannot_be_judged_is_an_error(kind: JudgementKind) -> None:
     assert error.attrib["type"] == kind.value
 
 
-def test_hostile_names_are_text() -> None:
+def test_hostile_names_are_escaped() -> None:
     """Names that look like markup, and characters that XML has no way to write, do no harm."""
     path = f"{HOSTILE}\x00"
     found = suite(judged(unrestored(), path))
@@ -85,7 +85,7 @@ def test_hostile_names_are_text() -> None:
     assert [one.tag for one in found.iter()][:3] == ["testsuite", "testcase", "failure"]
 
 
-def test_several_traces_are_taken_together() -> None:
+def test_suite_lists_readings_that_explain_all_traces() -> None:
     """The suite of several traces has the readings that explain every one."""
     found = suite(judged(trace(ONLINE, MOVE)), judged(unrestored()))
     (together,) = found.findall("properties/property")

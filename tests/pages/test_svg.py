@@ -22,7 +22,7 @@ def test_there_is_a_lane_for_each_node_and_the_quorum() -> None:
     assert drawn.lanes[-1].x + drawn.lanes[-1].width < drawn.width
 
 
-def test_rows_follow_each_other() -> None:
+def test_rows_are_contiguous() -> None:
     """Each row begins where the one above ends; the first is the start."""
     drawn = picture(ONLINE, write("x"), MOVE)
 
@@ -33,7 +33,7 @@ def test_rows_follow_each_other() -> None:
     )
 
 
-def test_the_bar_stands_in_the_lane_of_the_owner() -> None:
+def test_bar_is_in_the_lane_of_the_owner() -> None:
     """After a move the bar is in the other lane."""
     drawn = picture(ONLINE, MOVE)
     lanes = [
@@ -47,8 +47,8 @@ def test_the_bar_stands_in_the_lane_of_the_owner() -> None:
     assert lanes == ["N1", "N1", "N2"]
 
 
-def test_an_open_owner_is_a_question_mark_in_every_lane() -> None:
-    """Where nobody knows who hosts the resource, each lane has a question mark."""
+def test_unknown_owner_is_a_question_mark_in_every_lane() -> None:
+    """If the host of the resource is undetermined, each lane has a question mark."""
     *_, last = picture(ONLINE, CRASH).rows
 
     assert [bar.label for bar in last.bars] == ["?", "?"]
@@ -66,7 +66,7 @@ def test_arrows_point_where_the_data_goes() -> None:
     ]
 
 
-def test_a_violation_is_told_and_shown() -> None:
+def test_violation_row_shows_rule_and_allowed_data() -> None:
     """The row of the violation names the rule, and the block has what is allowed beside it."""
     *_, last = chart(diagram(unrestored())).rows
 

@@ -48,7 +48,7 @@ def hostile() -> Trace:
     return Trace(told, (TraceLine(2, event, 0), TraceLine(3, event, 0, seen)))
 
 
-def test_verdict_then_reasons_then_diagram() -> None:
+def test_sections_are_ordered_verdict_reasons_diagram() -> None:
     """The verdict comes first, then got, allowed and because, then the diagram and the steps."""
     text = violating().text
     order = ["Violates CKPT-RESTORE-BEFORE-ONLINE at line 3", "got", "allowed", "because"]
@@ -58,8 +58,8 @@ def test_verdict_then_reasons_then_diagram() -> None:
     assert places == sorted(places)
 
 
-def test_the_reasons_are_complete() -> None:
-    """Got, allowed, the sentence of the rule, its source and a command that says it again."""
+def test_violation_shows_values_rule_source_and_command() -> None:
+    """The report has got, allowed, the rule, its source and a command to reproduce it."""
     text = violating().text
 
     assert text[text.index("got") + 1] == "Software\\App on N2: v = 'new'"
@@ -76,7 +76,7 @@ def test_every_reading_has_its_verdict() -> None:
     assert {"mscs-page", "kb174070", "ms-cmrp", "windows-observed", "live-pair"} <= set(text)
 
 
-def test_steps_are_buttons_that_lead_to_their_text() -> None:
+def test_steps_are_buttons_linked_to_their_details() -> None:
     """Each step of the diagram can be focused, has a label, and leads to the text about it."""
     buttons = violating().with_class("step")
     targets = {one.get("id") for one in violating().all("li")}
@@ -91,7 +91,7 @@ def test_steps_are_buttons_that_lead_to_their_text() -> None:
     assert len(violating().with_class("violating")) == 2
 
 
-def test_the_page_stands_alone() -> None:
+def test_report_loads_no_external_resources() -> None:
     """Nothing is loaded: no element names another file, and the policy forbids it."""
     reader = violating()
     sources = [one[name] for _, one in reader.elements for name in ("src", "data") if name in one]
@@ -116,7 +116,7 @@ def test_ids_are_unique_and_elements_closed() -> None:
     assert reader.open == []
 
 
-def test_hostile_names_are_text() -> None:
+def test_hostile_names_are_escaped() -> None:
     """Names that look like markup, script or template come out as the text that they are."""
     path = f"{HOSTILE}.jsonl"
     reader = HtmlReader(render_page([judged(hostile(), path)]))
@@ -129,8 +129,8 @@ def test_hostile_names_are_text() -> None:
     assert reader.open == []
 
 
-def test_nothing_unprintable_is_left() -> None:
-    """No control or format character, such as a bidi override, is left on the page."""
+def test_report_has_no_unprintable_characters() -> None:
+    """No control or format character, such as a bidi override, remains in the report."""
     text = render_page([judged(hostile())])
     hidden = {letter for letter in text if unicodedata.category(letter) in ("Cc", "Cf", "Cs")}
 
@@ -144,7 +144,7 @@ def test_nothing_unprintable_is_left() -> None:
         (JudgementKind.UNDECIDED, "Undecided: look at line 2"),
     ],
 )
-def test_what_cannot_be_judged_is_said(kind: JudgementKind, told: str) -> None:
+def test_undecided_or_unspecified_verdict_is_explained(kind: JudgementKind, told: str) -> None:
     """The verdict says that the documents are silent, or what would decide."""
     found = judged(unrestored())
     reader = HtmlReader(render_page([replace(found, judgement=not_judged(kind))]))
@@ -152,8 +152,8 @@ def test_what_cannot_be_judged_is_said(kind: JudgementKind, told: str) -> None:
     assert told in reader.text
 
 
-def test_the_fewest_lines_are_told() -> None:
-    """Below the reasons stand the lines that explain the violation, with their numbers."""
+def test_minimal_violating_lines_are_listed() -> None:
+    """The lines that explain the violation appear below the reasons, with their numbers."""
     found = judged(unrestored())
     text = HtmlReader(render_page([explained(unrestored())])).text
 
@@ -162,8 +162,8 @@ def test_the_fewest_lines_are_told() -> None:
     assert "The fewest lines" not in render_page([found])
 
 
-def test_what_is_assumed_is_said() -> None:
-    """Events that the trace lacks and that explain it stand beside the verdict, in words."""
+def test_assumed_events_are_listed() -> None:
+    """Events that are assumed in order to explain the trace appear beside the verdict."""
     told = trace((ONLINE, holding("N1", "newer")))
     lacking = msgspec.structs.replace(told.header, missing=("registry",))
     text = render_page([check_trace(TraceFile("t", lacking, told.lines), CheckOptions())])
@@ -171,16 +171,16 @@ def test_what_is_assumed_is_said() -> None:
     assert "an unlogged event, just after line 2: On N1 a process writes Software\\App\\v" in text
 
 
-def test_several_traces_are_taken_together() -> None:
-    """Above several traces stand the readings that explain every one; above one nothing does."""
+def test_report_lists_readings_that_explain_all_traces() -> None:
+    """The list appears above several traces, and is omitted for a single trace."""
     text = render_page([judged(trace(ONLINE)), judged(unrestored())])
 
     assert "All 2 traces together are consistent with <b>live-pair</b>." in text
     assert "together are consistent" not in render_page([judged(unrestored())])
 
 
-def test_long_values_do_not_make_a_long_page() -> None:
-    """A value of a million characters is told by its beginning and end, wherever it stands."""
+def test_long_values_are_truncated() -> None:
+    """A value of a million characters is cut to its start and end wherever it appears."""
     event, seen = write("x" * 10**6), holding("N1", "y" * 10**6)
     text = render_page([judged(trace((event, seen)))])
 
@@ -190,7 +190,7 @@ def test_long_values_do_not_make_a_long_page() -> None:
     assert len(text) < 50_000
 
 
-def test_what_is_not_drawn_is_said() -> None:
+def test_omitted_steps_are_counted() -> None:
     """A long trace has a note of how many steps are left out."""
     long = trace(*(write(str(number)) for number in range(210)))
 

@@ -108,8 +108,8 @@ def talk(
     return left, [answer.get("result", answer.get("error")) for answer in answers[1:-1]]
 
 
-def test_initialize() -> None:
-    """It says what it is, and what it can do."""
+def test_initialize_returns_identity_and_capabilities() -> None:
+    """The response names the protocol, the implementation and what it can observe."""
     _, (capabilities,) = talk("initialize")
 
     assert set(capabilities) == {
@@ -127,8 +127,8 @@ def test_initialize() -> None:
 
 
 @pytest.mark.parametrize("wildcards", [True, False])
-def test_a_run(*, wildcards: bool) -> None:
-    """A value follows its resource, whatever that is called; the answers say this and no more."""
+def test_value_follows_its_resource_to_another_node(*, wildcards: bool) -> None:
+    """Names may contain wildcards, and the responses contain only what was requested."""
     wanted = ObserveParams(
         states=("R [1]", "Gone"),
         owners=("G [1]",),
@@ -169,8 +169,8 @@ def test_a_run(*, wildcards: bool) -> None:
     assert not any("WOW6432Node" in key for tree in left.registry.values() for key in tree)
 
 
-def test_one_checkpoint_is_removed() -> None:
-    """The checkpoint that is named goes, and no other; nobody is asked."""
+def test_only_the_named_checkpoint_is_removed() -> None:
+    """The removal does not prompt for confirmation."""
     left, answers = talk(
         ClusterResourceControl("R [1]", ADD, SUB),
         ClusterResourceControl("R [1]", ADD, SUB),
@@ -184,8 +184,8 @@ def test_one_checkpoint_is_removed() -> None:
     assert left.asked == []
 
 
-def test_one_key_container_is_removed() -> None:
-    """Two containers of one provider have one name: neither is removed; one alone is."""
+def test_key_container_is_removed_only_if_unambiguous() -> None:
+    """Two containers of one provider have the same name, so neither is removed."""
     one, other, alone = r"1\P\One", r"1\P\Other", r"1\Q\Alone"
     left, answers = talk(
         *(ClusterResourceControl("R [1]", ADD_CRYPTO, text) for text in (one, other, alone)),
@@ -202,7 +202,7 @@ def test_one_key_container_is_removed() -> None:
     assert left.resources["R [1]"].checkpoints == [KEY, one, other]
 
 
-def test_registry_calls() -> None:
+def test_registry_calls_use_the_view_and_return_a_status() -> None:
     """Each call returns its status, in the view that it names."""
     left, answers = talk(
         RegCreateKeyEx("N1", SUB, "32"),
@@ -223,8 +223,8 @@ def test_registry_calls() -> None:
     }
 
 
-def test_life_of_a_resource() -> None:
-    """A resource is made, fails, goes offline and is deleted; then it is left out, or not found."""
+def test_resource_is_created_failed_stopped_and_deleted() -> None:
+    """After deletion, the resource is omitted or reported as not found."""
     _, answers = talk(
         CreateClusterResource("New", "G [1]"),
         OnlineClusterResource("New"),
@@ -238,8 +238,8 @@ def test_life_of_a_resource() -> None:
     assert answers == [{"returned": 0}] * 5 + [NOTHING, {"returned": 5007}]
 
 
-def test_a_node_crashes_and_joins() -> None:
-    """Its groups come up elsewhere; the node that the adapter asks has to stay up."""
+def test_crashed_node_fails_over_and_rejoins() -> None:
+    """Its groups come online elsewhere. The node that the adapter queries must stay up."""
     left, answers = talk(
         OnlineClusterResource("R [1]"), NodeCrash("N2"), NodeCrash("N1"), NodeJoin("N2")
     )
@@ -260,8 +260,8 @@ def test_all_nodes_are_up_after_a_reset() -> None:
     assert left.groups["G [1]"].owner == "N2"
 
 
-def test_nodes_with_names_of_their_own() -> None:
-    """The kit never comes to know what the nodes are called on the cluster."""
+def test_real_node_names_are_not_exposed() -> None:
+    """The test kit never sees the cluster's own node names."""
     left, answers = talk(
         MoveClusterGroup("G [1]", "N1"),
         ObserveParams(owners=("G [1]",), registry={"N2": {KEY: ("Mode",)}}),
@@ -276,8 +276,8 @@ def test_nodes_with_names_of_their_own() -> None:
     assert left.groups["G [1]"].owner == "SQL-B"
 
 
-def test_what_it_refuses() -> None:
-    """Foreign keys and groups are spared, and what it cannot do is not supported."""
+def test_foreign_objects_and_unsupported_calls_are_refused() -> None:
+    """Other keys and groups are left unchanged, and unsupported calls are reported as such."""
     cluster = msgspec.structs.replace(START.cluster, nodes=("N1", "N2", "N3"))
     left, answers = talk(
         RegSetValueEx("N1", FOREIGN, "Kept", "no"),

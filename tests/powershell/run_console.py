@@ -52,7 +52,7 @@ def typed(name: str, *events: AnyEvent, wildcards: bool = True) -> RunResult:
 
 @pytest.mark.parametrize("wildcards", [True, False])
 @pytest.mark.parametrize("name", ["R", "[R] 'it''s' *"])
-def test_life(name: str, *, wildcards: bool) -> None:
+def test_value_follows_its_resource_to_another_node(name: str, *, wildcards: bool) -> None:
     """A value follows its resource to another node, whatever they are called."""
     left = typed(
         name,
@@ -76,8 +76,8 @@ def test_life(name: str, *, wildcards: bool) -> None:
 
 @pytest.mark.parametrize("wildcards", [True, False])
 @pytest.mark.parametrize("name", ["R", "[R]"])
-def test_checkpoints(name: str, *, wildcards: bool) -> None:
-    """The one checkpoint that is meant goes; of two containers alike, none does."""
+def test_only_an_unambiguous_checkpoint_is_removed(name: str, *, wildcards: bool) -> None:
+    """Only the named checkpoint is removed. Of two ambiguous containers, neither is."""
     left = typed(
         name,
         ClusterResourceControl(name, DELETE, OTHER),
@@ -99,8 +99,8 @@ def test_checkpoints(name: str, *, wildcards: bool) -> None:
     )
 
 
-def test_registry() -> None:
-    """Keys and values are written and deleted in the view that is meant."""
+def test_registry_commands_use_the_requested_view() -> None:
+    """Keys and values are written and deleted in the requested view."""
     left = typed(
         "R",
         RegCreateKeyEx("N1", OTHER, "32"),

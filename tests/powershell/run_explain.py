@@ -14,7 +14,7 @@ function Set-ItemProperty($LiteralPath, $Name, $Value) {
 
 
 @pytest.mark.parametrize(("design", "key", "service", "physical"), [CASES[0], CASES[4]])
-def test_offline_edit(design, key, service, physical):
+def test_offline_edit_fix_survives_a_move(design, key, service, physical):
     """After the printed commands and a move, everything runs, with the right value."""
     lines = [
         SET_ITEM_PROPERTY,

@@ -54,8 +54,8 @@ def without_ids(path: Path) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("wildcards", [True, False])
-def test_design(tmp_path: Path, *, wildcards: bool) -> None:
-    """All that a review asks for is in the file, lists of one are lists, and nothing is changed."""
+def test_export_is_complete_and_changes_nothing(tmp_path: Path, *, wildcards: bool) -> None:
+    """The file has everything that a review needs, and one-element lists stay lists."""
     path = tmp_path / "design [1].json"
     result = export(CLUSTER, path, wildcards=wildcards)
 
@@ -96,8 +96,8 @@ def test_design(tmp_path: Path, *, wildcards: bool) -> None:
     }
 
 
-def test_a_review_reads_it(tmp_path: Path) -> None:
-    """What the script writes is what the review takes it for."""
+def test_review_reads_the_exported_file(tmp_path: Path) -> None:
+    """The review interprets the file as the script intends."""
     path = tmp_path / "design.json"
     export(CLUSTER, path)
     (_, server) = read_design([path]).cluster.resources
@@ -108,8 +108,8 @@ def test_a_review_reads_it(tmp_path: Path) -> None:
     assert server.dependencies == ("Disk",)
 
 
-def test_a_cluster_without_anything(tmp_path: Path) -> None:
-    """What there is none of is an empty list."""
+def test_empty_cluster_exports_empty_lists(tmp_path: Path) -> None:
+    """Each kind of object that the cluster lacks is exported as an empty list."""
     path = tmp_path / "design.json"
     result = export(Cluster(CLUSTER_FORMAT, ("N1",), (), ()), path)
 
@@ -124,7 +124,7 @@ def test_a_cluster_without_anything(tmp_path: Path) -> None:
     }
 
 
-def test_a_file_that_is_there_stays(tmp_path: Path) -> None:
+def test_existing_file_is_not_overwritten(tmp_path: Path) -> None:
     """The script refuses to write over a file."""
     path = tmp_path / "design.json"
     path.write_text("mine")

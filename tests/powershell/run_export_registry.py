@@ -50,7 +50,7 @@ def collect(path, design=DESIGN, setup=SETUP, registry=REGISTRY, **arguments):
     return json.loads(path.read_bytes())
 
 
-def test_from_collector_to_html(tmp_path):
+def test_collected_difference_appears_in_html_report(tmp_path):
     """B has no checkpoint and its login mode differs. A's stale port is no finding."""
     path, page = tmp_path / "design.json", tmp_path / "review.html"
     collect(path)
@@ -72,7 +72,7 @@ def test_from_collector_to_html(tmp_path):
     assert "hunter2" not in path.read_text(encoding="utf-8")
 
 
-def test_each_run_has_its_own_key(tmp_path):
+def test_each_run_uses_its_own_hash_key(tmp_path):
     """Hashes of two runs share nothing, and are never compared with each other."""
     paths = tmp_path / "first.json", tmp_path / "second.json"
     first, second = (
@@ -136,7 +136,7 @@ def test_32_bit_keys_are_read(tmp_path, values, compared, reason):
     assert not any("No resource is known to need" in text for text in review.assumptions)
 
 
-def test_required_keys_as_one_string(tmp_path):
+def test_required_keys_are_accepted_as_one_string(tmp_path):
     """`powershell.exe -File` joins a list with commas, which a key name can also contain."""
     keys = [r"System\Acme, Inc.", r"System\Other"]
     design = cluster(resource("App", "G"))

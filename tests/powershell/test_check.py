@@ -84,8 +84,8 @@ REMOVE = "Remove-ClusterCheckpoint -ResourceName 'R' -Force"
         ),
     ],
 )
-def test_faults_are_found(source: str, fault: str) -> None:
-    """Each fault is told with its line, its cmdlet and what is wrong."""
+def test_faults_are_reported_with_line_and_cmdlet(source: str, fault: str) -> None:
+    """Each fault is reported with its line, its cmdlet and a description."""
     assert faults(f"# A comment.\n{source}") == [f"line 2: {fault}"]
 
 
@@ -102,6 +102,6 @@ def test_faults_are_found(source: str, fault: str) -> None:
         "Copy-Item -LiteralPath 'HKLM:\\Software\\X [1]' -Destination $there -Recurse",
     ],
 )
-def test_what_is_right_passes(source: str) -> None:
-    """What every release takes, does not ask about and takes as it is meant has no fault."""
+def test_valid_commands_pass(source: str) -> None:
+    """Commands that every release accepts as intended, without a prompt, have no fault."""
     assert faults(source) == []

@@ -15,16 +15,16 @@ def syntax_errors(source: str) -> list[str]:
 
 
 @pytest.mark.parametrize("name", ["cluster.ps1", "deserialized.ps1", "machine.ps1", "run.ps1"])
-def test_the_stand_in_can_be_read(name: str) -> None:
-    """The cluster in memory has no syntax error, and one would be found."""
+def test_mock_cluster_has_no_syntax_error(name: str) -> None:
+    """The mock parses, and the check would detect a syntax error."""
     source = (HERE / name).read_text(encoding="utf-8")
 
     assert syntax_errors(source) == []
     assert syntax_errors(source.replace("}", "", 1)) != []
 
 
-def test_cmdlets_are_declared_as_published() -> None:
-    """Each cmdlet that is stood in for is a function with the types of its parameters."""
+def test_mock_cmdlets_have_the_published_parameters() -> None:
+    """Each mocked cmdlet is a function with typed parameters."""
     source = mock_functions()
 
     assert syntax_errors(source) == []
@@ -33,10 +33,10 @@ def test_cmdlets_are_declared_as_published() -> None:
     assert "[Parameter()] [string] $RegistryCheckpoint" in source
 
 
-def test_without_powershell(
+def test_missing_powershell_is_reported_as_a_failure(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Where there is no PowerShell, the command says that nothing ran, and has no success."""
+    """Without PowerShell, the command reports that nothing ran and does not succeed."""
     monkeypatch.setattr(shutil, "which", lambda _: None)
 
     assert main() == 2

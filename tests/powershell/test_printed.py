@@ -65,7 +65,7 @@ REPAIRED = {
 
 
 @pytest.mark.parametrize("script", SCRIPTS, ids=lambda script: script.name)
-def test_shipped_scripts(script: Path) -> None:
+def test_shipped_scripts_are_ascii_and_valid(script: Path) -> None:
     """A script is ASCII, which every PowerShell reads alike, and has no fault."""
     source = script.read_text(encoding="ascii")
 
@@ -73,8 +73,8 @@ def test_shipped_scripts(script: Path) -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_commands_for_a_person(name: str) -> None:
-    """Whatever a person is told to type has no fault, whatever things are called."""
+def test_printed_commands_are_valid(name: str) -> None:
+    """Commands printed for the user to type pass the static check with any names."""
     params = ScenarioParams(
         resource=name,
         other=f"{name} 2",
@@ -98,7 +98,7 @@ def test_commands_for_a_person(name: str) -> None:
 
 
 @pytest.mark.parametrize("design", REPAIRED)
-def test_repair_scripts(tmp_path: Path, design: str) -> None:
+def test_repair_scripts_are_valid(tmp_path: Path, design: str) -> None:
     """The script that `clusckpt review --format powershell` prints has no fault."""
     path = tmp_path / "cluster.json"
     path.write_text(dump_cluster(REPAIRED[design]), encoding="utf-8")
@@ -108,8 +108,8 @@ def test_repair_scripts(tmp_path: Path, design: str) -> None:
     assert faults(printed) == []
 
 
-def test_mentioned_cmdlets() -> None:
-    """What messages, advice and documents say of a cmdlet is so: it exists, and takes that."""
+def test_mentioned_cmdlets_and_parameters_exist() -> None:
+    """Cmdlets in messages, advice and documents exist and accept the given parameters."""
     folders = ("model", "proofs", "spec")
     paths = [path for folder in folders for path in (REPOSITORY / folder).rglob("*")]
     paths += REPOSITORY.glob("*.md")

@@ -19,7 +19,7 @@ def _step(name: str, *terms: Term) -> Obligation:
     return proof(f"some/calls/step/{name}/action", Kind.STEP, RULES, lambda: list(terms))
 
 
-def test_together_is_as_alone() -> None:
+def test_batch_results_match_individual_results() -> None:
     """Every obligation of the calls has the same result in a batch as by itself."""
     chosen = list(unbounded_obligations(CALLS, MSCS_PAGE))
     together = list(discharge_all(chosen))
@@ -28,8 +28,8 @@ def test_together_is_as_alone() -> None:
     assert [one.result for one in together] == [one.verdict().result for one in chosen]
 
 
-def test_what_can_be_refuted_is_not_proved_in_a_batch() -> None:
-    """What does not follow fails, even after others with the same premises were proved."""
+def test_false_obligation_fails_in_a_batch() -> None:
+    """It fails even after obligations with the same premises were proved."""
     flag, other = Bool("flag"), Bool("other")
     batch = Batch()
     results = [
@@ -55,7 +55,7 @@ def test_the_same_terms_are_proved_once() -> None:
     assert shared.story == (f"same formula and proof as {first.name}",)
 
 
-def test_other_terms_are_not_shared() -> None:
+def test_proof_is_not_shared_if_a_term_differs() -> None:
     """A proof is not shared by an obligation of which one term differs."""
     flag, other = Bool("flag"), Bool("other")
     first, second = discharge_all([_step("one", flag, Not(flag)), _step("two", other, Not(other))])
@@ -64,15 +64,15 @@ def test_other_terms_are_not_shared() -> None:
     assert second.story == ()
 
 
-def test_out_of_time_is_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_solver_timeout_gives_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
     """In a batch too, a solver that gets no time answers unknown."""
     monkeypatch.setattr(unbounded, "TIMEOUT_MILLISECONDS", 100)
 
     assert [one.result for one in discharge_all([undecided()])] == [Result.UNKNOWN]
 
 
-def test_every_obligation_is_in_one_portion() -> None:
-    """Portions share the obligations out: each is in one, and none is in two."""
+def test_every_obligation_is_in_exactly_one_batch() -> None:
+    """The batches partition the obligations."""
     every = obligations([MSCS_PAGE, KB174070])
     planned = plan_batches(every)
 
@@ -80,8 +80,8 @@ def test_every_obligation_is_in_one_portion() -> None:
     assert len(planned) > 2
 
 
-def test_proofs_of_an_action_go_together() -> None:
-    """The proofs about one action, under both readings, are one portion."""
+def test_proofs_of_an_action_share_a_batch() -> None:
+    """One batch holds the action's proofs under both readings."""
     every = obligations([MSCS_PAGE, KB174070])
     ending = "/step/one_code_at_a_time/answer"
     both = {number for number, one in enumerate(every) if one.name.endswith(ending)}

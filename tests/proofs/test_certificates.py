@@ -32,10 +32,10 @@ def test_readings_share_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     assert files[first] != files[first.replace("/answer", "/pass_on")]
 
 
-def test_what_gives_no_evidence_is_not_certified(
+def test_obligation_without_evidence_is_an_error(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """An obligation that holds and gives nothing to check again is an error, and no pass."""
+    """An obligation that holds must provide something to re-check."""
     silent = Obligation(
         "mscs-page/calls/witness/silent",
         Kind.WITNESS,

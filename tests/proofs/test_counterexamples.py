@@ -25,8 +25,8 @@ CLAIMS = {one.name: one for one in PUBLISHED_RULES}
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN", "CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.parametrize("reading", EVERY, ids=lambda one: one.name)
-def test_every_rule_is_promised_or_broken(reading: Reading) -> None:
-    """No rule of the page is left open: it is proved as it stands, or there is a counterexample."""
+def test_every_rule_is_guaranteed_or_has_a_counterexample(reading: Reading) -> None:
+    """This covers every published rule that applies under the reading."""
     verdicts = [one.verdict() for one in counterexample_obligations(CHECKPOINTS, reading)]
     open_ones = [
         one.name
@@ -39,8 +39,8 @@ def test_every_rule_is_promised_or_broken(reading: Reading) -> None:
 
 
 @pytest.mark.parametrize("reading", [MSCS_PAGE, KB174070], ids=lambda one: one.name)
-def test_immediate_capture_breaks_nothing(reading: Reading) -> None:
-    """Under the page and KB174070 every rule is promised, and none of the runs breaks one."""
+def test_immediate_capture_guarantees_every_rule(reading: Reading) -> None:
+    """No run violates a published rule under `mscs-page` or KB174070."""
     assert all(is_guaranteed(one, reading) for one in PUBLISHED_RULES)
     assert [one.name for one in PUBLISHED_RULES if find_violation(one, reading)] == []
 
@@ -54,16 +54,16 @@ def test_immediate_capture_breaks_nothing(reading: Reading) -> None:
         ("restored_before_online", LIVE_PAIR, "a change not yet captured"),
     ],
 )
-def test_what_breaks_a_rule(name: str, reading: Reading, cause: str) -> None:
-    """The run that is shown is the first that breaks the rule, under a name that says why."""
+def test_violation_has_the_expected_cause(name: str, reading: Reading, cause: str) -> None:
+    """The first run that violates the rule is reported, named after its cause."""
     found = find_violation(CLAIMS[name], reading)
 
     assert found is not None
     assert found.cause == cause
 
 
-def test_every_run_serves() -> None:
-    """None of the runs is there for nothing: each shows something under some reading."""
+def test_every_violation_cause_names_a_known_run() -> None:
+    """The cause of each violation is a key of `RUNS`."""
     serving = {
         found.cause
         for reading in EVERY
@@ -76,8 +76,8 @@ def test_every_run_serves() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.parametrize("reading", EVERY, ids=lambda one: one.name)
-def test_each_is_a_trace_that_its_reading_allows(reading: Reading) -> None:
-    """The oracle follows every counterexample under its reading, and finds nothing wrong."""
+def test_counterexample_traces_conform_to_their_reading(reading: Reading) -> None:
+    """The oracle accepts every counterexample under its own reading."""
     for found, trace in counterexample_traces(reading):
         verdict = replay(trace.header, trace.lines, rulebook(reading))
 
@@ -85,8 +85,8 @@ def test_each_is_a_trace_that_its_reading_allows(reading: Reading) -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_the_page_does_not_allow_a_change_that_waits() -> None:
-    """The trace of a change not yet captured violates the page's rule of capture."""
+def test_delayed_capture_trace_violates_mscs_page() -> None:
+    """That reading does not allow a change to remain uncaptured."""
     told = {one.invariant.name: trace for one, trace in counterexample_traces(OBSERVED)}
     trace = told["captured_while_online"]
     verdict = replay(trace.header, trace.lines, rulebook(MSCS_PAGE))

@@ -58,7 +58,7 @@ def test_every_obligation_holds(reading: Reading) -> None:
 
 
 @pytest.mark.parametrize(("name", "expected"), COUNTS.items())
-def test_how_many_obligations_there_are(name: str, expected: tuple[int, ...]) -> None:
+def test_obligation_counts_are_pinned(name: str, expected: tuple[int, ...]) -> None:
     """The number of obligations of each kind is pinned: a lost one would not fail otherwise."""
     counted = Counter(one.kind for one in obligations([READINGS[name]]))
 
@@ -71,8 +71,8 @@ def test_every_shipped_reading_is_proved() -> None:
 
 
 @pytest.mark.parametrize("rule", PAGE)
-def test_page_rules_have_every_kind(rule: RuleID) -> None:
-    """Each rule of the page is an inductive invariant with a witness and needed premises."""
+def test_published_rules_have_every_kind_of_obligation(rule: RuleID) -> None:
+    """Each is an inductive invariant with a witness and necessary premises."""
     kinds = {one.kind for one in obligations([MSCS_PAGE]) if rule in one.rules}
 
     assert {Kind.INITIAL, Kind.STEP, Kind.WITNESS, Kind.NEEDED} <= kinds
@@ -85,8 +85,8 @@ def test_names_are_unique() -> None:
     assert len(names) == len(set(names))
 
 
-def test_counterexamples_are_told() -> None:
-    """The story of a needed premise names the action and what it changed."""
+def test_counterexample_names_the_action_and_its_changes() -> None:
+    """The counterexample shows that a premise is necessary."""
     name = "mscs-page/checkpoints/needed/own_data_while_online/no conflict"
     story = next(one for one in obligations([MSCS_PAGE]) if one.name == name).verdict().story
 
@@ -94,7 +94,7 @@ def test_counterexamples_are_told() -> None:
     assert any(line.startswith("registry(") for line in story)
 
 
-def test_only_one_rule() -> None:
+def test_rule_filter_selects_obligations_that_cite_it() -> None:
     """The obligations of one rule are those that cite it."""
     chosen = obligations(only=RuleID.NOT_PASSED_TO_DLL)
 
@@ -135,7 +135,7 @@ def test_a_broken_action_is_not_proved(monkeypatch: pytest.MonkeyPatch) -> None:
     assert failed.story[-1].endswith("-> deleted")
 
 
-def test_out_of_time_is_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_solver_timeout_gives_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
     """A solver that gets no time answers unknown, and that is not a pass."""
     monkeypatch.setattr(unbounded, "TIMEOUT_MILLISECONDS", 100)
 

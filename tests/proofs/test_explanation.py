@@ -9,7 +9,7 @@ def _explained(name: str) -> Explanation:
     return explain_obligation(next(one for one in obligations([MSCS_PAGE]) if one.name == name))
 
 
-def test_a_counterexample_is_told_step_by_step() -> None:
+def test_counterexample_is_explained_step_by_step() -> None:
     """A counterexample names the rule, the claim, what holds at the start, and what changes."""
     told = _explained("mscs-page/checkpoints/needed/own_data_while_online/no conflict")
     start, step = told.rows
@@ -24,7 +24,7 @@ def test_a_counterexample_is_told_step_by_step() -> None:
     assert told.ending == "The final state violates own_data_while_online."
 
 
-def test_a_witness_is_told_from_an_initial_state() -> None:
+def test_witness_is_explained_from_an_initial_state() -> None:
     """A witness is a run from the start of a cluster to the step that it shows."""
     told = _explained("mscs-page/calls/witness/pass_on")
 
@@ -33,7 +33,7 @@ def test_a_witness_is_told_from_an_initial_state() -> None:
     assert told.ending == "Step 5 executes pass_on."
 
 
-def test_premises_that_are_met_are_told() -> None:
+def test_witness_names_the_step_that_meets_the_premises() -> None:
     """A witness of an invariant and of a theorem names the step in which the premises hold."""
     invariant = _explained("mscs-page/checkpoints/witness/own_data_while_online")
     theorem = _explained("mscs-page/checkpoints/witness/restore_brings_the_copy")
@@ -42,8 +42,8 @@ def test_premises_that_are_met_are_told() -> None:
     assert "All premises of restore_brings_the_copy hold" in theorem.ending
 
 
-def test_a_deadlock_is_told() -> None:
-    """The witness of a cycle of waits ends where the code cannot be answered."""
+def test_deadlock_witness_ends_at_the_blocked_control_code() -> None:
+    """The explanation ends where the control code cannot complete."""
     told = _explained("mscs-page/calls/witness/ordinary_code_closes_a_cycle")
 
     assert told.ending == "The action answer is not enabled in the final state."

@@ -23,8 +23,8 @@ NEW = 3
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-KB-CAPTURE-ONLINE")
-def test_it_is_promised_where_captures_wait() -> None:
-    """The readings with delayed capture promise it; where none waits, there is no need to."""
+def test_liveness_is_claimed_only_with_delayed_capture() -> None:
+    """Readings with immediate capture do not need the claim."""
     promising = {name for name, one in READINGS.items() if captures_eventually(one)}
 
     assert promising == {"ms-cmrp", "windows-observed", "vcs-regrep", "live-pair"}
@@ -32,8 +32,8 @@ def test_it_is_promised_where_captures_wait() -> None:
     assert list(progress_obligations(CALLS, WINDOWS_OBSERVED)) == []
 
 
-def test_optional_captures_are_not_promised() -> None:
-    """A reading under which a capture may never come promises nothing (A1)."""
+def test_liveness_is_not_claimed_for_optional_captures() -> None:
+    """Under such a reading, a capture may never happen (A1)."""
     choices = {**WINDOWS_OBSERVED.choices, AmbiguityID.A1: "optional"}
 
     assert not captures_eventually(replace(WINDOWS_OBSERVED, choices=choices))
@@ -62,8 +62,8 @@ def forgets(s: State, resource: Term, root: Term) -> Transition:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_a_forgotten_change_is_found() -> None:
-    """An action that ends the waiting without a capture is not let through."""
+def test_action_that_drops_a_pending_change_is_detected() -> None:
+    """Only a capture may clear a pending change."""
     specification = replace(CHECKPOINTS, actions=(*CHECKPOINTS.actions, forgets))
     system = TransitionSystem(specification, WINDOWS_OBSERVED, unbounded())
     promised = wf1_obligations(system, captured_in_the_end)
@@ -73,7 +73,7 @@ def test_a_forgotten_change_is_found() -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_without_fairness_it_may_wait_for_ever() -> None:
+def test_change_can_stay_pending_forever_without_fairness() -> None:
     """A run can come back to the same state, with the same change waiting."""
     program, start = checkpoint_program(WINDOWS_OBSERVED)
     online = (

@@ -17,8 +17,8 @@ def _comparable(verdicts: list[Verdict]) -> list[tuple[object, ...]]:
     return [(one.name, one.kind, one.rules, one.result) for one in verdicts]
 
 
-def test_processes_change_nothing() -> None:
-    """Two processes give the verdicts of one, in its order."""
+def test_parallel_verdicts_match_serial_verdicts() -> None:
+    """Two processes give the same verdicts in the same order as one."""
     readings = [MSCS_PAGE, LIVE_PAIR]
     alone = list(prove(readings, ONLY))
     shared = list(prove(readings, ONLY, jobs=2))
@@ -27,8 +27,8 @@ def test_processes_change_nothing() -> None:
     assert _comparable(shared) == _comparable(alone)
 
 
-def test_progress_is_told() -> None:
-    """Whoever waits is told of every obligation, and of how many there are."""
+def test_progress_is_reported_for_every_obligation() -> None:
+    """The callback also receives the total."""
     told: list[tuple[int, int]] = []
     verdicts = list(prove([MSCS_PAGE], ONLY, jobs=2, done=lambda *one: told.append(one)))
 
@@ -50,8 +50,8 @@ def test_an_interrupt_ends_the_processes() -> None:
     assert set(multiprocessing.active_children()) == before
 
 
-def test_a_reading_of_ones_own_is_proved_here() -> None:
-    """A reading that does not ship cannot be named to a process, and is proved all the same."""
+def test_custom_reading_is_proved_in_process() -> None:
+    """Workers look up readings by name, so they cannot prove a custom one."""
     own = replace(MSCS_PAGE, name="ours")
     verdicts = list(prove([own], ONLY, jobs=2))
 

@@ -43,12 +43,12 @@ def test_a_needed_premise_has_a_counterexample(finite: FiniteSystem) -> None:
     assert found.violates(STORED, "stored")
 
 
-def test_a_premise_that_is_not_needed_has_none(finite: FiniteSystem) -> None:
+def test_unnecessary_premise_is_reported_as_a_failure(finite: FiniteSystem) -> None:
     """A premise that always holds can be dropped, and that is reported as a failure."""
     assert finite.counterexample(STORED, "covered") is None
 
 
-def test_a_counterexample_is_checked(finite: FiniteSystem) -> None:
+def test_spurious_counterexample_is_rejected(finite: FiniteSystem) -> None:
     """A step after which the claim still holds is not a counterexample to it."""
     found = finite.counterexample(STORED, "stored")
 
@@ -56,7 +56,7 @@ def test_a_counterexample_is_checked(finite: FiniteSystem) -> None:
     assert not found.violates(STORED, "covered")
 
 
-def test_no_time_is_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_solver_timeout_gives_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
     """A solver that gets no time for a counterexample answers unknown, which is not a pass."""
     monkeypatch.setattr(needed, "TIMEOUT_MILLISECONDS", 1)
     name = "mscs-page/checkpoints/needed/own_data_while_online/no conflict"
@@ -76,8 +76,8 @@ def test_only_finite_models_are_decoded() -> None:
         decode(system, None, model)
 
 
-def test_what_is_found_does_not_depend_on_the_process() -> None:
-    """Asked first, or after others, a question has the same counterexample, terms and all."""
+def test_counterexample_does_not_depend_on_query_order() -> None:
+    """A query gives the same counterexample whether it runs first or after others."""
 
     def found(names: list[str]) -> Answer:
         every = {one.name: one for one in needed_obligations(CALLS, MSCS_PAGE)}

@@ -33,7 +33,7 @@ HEAD = (
         ("no_change_waits_for_capture", "windows-observed", "violated", 4),
     ],
 )
-def test_shipped_questions(name, reading, verdict, steps):
+def test_example_queries_have_the_expected_verdicts(name, reading, verdict, steps):
     """A violation is a shortest run, and the oracle accepts its trace."""
     result = check_invariant(QUESTIONS[name], reading)
 
@@ -46,7 +46,7 @@ def test_shipped_questions(name, reading, verdict, steps):
         )
 
 
-def test_the_lemma_of_the_manual():
+def test_documented_lemma_makes_the_query_provable():
     """The counterexample to induction names the symbol that needs it."""
     query, names = QUESTIONS["copy_stays_inside_its_root"], {}
     exec(  # noqa: S102
@@ -74,7 +74,7 @@ def test_a_false_lemma_proves_nothing():
     assert "was not proved" in result.warnings[0]
 
 
-def test_an_impossible_premise():
+def test_impossible_premise_gives_a_warning():
     """The proof comes with a warning, and the same state is unreachable."""
 
     def premise(s, r, p):
@@ -96,7 +96,7 @@ def test_a_violation_beyond_the_scope_is_no_proof():
     assert check_invariant(query, bounds=Bounds(3, 1, 1)).verdict == "violated"
 
 
-def test_a_timeout_outside_the_decidable_fragment():
+def test_timeout_outside_the_decidable_fragment_gives_a_warning():
     """`owner` leads from resources to nodes, and this leads back."""
 
     @invariant(n="node")
@@ -123,8 +123,8 @@ def test_a_timeout_outside_the_decidable_fragment():
         ("__import__('sys').exit(0)", 5, "SystemExit"),
     ],
 )
-def test_mistakes(tmp_path, body, line, message):
-    """Each is reported with its place."""
+def test_query_errors_are_reported_with_their_location(tmp_path, body, line, message):
+    """Each error message locates the mistake."""
     path = tmp_path / "mine.py"
     path.write_text(f"{HEAD}    return {body}\n", "utf-8")
     done = run("prove", "--invariant", path)
@@ -134,7 +134,7 @@ def test_mistakes(tmp_path, body, line, message):
     assert message in done.stderr
 
 
-def test_the_command(tmp_path):
+def test_command_reads_utf16_and_keeps_existing_files(tmp_path):
     """It reads a file as PowerShell saves it, and replaces no other file."""
     path, other = tmp_path / "mine.py", tmp_path / "windows-observed-mine.jsonl"
     path.write_text(f"{HEAD}    return s.up(n)\n", "utf-16")
@@ -146,7 +146,7 @@ def test_the_command(tmp_path):
     assert run("check", result["trace"], "--format", "html").returncode == 0
 
 
-def test_missing_file(tmp_path):
+def test_missing_query_file_is_an_input_error(tmp_path):
     """A missing file is reported like any other input file, not as a Python exception."""
     with pytest.raises(UnusableInput) as error:
         load_queries(tmp_path / "missing.py")

@@ -157,7 +157,7 @@ def test_roots_are_compared_as_the_registry_does(tmp_path):
         ([{"name": "A", "not_known": ["registry_checkpoints"]}], {}, "are not known"),
     ],
 )
-def test_refused_design(tmp_path, resources, fields, message):
+def test_invalid_design_is_rejected(tmp_path, resources, fields, message):
     """The error names the cause."""
     with pytest.raises(UnusableInput, match=message):
         load_design(write_design(tmp_path, resources, **fields))
@@ -179,7 +179,7 @@ def test_selection_reduces_a_large_design(tmp_path):
         (("--resource", "Payroll"), "needs --design"),
     ],
 )
-def test_invalid_option(arguments, message):
+def test_invalid_option_exits_with_status_2(arguments, message):
     """The command exits with status 2 and names the cause."""
     done = run("prove", "--invariant", EXAMPLES / "own_data.py", *arguments)
 

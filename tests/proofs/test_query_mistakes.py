@@ -132,7 +132,7 @@ def test_deliberate_python_keeps_its_meaning(tmp_path, body, meaning):
     assert solver.check() == z3.unsat
 
 
-def test_a_helper_in_another_file_that_catches_exceptions(tmp_path):
+def test_error_is_reported_even_if_a_helper_catches_it(tmp_path):
     """The error names the helper's line, and the previous trace function is restored."""
 
     def helper(s, r):
@@ -151,7 +151,7 @@ def test_a_helper_in_another_file_that_catches_exceptions(tmp_path):
     assert sys.gettrace() is previous
 
 
-def test_a_function_without_source():
+def test_comparison_without_source_code_is_rejected():
     """Only a test of plain variables can be shown to be harmless."""
     names = {"z3": z3, "ONLINE": ONLINE}
     wrong = eval("lambda s, r: z3.And(s.status(r) is ONLINE)", names)  # noqa: S307
@@ -162,7 +162,7 @@ def test_a_function_without_source():
         check_invariant(invariant(wrong, r="resource"))
 
 
-def test_python_booleans():
+def test_python_booleans_in_formulas_are_rejected():
     """Each of the three queries is rejected at its line."""
     path = DATA / "python_booleans.py"
     done = run("prove", "--invariant", path)
@@ -174,7 +174,7 @@ def test_python_booleans():
             check_invariant(query)
 
 
-def test_dropped_queries(tmp_path):
+def test_no_query_is_silently_dropped(tmp_path):
     """Both queries of the loop are checked, and the undecorated function is reported."""
     options = ["--scope", "1", "1", "1", "--counterexamples", tmp_path, "--format", "json"]
     done = run("prove", "--invariant", DATA / "dropped_queries.py", *options)

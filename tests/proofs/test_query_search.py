@@ -31,7 +31,7 @@ def test_scope_grows_with_the_variables():
     assert "nodes 3, resources 1, keys 1" in result.summary
 
 
-def test_open_question_lists_its_bounds():
+def test_undecided_query_lists_its_bounds():
     """A search that finds nothing is undecided."""
     result = check_invariant(SCENARIO, steps=1)
 

@@ -50,7 +50,7 @@ def test_lemmas_are_inductive(reading, excluded):
 
 
 @pytest.mark.parametrize("reading", READINGS)
-def test_only_nested_copies_disagree(reading):
+def test_nested_copies_lemma_is_inductive(reading):
     """It follows from two shipped invariants. With all of them, Z3 times out."""
     system = TransitionSystem(CHECKPOINTS, READINGS[reading], unbounded())
     known = [
@@ -106,7 +106,7 @@ def test_rule_3_needs_a_premise_without_faults():
         (("--without", "faults"), "needs --invariant"),
     ],
 )
-def test_invalid_option(arguments, message):
+def test_invalid_option_exits_with_status_2(arguments, message):
     """The command exits with status 2 and names the cause."""
     done = run("prove", *arguments)
 

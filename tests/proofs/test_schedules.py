@@ -22,8 +22,8 @@ WINDOWS = [MSCS_PAGE, WINDOWS_OBSERVED]
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_it_works_for_any_conflict() -> None:
-    """Every step may happen, and in the end the one resource is online with the other's data.
+def test_schedule_loses_data_for_any_conflict() -> None:
+    """Every step is enabled, and one resource ends up online with the other's data.
 
     Under the readings about Windows that is proved with all other obligations.
     """
@@ -37,8 +37,8 @@ def test_it_works_for_any_conflict() -> None:
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
 @pytest.mark.parametrize("movers", MOVERS)
-def test_it_is_short(reading: Reading, movers: tuple[str, ...]) -> None:
-    """At most eight events: what the service does between two requests is no event of anybody."""
+def test_schedule_has_at_most_eight_events(reading: Reading, movers: tuple[str, ...]) -> None:
+    """Internal steps of the Cluster service do not count as events."""
     internal = {"restore", "complete_online", "replicate"}
     steps = Collision(reading, unbounded(), movers).schedule
 
@@ -47,8 +47,8 @@ def test_it_is_short(reading: Reading, movers: tuple[str, ...]) -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("movers", MOVERS)
-def test_its_premises_are_a_conflict(movers: tuple[str, ...]) -> None:
-    """What is assumed of the start includes that the two conflict over the key on the node."""
+def test_schedule_premises_include_a_conflict(movers: tuple[str, ...]) -> None:
+    """The two resources are assumed to conflict over the key on the node."""
     collision = Collision(MSCS_PAGE, unbounded(), movers)
     state = declare(State, unbounded(), MSCS_PAGE)
     names = ("loser", "winner", "contested", "shared")
@@ -105,19 +105,19 @@ def played(reading: Reading, elements: dict[str, int], cluster: dict[str, Table]
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("reading", WINDOWS, ids=lambda one: one.name)
-def test_it_runs(reading: Reading) -> None:
+def test_schedule_reaches_its_goal_on_a_small_cluster(reading: Reading) -> None:
     """On a small cluster the schedule is executed, and the goal holds in its last state."""
     assert played(reading, ELEMENTS, CLUSTER) is True
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_one_resource_is_not_enough() -> None:
-    """A resource loses nothing to itself: it cannot begin to come online once more."""
+def test_schedule_fails_with_a_single_resource() -> None:
+    """A resource cannot collide with itself: it cannot start coming online twice."""
     assert played(MSCS_PAGE, {**ELEMENTS, "winner": 0, "other_root": 0}, CLUSTER) is None
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_keys_apart_are_not_enough() -> None:
+def test_schedule_loses_nothing_with_disjoint_roots() -> None:
     """If the roots share no key, every step happens and nothing is lost."""
     apart = {**CLUSTER, "under": ((True, False), (False, True))}
 
@@ -125,6 +125,6 @@ def test_keys_apart_are_not_enough() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_a_node_that_hosts_one_is_not_enough() -> None:
-    """If the node may not host the other resource, that does not come online there."""
+def test_schedule_fails_without_a_shared_possible_owner() -> None:
+    """The other resource cannot come online on the node."""
     assert played(MSCS_PAGE, ELEMENTS, {**CLUSTER, "possible": ((True,), (False,))}) is None

@@ -33,7 +33,7 @@ def test_a_formula_mentions_only_observable_state(rule):
     assert mentioned(rule.formula.body(state, state)) & symbols <= OBSERVABLE
 
 
-def test_every_broken_cluster_and_departure_violates_its_rule():
+def test_every_broken_cluster_and_deviation_violates_its_rule():
     """Each rule has at least two broken clusters."""
     verdicts = [*check_rule_formulas([*READINGS.values()])]
     per_rule = Counter(broken.rule for broken in BROKEN_CLUSTERS)
@@ -70,7 +70,7 @@ def test_restored_is_documented_as_set_by_a_failed_restore():
         assert "failed" in row
 
 
-def test_rule_one_does_not_exempt_a_resource_for_its_past():
+def test_rule_one_does_not_use_the_inconsistent_flag():
     """`inconsistent` outlives the resource, so rule 1 is proved without it."""
     (query,) = load_queries(DATA / "permanent_exemption.py")
     state = declare(State, unbounded(), MSCS_PAGE)

@@ -57,7 +57,7 @@ BY_READING = pytest.mark.parametrize("reading", READINGS.values(), ids=lambda on
 
 @BOTH
 @BY_READING
-def test_witness_runs_do_every_action(
+def test_witness_runs_cover_every_action(
     specification: Specification, made: Callable[[Reading], WitnessRun], reading: Reading
 ) -> None:
     """A witness run does every action of its reading, and no other."""
@@ -70,7 +70,7 @@ def test_witness_runs_do_every_action(
 
 @BOTH
 @BY_READING
-def test_witness_runs_start_lawfully_and_stay_so(
+def test_witness_runs_satisfy_initial_condition_and_invariants(
     specification: Specification, made: Callable[[Reading], WitnessRun], reading: Reading
 ) -> None:
     """A witness run starts in an initial state, and every invariant holds all along."""
@@ -128,8 +128,8 @@ def _met(
     )
 
 
-def test_a_premise_that_cannot_be_met_is_found_out() -> None:
-    """A resource that is there and is not is met nowhere in the witness run."""
+def test_unsatisfiable_premise_is_detected() -> None:
+    """No state of the witness run has a resource that both exists and does not."""
     program, states, _ = _list_witness_run(READINGS["mscs-page"])
     r = z3.Const("r", program.state.sorts.resource)
     there = _state_of(program).present(r)

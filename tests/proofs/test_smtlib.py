@@ -21,7 +21,7 @@ def _some() -> list[list[Term]]:
     return [one.refutation() for one in every if one.refutation is not None]
 
 
-def test_what_is_in_memory_does_not_matter() -> None:
+def test_text_does_not_depend_on_other_terms_or_order() -> None:
     """Written in another order, among other terms, each text is the same."""
     first = [text(terms, "unsat") for terms in _some()]
     again = [text(terms, "unsat") for terms in reversed(_some())]
@@ -29,8 +29,8 @@ def test_what_is_in_memory_does_not_matter() -> None:
     assert first == again[::-1]
 
 
-def test_text_is_read_back() -> None:
-    """What z3 reads back from a text are the terms that were written."""
+def test_terms_round_trip_through_smtlib() -> None:
+    """Z3 parses the text into the original terms."""
     for terms in _some():
         read = z3.parse_smt2_string(text(terms, "unsat"), ctx=z3.Context())
 
@@ -38,12 +38,12 @@ def test_text_is_read_back() -> None:
         assert all(same_structure(one, term) for one, term in zip(read, terms, strict=True))
 
 
-def test_texts_are_let_through() -> None:
-    """No text that is written is refused before a solver sees it."""
+def test_generated_text_passes_the_command_filter() -> None:
+    """The re-check accepts every generated text."""
     assert [unsafe_reason(text(terms, "unsat")) for terms in _some()] == [None] * len(_some())
 
 
-def test_variables_of_one_name_are_told_apart() -> None:
+def test_shadowing_variables_are_renamed() -> None:
     """A variable inside the scope of another one of its name gets another name."""
     node = unbounded().node
     n = z3.Const("n", node)
@@ -56,8 +56,8 @@ def test_variables_of_one_name_are_told_apart() -> None:
     assert "(exists ((n Node)) (and (near m n) (exists ((n_ Node)) (near n_ n_))))" in written
 
 
-def test_other_operators_are_refused() -> None:
-    """A term with an operator that no term of the specification has is not written."""
+def test_unsupported_operators_are_rejected() -> None:
+    """Only operators that the specification uses can be written."""
     number = z3.Int("number")
 
     with pytest.raises(ValueError, match="operator '>' is not supported in certificates"):

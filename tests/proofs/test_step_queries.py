@@ -43,7 +43,7 @@ def test_a_step_property_needs_a_step():
     assert (result.verdict, len(result.steps)) == ("violated", 1)
 
 
-def test_a_step_property_with_a_lemma():
+def test_step_property_is_proved_with_a_lemma():
     """Without the lemma, induction fails from an unreachable state."""
 
     def inside(s, r, p, k):
@@ -61,7 +61,7 @@ def test_a_step_property_with_a_lemma():
     assert check_invariant(unchanged_outside, lemmas=[lemma], bounds=SMALL).verdict == "proved"
 
 
-def test_a_step_that_never_happens():
+def test_vacuous_step_property_gives_a_warning():
     """The proof comes with a warning."""
 
     @step_property(r="resource")
@@ -94,7 +94,7 @@ def test_every_action_is_described_with_all_its_effects():
     assert (missing, set(SENTENCES)) == (set(), actions)
 
 
-def test_the_examples_of_the_how_to(tmp_path):
+def test_how_to_examples_give_the_documented_verdicts(tmp_path):
     """Each block runs alone, and the three kinds of question get the documented verdicts."""
     queries = {}
     for block in re.findall(r"```python\n(.*?)```", HOW_TO.read_text("utf-8"), re.DOTALL):

@@ -18,22 +18,22 @@ from clusckpt_spec.system.system import Specification, TransitionSystem
     "specification", [CHECKPOINTS, CALLS, LISTS, CONTAINERS], ids=lambda one: one.name
 )
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
-def test_no_function_leads_back_to_its_sort(specification: Specification, reading: Reading) -> None:
+def test_sort_graph_is_acyclic(specification: Specification, reading: Reading) -> None:
     """The sorts of every obligation are stratified."""
     graph = sort_graph(TransitionSystem(specification, reading, unbounded()))
 
     assert nx.is_directed_acyclic_graph(graph)
 
 
-def test_symbols_count_as_edges() -> None:
+def test_function_symbols_add_sort_graph_edges() -> None:
     """The owner of a resource is a function from resources to nodes, and so an edge."""
     graph = sort_graph(TransitionSystem(CHECKPOINTS, MSCS_PAGE, unbounded()))
 
     assert graph.has_edge("Resource", "Node")
 
 
-def test_alternation_is_an_edge() -> None:
-    """A choice of a node for every resource is an edge, and one for no resource is none."""
+def test_quantifier_alternation_adds_an_edge() -> None:
+    """An existential adds an edge only if it mentions the universal variable."""
     sorts = unbounded()
     r, n = z3.Const("r", sorts.resource), z3.Const("n", sorts.node)
     related = z3.Function("related", sorts.resource, sorts.node, z3.BoolSort())
@@ -47,8 +47,8 @@ def test_alternation_is_an_edge() -> None:
     ]
 
 
-def test_a_denied_universal_is_an_existential() -> None:
-    """Denying a universal claim inside a universal one is an edge as well."""
+def test_negated_universal_counts_as_an_existential() -> None:
+    """A negated universal inside a universal adds an edge too."""
     sorts = unbounded()
     p, k = z3.Consts("p k", sorts.key)
     under = z3.Function("under", sorts.key, sorts.key, z3.BoolSort())

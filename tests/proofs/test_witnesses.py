@@ -18,8 +18,8 @@ from clusckpt_spec.system.symbols import DELETED
 from clusckpt_spec.system.terms import Term
 
 
-def test_a_run_that_may_not_happen_is_an_error() -> None:
-    """A schedule with a step that is not enabled says which step that is."""
+def test_schedule_with_a_disabled_step_is_an_error() -> None:
+    """The error identifies the step."""
     program, start = checkpoint_program(MSCS_PAGE)
 
     with pytest.raises(
@@ -42,7 +42,7 @@ def test_premises_that_cannot_be_met_fail() -> None:
     assert [one.verdict().result for one in chosen] == [Result.FAILS]
 
 
-def test_steps_are_told_in_words() -> None:
+def test_step_description_names_arguments_and_changes() -> None:
     """A step is named with its elements, and so is everything that it changed."""
     program, start = checkpoint_program(MSCS_PAGE)
     witness_run = checkpoint_witness_run(MSCS_PAGE)
@@ -52,8 +52,8 @@ def test_steps_are_told_in_words() -> None:
     assert list(differences(program, *states)) == ["registry(N1, K1): absent -> D2"]
 
 
-def test_every_state_of_a_resource_has_a_name() -> None:
-    """The state that was added last is told by its name, as every other."""
+def test_offline_pending_state_is_described_by_name() -> None:
+    """The description prints the state name, not its number."""
     program, start = checkpoint_program(MSCS_PAGE)
     witness_run = checkpoint_witness_run(MSCS_PAGE)
     number = witness_run.index(("begin_offline", (0,)))
@@ -63,7 +63,7 @@ def test_every_state_of_a_resource_has_a_name() -> None:
 
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
-def test_witness_runs_differ_in_actions_only(reading: Reading) -> None:
+def test_witness_run_covers_exactly_the_actions_of_its_reading(reading: Reading) -> None:
     """A witness run does every action of its reading, and no other."""
     done = {name for name, _ in checkpoint_witness_run(reading)}
 

@@ -22,8 +22,8 @@ def test_random_runs_agree(reading: Reading) -> None:
     check_agreement(scope, bounded(15, 30))
 
 
-def test_random_runs_tell_a_planted_bug() -> None:
-    """On a smaller scope, a model with a planted bug comes to disagree with the system."""
+def test_random_runs_detect_a_planted_bug() -> None:
+    """In a smaller scope, a model with a planted bug disagrees with the transition system."""
     scope = FiniteScope("medium", 2, 2, KEYS[:3], 2, reading=MSCS_PAGE)
     offline = next(bug.rulebook for bug in GALLERY if bug.name == "capture while offline")
     search = settings(bounded(200, 40), phases=(Phase.generate,))

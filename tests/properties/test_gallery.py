@@ -92,8 +92,8 @@ def test_the_transition_system_disagrees_with_a_bug(name: str) -> None:
 @pytest.mark.parametrize(
     "bug", [one for one in GALLERY if one.name not in DISAGREEING], ids=lambda one: one.name
 )
-def test_a_monitor_accuses_any_other_bug(bug: PlantedBug) -> None:
-    """The stateful test fails, and the shortest part of its program breaks the bug's own rule."""
+def test_monitor_detects_each_remaining_bug(bug: PlantedBug) -> None:
+    """The stateful test fails, and its shrunk program violates the rule of the bug."""
     with pytest.raises(RuleBroken) as caught:
         check_model(
             lambda state: start_run(bug.rulebook, state, bug.judged_by, bug.behaviour), SEARCH

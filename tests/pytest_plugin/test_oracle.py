@@ -32,8 +32,8 @@ def oracle() -> CheckpointOracle:
     return made
 
 
-def test_a_broken_rule_is_told_at_once(oracle: CheckpointOracle) -> None:
-    """The exception has the rule and the story; asked again, the oracle raises it again."""
+def test_violation_raises_rule_broken_immediately(oracle: CheckpointOracle) -> None:
+    """The exception has the rule and the counterexample, and `check` raises it again."""
     with pytest.raises(
         RuleBroken, match="CKPT-CAPTURE-ONLINE is violated under mscs-page"
     ) as broken:
@@ -49,16 +49,16 @@ def test_a_broken_rule_is_told_at_once(oracle: CheckpointOracle) -> None:
         oracle.check()
 
 
-def test_what_is_allowed_is_not_accused(oracle: CheckpointOracle) -> None:
-    """The same change with the new copy keeps every rule."""
+def test_valid_observation_conforms(oracle: CheckpointOracle) -> None:
+    """A change with an up-to-date stored copy violates no rule."""
     oracle.saw(CHANGE, returned=0, stored={"SQL": {KEY: {KEY: {"Port": 2}}}})
 
     assert oracle.judgement.kind is JudgementKind.CONFORMS
     assert not oracle.is_broken
 
 
-def test_one_of_several_readings_is_enough() -> None:
-    """Only what none of the readings explains breaks a rule."""
+def test_trace_passes_if_any_selected_reading_allows_it() -> None:
+    """A violation requires every reading to reject the trace."""
     oracle = CheckpointOracle([MSCS_PAGE, WINDOWS_OBSERVED])
     oracle.begin(SmallCluster())
     oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
@@ -69,8 +69,8 @@ def test_one_of_several_readings_is_enough() -> None:
     assert "mscs-page" not in oracle.consistent_readings
 
 
-def test_a_rule_that_is_to_be_broken(oracle: CheckpointOracle) -> None:
-    """Inside the block the rule must be broken; afterwards the verdict counts as known."""
+def test_breaks_accepts_the_expected_violation(oracle: CheckpointOracle) -> None:
+    """A later `check` does not raise it again."""
     with oracle.breaks("CKPT-CAPTURE-ONLINE"):
         oracle.saw(CHANGE, returned=0, stored=OLD)
 
@@ -78,7 +78,7 @@ def test_a_rule_that_is_to_be_broken(oracle: CheckpointOracle) -> None:
     assert oracle.is_broken
 
 
-def test_a_rule_that_was_to_be_broken_and_is_not(oracle: CheckpointOracle) -> None:
+def test_breaks_fails_without_the_expected_violation(oracle: CheckpointOracle) -> None:
     """The block fails if nothing is broken, and if another rule is."""
     with (
         pytest.raises(AssertionError, match="expected a violation of CKPT-CAPTURE-ONLINE, but"),
@@ -91,7 +91,7 @@ def test_a_rule_that_was_to_be_broken_and_is_not(oracle: CheckpointOracle) -> No
         oracle.saw(CHANGE, returned=0, stored=OLD)
 
 
-def test_traces_follow_one_another(oracle: CheckpointOracle) -> None:
+def test_each_trace_gets_its_own_verdict(oracle: CheckpointOracle) -> None:
     """Each trace has its verdict, with the rules that it exercised."""
     oracle.begin(SmallCluster())
     (kind, rules), (other, none) = oracle.verdicts()
@@ -101,8 +101,8 @@ def test_traces_follow_one_another(oracle: CheckpointOracle) -> None:
     assert none == ()
 
 
-def test_a_broken_trace_is_not_left_behind(oracle: CheckpointOracle) -> None:
-    """A new trace does not begin as if nothing had been."""
+def test_begin_raises_the_violation_of_the_previous_trace(oracle: CheckpointOracle) -> None:
+    """Starting a new trace does not hide a violation."""
     with pytest.raises(RuleBroken):
         oracle.saw(CHANGE, returned=0, stored=OLD)
 
@@ -152,10 +152,10 @@ def test_a_broken_trace_is_not_left_behind(oracle: CheckpointOracle) -> None:
         (lambda _: CheckpointOracle(["mscs-page"]), 'next: use reading("mscs-page")'),
     ],
 )
-def test_what_cannot_be_told(
+def test_invalid_event_is_rejected_without_a_violation(
     oracle: CheckpointOracle, tell: Callable[[CheckpointOracle], None], message: str
 ) -> None:
-    """What makes no line of a trace of this cluster is refused, and breaks no rule."""
+    """The error describes the problem and what is allowed."""
     with pytest.raises(UnusableInput) as refused:
         tell(oracle)
 
@@ -164,8 +164,8 @@ def test_what_cannot_be_told(
     assert not oracle.is_broken
 
 
-def test_structures_say_what_words_say(oracle: CheckpointOracle) -> None:
-    """An event and an observation, whose fields an editor knows, tell the same as loose words."""
+def test_typed_objects_and_keywords_record_the_same_line(oracle: CheckpointOracle) -> None:
+    """`saw` accepts an event and an observation, or a call name and keyword arguments."""
     seen = Observation(registry={"N1": {KEY: {"Port": 2}}})
     oracle.saw(CHANGE, returned=0, observed=seen)
     oracle.saw(
@@ -184,7 +184,7 @@ def test_structures_say_what_words_say(oracle: CheckpointOracle) -> None:
     assert (second.event, second.returned, second.observed) == (CHANGE, 0, seen)
 
 
-def test_nothing_is_told_before_the_cluster() -> None:
+def test_saw_before_begin_is_rejected() -> None:
     """An event without a cluster is refused, with what to call first."""
     oracle = CheckpointOracle([MSCS_PAGE])
 
@@ -194,7 +194,7 @@ def test_nothing_is_told_before_the_cluster() -> None:
     assert oracle.text() == ""
 
 
-def test_words_of_calls_and_observations_differ() -> None:
+def test_event_and_observation_field_names_are_disjoint() -> None:
     """No field of a call has the name of a part of an observation, so `saw` can tell them apart."""
     fields = {field for kind in get_args(AnyEvent) for field in kind.__struct_fields__}
 
@@ -218,8 +218,10 @@ def test_words_of_calls_and_observations_differ() -> None:
         ),
     ],
 )
-def test_a_field_of_another_kind(field: str, value: object, refusal: str) -> None:
-    """It is refused as soon as the cluster is made, with an example of what was meant."""
+def test_cluster_field_of_the_wrong_type_is_rejected(
+    field: str, value: object, refusal: str
+) -> None:
+    """The error is raised on construction and includes an example."""
     with pytest.raises(UnusableInput) as refused:
         SmallCluster()(**{field: value})
 
@@ -227,15 +229,15 @@ def test_a_field_of_another_kind(field: str, value: object, refusal: str) -> Non
     assert str(refused.value) == f"checkpoint_cluster: {refusal}; next: {advice}"
 
 
-def test_every_field_has_an_example() -> None:
-    """Each example is what the field takes."""
+def test_every_cluster_field_has_a_valid_example() -> None:
+    """`SmallCluster` accepts each example unchanged."""
     fields = {name: ast.literal_eval(example) for name, example in EXAMPLES.items()}
 
     assert msgspec.to_builtins(SmallCluster(**fields), builtin_types=()) == fields
 
 
-def test_the_fields_of_a_cluster() -> None:
-    """Groups, owners, registry and containers stand in the header as they were given."""
+def test_cluster_fields_appear_in_the_trace_header() -> None:
+    """Groups, owners, registry and containers are copied unchanged."""
     cluster = SmallCluster(
         resources={"A": (), "B": (KEY,)},
         groups={"B": "GB"},

@@ -59,8 +59,8 @@ for name in "CallInfo Config Parser Stash StashKey TerminalReporter TestReport".
 """Takes away what pytest has named since 6.2, before it loads the plugins that are installed."""
 
 
-def test_types_for_annotations() -> None:
-    """What annotates the fixtures is importable from the plugin, and is what it always was."""
+def test_fixture_types_are_importable_from_the_plugin() -> None:
+    """Tests can use them in type annotations."""
     assert pytest_plugin.CheckpointOracle is CheckpointOracle
     assert pytest_plugin.SmallCluster.__module__ == "clusckpt.pytest_plugin.clusters"
     assert {pytest_plugin.RuleBroken.__name__, pytest_plugin.UndecidedWarning.__name__} == {
@@ -70,23 +70,25 @@ def test_types_for_annotations() -> None:
     assert not hasattr(pytest_plugin, "pytest_plugins")
 
 
-def test_the_entry_point() -> None:
-    """Whoever has installed clusckpt has the plugin."""
+def test_plugin_is_registered_as_a_pytest11_entry_point() -> None:
+    """Installing clusckpt enables the plugin."""
     (entry,) = [one for one in entry_points(group="pytest11") if one.name == "clusckpt"]
 
     assert entry.value == "clusckpt.pytest_plugin"
 
 
 @pytest.mark.parametrize("expected", ["CKPT-CAPTURE-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE"])
-def test_either_rule_may_be_expected(pytester: pytest.Pytester, expected: str) -> None:
-    """Where nobody saw the stored copy, a test of a bad system passes with both rules."""
+def test_breaks_accepts_capture_or_restore_if_ambiguous(
+    pytester: pytest.Pytester, expected: str
+) -> None:
+    """Without an observation of the stored copy, either rule can be the violated one."""
     last, block = "    oracle.saw(MoveClusterGroup(", f'    with oracle.breaks("{expected}"):\n    '
     pytester.makepyfile(FORGETFUL.replace(last, block + last))
 
     pytester.runpytest_inprocess().assert_outcomes(passed=1)
 
 
-def test_an_older_pytest(pytester: pytest.Pytester) -> None:
+def test_plugin_works_without_newer_pytest_names(pytester: pytest.Pytester) -> None:
     """Without the names of later releases, other tests run, and so do those with the fixtures."""
     other = "def test_other():\n    pass"
     pytester.makepyfile(older=OLDER, test_tool=EXAMPLE, test_bad=FORGETFUL, test_other=other)
@@ -105,18 +107,18 @@ def test_an_older_pytest(pytester: pytest.Pytester) -> None:
         (("-o", "clusckpt_reading=mscs-page mscs-page"), 0),
     ],
 )
-def test_the_reading_is_chosen(
+def test_option_or_ini_setting_selects_the_readings(
     pytester: pytest.Pytester, arguments: tuple[str, ...], passed: int
 ) -> None:
-    """A rule is broken if none of the readings that were chosen explains what was told."""
+    """A test fails if no selected reading allows its trace."""
     pytester.makepyfile(DELAYED)
     result = pytester.runpytest_inprocess(*arguments)
 
     result.assert_outcomes(passed=passed, failed=1 - passed)
 
 
-def test_a_reading_that_there_is_not(pytester: pytest.Pytester) -> None:
-    """It is a usage error that lists those there are, before any test has run."""
+def test_unknown_reading_is_a_usage_error(pytester: pytest.Pytester) -> None:
+    """The message lists the valid readings."""
     pytester.makepyfile(DELAYED)
     result = pytester.runpytest_inprocess("--clusckpt-reading", "windows")
 
@@ -131,7 +133,7 @@ def test_a_reading_that_there_is_not(pytester: pytest.Pytester) -> None:
     )
 
 
-def test_the_verdict_is_checked_at_the_end(pytester: pytest.Pytester) -> None:
+def test_swallowed_violation_still_fails_the_test(pytester: pytest.Pytester) -> None:
     """A broken rule fails the test, although the test has swallowed what was raised."""
     pytester.makepyfile(SWALLOWED)
     result = pytester.runpytest_inprocess()
@@ -140,8 +142,8 @@ def test_the_verdict_is_checked_at_the_end(pytester: pytest.Pytester) -> None:
     result.stdout.fnmatch_lines(["*RuleBroken: CKPT-*", "1 trace checked: 1 violates"])
 
 
-def test_the_plugin_loads_next_to_nothing() -> None:
-    """Beside pytest and the standard library, which are there, every run loads three modules."""
+def test_plugin_imports_only_three_modules() -> None:
+    """Modules of pytest and the standard library are not counted."""
     program = (
         "import sys, pytest; before = set(sys.modules); import clusckpt.pytest_plugin; "
         "new = set(sys.modules) - before; "
@@ -152,8 +154,8 @@ def test_the_plugin_loads_next_to_nothing() -> None:
     assert loaded.stdout.split() == [b"clusckpt", b"clusckpt.moved", b"clusckpt.pytest_plugin"]
 
 
-def test_a_run_without_traces_says_nothing(pytester: pytest.Pytester) -> None:
-    """The plugin loads nothing, and says nothing, unless a test asks for its fixtures."""
+def test_run_without_the_fixtures_prints_no_summary(pytester: pytest.Pytester) -> None:
+    """The plugin also imports nothing more until a test requests a fixture."""
     pytester.makepyfile(
         """
         import sys
@@ -198,10 +200,10 @@ def test_the_marker_changes_the_cluster(pytester: pytest.Pytester) -> None:
     )
 
 
-def test_what_cannot_be_judged_is_a_warning(
+def test_undecided_trace_passes_with_a_warning(
     pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A trace with too many possible states passes with a warning that says what would decide."""
+    """The trace has too many possible states."""
     monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 0)
     pytester.makepyfile(
         """
@@ -220,8 +222,10 @@ def test_what_cannot_be_judged_is_a_warning(
     "told",
     ["pass", BEGIN, f"{BEGIN}; checkpoint_oracle.saw({ONLINE})"],
 )
-def test_a_test_that_tests_nothing_is_a_warning(pytester: pytest.Pytester, told: str) -> None:
-    """It passes with a warning that says what to tell; where warnings are errors, it fails."""
+def test_trace_that_tests_no_rule_passes_with_a_warning(
+    pytester: pytest.Pytester, told: str
+) -> None:
+    """The warning says what to record. With `-W error`, the test fails."""
     pytester.makepyfile(f"def test_it(checkpoint_cluster, checkpoint_oracle):\n    {told}")
     result = pytester.runpytest_inprocess("-W", "default")
     strict = pytester.runpytest_inprocess("-W", "error")
@@ -232,8 +236,8 @@ def test_a_test_that_tests_nothing_is_a_warning(pytester: pytest.Pytester, told:
     strict.stdout.fnmatch_lines([f"E *UndecidedWarning: {NOTHING}"])
 
 
-def test_the_summary_adds_up() -> None:
-    """Several traces of one test and of several count, and other properties do not."""
+def test_summary_ignores_unrelated_properties() -> None:
+    """Only clusckpt properties are counted, and no properties give no summary."""
     oracle = CheckpointOracle([MSCS_PAGE])
     properties: list[tuple[str, object]] = [("clusckpt", "conforms: "), ("owner", "clusckpt")]
 

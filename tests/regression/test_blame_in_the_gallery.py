@@ -7,8 +7,8 @@ from clusckpt.cli.app import app
 
 
 @pytest.mark.parametrize("name", ["choose eager for A31", "name copies after the resource"])
-def test_the_rule_of_the_place_is_named(name: str) -> None:
-    """A write that changes another node is no capture, nor another copy the fault of a view."""
+def test_bug_with_side_effect_is_attributed_to_its_own_rule(name: str) -> None:
+    """A bug that changes another node or copy is reported under the correct rule."""
     result = CliRunner().invoke(app, ["gallery", "--jobs", "1", "--only", name])
 
     assert "bugs caught for the right rule: 1 of 1 " in result.stdout

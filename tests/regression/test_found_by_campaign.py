@@ -76,14 +76,14 @@ def happened(*program: Step) -> tuple[RecordedEvent, ...]:
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
 @pytest.mark.parametrize("program", PROGRAMS.values(), ids=PROGRAMS)
-def test_legal_program_is_not_accused(reading: Reading, program: tuple[Step, ...]) -> None:
+def test_valid_program_has_no_false_violation(reading: Reading, program: tuple[Step, ...]) -> None:
     """Given a model without a bug, when the program runs, then no rule is broken."""
     begun = start_run(rulebook(reading), cluster())
 
     assert first_violation(begun, happened(*program)) is None
 
 
-def test_restored_database_reaches_no_other_node() -> None:
+def test_database_restore_is_not_replicated_to_other_nodes() -> None:
     """A product that copies all the time does not copy what a restored database brings back."""
     rules = rulebook(LIVE_PAIR)
     captured = (*ROOT_ONLINE, BackupClusterDatabase("P"), MORE, CaptureDelayPasses())

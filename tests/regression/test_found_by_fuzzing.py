@@ -17,8 +17,8 @@ LOG = "a cluster log or event log entries as text"
         ),
     ],
 )
-def test_readers_survive(name: str, raw: bytes) -> None:
-    """The reader gives its facts or refuses, on an input that once broke it."""
+def test_reader_does_not_crash_on_fuzzed_input(name: str, raw: bytes) -> None:
+    """The reader parses or rejects an input that once crashed it."""
     [reader] = [reader for reader in ALL_READERS if reader.name == name]
 
     assert survives(reader, FileContents("input", raw))

@@ -72,7 +72,7 @@ def number(identifier: AmbiguityID) -> int:
     return int(identifier.removeprefix("A"))
 
 
-def test_there_are_45() -> None:
+def test_ids_run_from_a1_to_a45_without_gaps() -> None:
     """The IDs are A1 to A45, without a gap."""
     assert [number(identifier) for identifier in AmbiguityID] == list(range(1, 46))
 
@@ -119,7 +119,7 @@ def test_choice_names_are_short(record: Ambiguity) -> None:
 
 
 @pytest.mark.parametrize("record", AMBIGUITIES.values(), ids=list(AMBIGUITIES))
-def test_record_is_readable(record: Ambiguity) -> None:
+def test_record_text_is_well_formed(record: Ambiguity) -> None:
     """The question is one question, and no text is empty or padded with blanks."""
     texts = (
         record.question,
@@ -149,7 +149,7 @@ def test_every_scope_is_used() -> None:
     assert {record.scope for record in AMBIGUITIES.values()} == set(Scope)
 
 
-def test_default_is_total() -> None:
+def test_default_has_a_choice_for_every_ambiguity() -> None:
     """The default picks one existing choice for every ambiguity, in order."""
     picked = [
         (identifier, choice)
@@ -160,8 +160,8 @@ def test_default_is_total() -> None:
     assert [identifier for identifier, _ in picked] == list(AmbiguityID)
 
 
-def test_what_no_run_tells_apart_has_a_reason() -> None:
-    """Each ambiguity that is out of the alphabet says why, and behaviour is hardly ever out."""
+def test_every_unobservable_ambiguity_has_a_reason() -> None:
+    """Each unobservable ambiguity has a reason, and only A40 concerns behaviour."""
     behaviour = [
         identifier
         for identifier in OUT_OF_ALPHABET

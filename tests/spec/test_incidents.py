@@ -50,21 +50,21 @@ def test_rules_exist(record: Incident) -> None:
 
 
 @pytest.mark.parametrize("record", INCIDENT_RECORDS, ids=HANDED_OVER)
-def test_record_is_readable(record: Incident) -> None:
-    """The story has one to three sentences, and no text is empty or padded with blanks."""
+def test_record_text_is_well_formed(record: Incident) -> None:
+    """The description has one to three sentences, and no text is empty or padded."""
     texts = (record.title, record.source, record.story, record.prediction, record.observed)
 
     assert 1 <= sentences(record.story) <= 3
     assert [text for text in texts if not text or text != " ".join(text.split())] == []
 
 
-def test_sentences_are_counted() -> None:
+def test_sentence_counter_counts_periods_and_semicolons() -> None:
     """The count of sentences sees each end of a sentence."""
     assert sentences("One is here. Another follows; a third ends it.") == 3
 
 
 @pytest.mark.parametrize("record", INCIDENT_RECORDS, ids=HANDED_OVER)
-def test_missing_outcome_is_admitted(record: Incident) -> None:
+def test_unreported_outcome_is_marked(record: Incident) -> None:
     """An incident whose source reports no outcome says so, and only such a one does."""
     admitted = record.observed.startswith("No outcome is reported")
 
@@ -80,7 +80,7 @@ def test_sources_are_citations() -> None:
     ] == []
 
 
-def test_page_rules_are_met_in_the_field() -> None:
+def test_main_checkpointing_rules_have_incidents() -> None:
     """The rules of the page about capture, overwriting, restore and instances have incidents."""
     met = {identifier for record in INCIDENT_RECORDS for identifier in record.rules}
 
@@ -93,8 +93,8 @@ def test_page_rules_are_met_in_the_field() -> None:
 
 
 @pytest.mark.parametrize("record", INCIDENT_RECORDS, ids=HANDED_OVER)
-def test_evidence_is_known(record: Incident) -> None:
-    """What an incident speaks for is a choice that exists, and one for each ambiguity."""
+def test_evidence_refers_to_existing_choices(record: Incident) -> None:
+    """The evidence of an incident names existing choices, at most one per ambiguity."""
     known = [
         (ambiguity, choice)
         for ambiguity, choice in record.evidence
@@ -105,8 +105,8 @@ def test_evidence_is_known(record: Incident) -> None:
     assert len(dict(known)) == len(known)
 
 
-def test_evidence_is_what_was_observed() -> None:
-    """The reading of the field evidence makes each choice that an incident speaks for."""
+def test_windows_observed_matches_incident_evidence() -> None:
+    """The windows-observed reading makes every choice that an incident supports."""
     supported = dict(pair for record in INCIDENT_RECORDS for pair in record.evidence)
 
     assert supported == {ambiguity: WINDOWS_OBSERVED[ambiguity] for ambiguity in supported}

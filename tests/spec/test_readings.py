@@ -46,7 +46,7 @@ def differences(record: Reading, base: Reading) -> dict[AmbiguityID, tuple[str, 
     }
 
 
-def test_names() -> None:
+def test_readings_are_registered_under_published_names() -> None:
     """The readings are found under their published names."""
     assert dict(READINGS) == {
         "mscs-page": MSCS_PAGE,
@@ -60,13 +60,13 @@ def test_names() -> None:
 
 
 @pytest.mark.parametrize("record", SHIPPED, ids=list(READINGS))
-def test_reading_is_total(record: Reading) -> None:
+def test_reading_has_one_choice_for_every_ambiguity(record: Reading) -> None:
     """A reading picks exactly one existing choice for each ambiguity and for nothing else."""
     assert missing_choices(record) == []
     assert list(record.choices) == list(AmbiguityID)
 
 
-def test_wrong_choice_is_noticed() -> None:
+def test_unknown_or_missing_choice_is_detected() -> None:
     """The check for totality notices a choice that does not exist and one that is missing."""
     choices = {**MSCS_PAGE.choices, AmbiguityID.A1: "sometimes"}
     del choices[AmbiguityID.A44]
@@ -75,8 +75,8 @@ def test_wrong_choice_is_noticed() -> None:
     assert missing_choices(record) == [AmbiguityID.A1, AmbiguityID.A44]
 
 
-def test_a_reading_that_is_older_than_a_question() -> None:
-    """A choice that nobody could make yet is that of the rules as they were."""
+def test_reading_without_a45_gets_the_earlier_behaviour() -> None:
+    """A reading created before A45 existed defaults to the earlier behaviour."""
     choices = dict(WINDOWS_OBSERVED.choices)
     del choices[AmbiguityID.A45]
     record = Reading("older", "Made before.", MappingProxyType(choices), MappingProxyType({}))
@@ -86,8 +86,8 @@ def test_a_reading_that_is_older_than_a_question() -> None:
 
 
 @pytest.mark.parametrize("record", SHIPPED, ids=list(READINGS))
-def test_departures_have_reasons(record: Reading) -> None:
-    """A choice that departs from the register's stance has a reason."""
+def test_non_default_choices_have_reasons(record: Reading) -> None:
+    """Every choice that differs from the default has a reason."""
     departed = {
         identifier
         for identifier in AmbiguityID
@@ -104,8 +104,8 @@ def test_texts_are_readable(record: Reading) -> None:
     assert [reason for reason in record.reasons.values() if not reason.endswith(".")] == []
 
 
-def test_page_is_literal() -> None:
-    """The page is read to the letter in what depends on its words."""
+def test_mscs_page_follows_the_literal_text() -> None:
+    """The mscs-page reading follows the literal text of Microsoft's Checkpointing page."""
     decided = {
         AmbiguityID.A1: "immediate",
         AmbiguityID.A2: "not-saved",
@@ -124,15 +124,15 @@ def test_page_is_literal() -> None:
     assert set(decided) <= set(MSCS_PAGE.reasons)
 
 
-def test_article_adds_the_save() -> None:
+def test_kb174070_differs_only_in_save_at_offline() -> None:
     """KB174070 differs from the page in the save at offline alone, and cites itself for it."""
     assert differences(KB174070, MSCS_PAGE) == {AmbiguityID.A2: ("not-saved", "saved")}
     assert KB174070.reasons[AmbiguityID.A2].startswith("KB174070, third statement")
     assert KB174070.reasons[AmbiguityID.A4].startswith("KB174070, first statement")
 
 
-def test_protocol_departs_from_register() -> None:
-    """[MS-CMRP] departs from the register in what it says to the letter, and nowhere else."""
+def test_ms_cmrp_differs_from_defaults_only_as_documented() -> None:
+    """[MS-CMRP] differs from the defaults only where its text says so explicitly."""
     departed = {
         identifier: MS_CMRP[identifier]
         for identifier in AmbiguityID
@@ -147,8 +147,8 @@ def test_protocol_departs_from_register() -> None:
     }
 
 
-def test_observation_departs_from_register() -> None:
-    """The field evidence departs from the register in showing files, and in a key made anew."""
+def test_windows_observed_differs_from_defaults_as_reported() -> None:
+    """windows-observed differs from the defaults on visible files and recreated keys."""
     departed = {
         identifier: WINDOWS_OBSERVED[identifier]
         for identifier in AmbiguityID
@@ -162,7 +162,7 @@ def test_observation_departs_from_register() -> None:
 
 
 @pytest.mark.parametrize("record", SHIPPED, ids=list(READINGS))
-def test_choices_fit_together(record: Reading) -> None:
+def test_no_reading_has_contradictory_choices(record: Reading) -> None:
     """No reading picks two choices that exclude each other."""
     captured_at_add = record[AmbiguityID.A4] == "at-add"
     local_tree_captured = record[AmbiguityID.A5] == "local-tree-captured"
@@ -181,7 +181,7 @@ def test_choices_fit_together(record: Reading) -> None:
         ({}, Product(restore_when="continuous"), AmbiguityID.A31),
     ],
 )
-def test_contradictions_are_noticed(
+def test_contradictory_choices_are_detected(
     made: dict[AmbiguityID, str], product: Product, found: AmbiguityID
 ) -> None:
     """The check for choices that exclude each other notices each such pair."""
@@ -190,7 +190,7 @@ def test_contradictions_are_noticed(
     assert [ambiguity for ambiguity, _ in contradictions(choices, product)] == [found]
 
 
-def test_vendors_depart_from_register() -> None:
+def test_vendor_readings_differ_from_defaults_as_documented() -> None:
     """The readings of other vendors depart from the register only in what their texts say."""
     departed = {
         record.name: {
@@ -207,7 +207,7 @@ def test_vendors_depart_from_register() -> None:
     }
 
 
-def test_products() -> None:
+def test_each_reading_has_its_documented_product() -> None:
     """Readings about MSCS have its product, and those of vendors what their texts document."""
     products = {record.name: record.product for record in SHIPPED if record.product != MSCS}
 
@@ -223,17 +223,17 @@ def test_products_have_reasons(record: Reading) -> None:
     assert set(departures(record.product)) - set(record.reasons) == set()
 
 
-def test_unknown_default_is_said() -> None:
+def test_regrep_notes_undocumented_restore_locally_default() -> None:
     """The reading of RegRep says that the default of RestoreLocally is not documented."""
     assert "no default is documented" in VCS_REGREP.reasons["restore-same-node"]
 
 
-def test_no_two_readings_agree() -> None:
+def test_built_in_readings_are_distinct() -> None:
     """Every shipped reading differs from each other one in at least one choice."""
     assert len({tuple(record.choices.items()) for record in SHIPPED}) == len(SHIPPED)
 
 
-def test_reading_is_a_value() -> None:
+def test_equal_readings_have_equal_hashes() -> None:
     """Two readings with the same content are equal and have the same hash."""
     twin = Reading(
         MSCS_PAGE.name,
@@ -247,7 +247,7 @@ def test_reading_is_a_value() -> None:
     assert len({twin, *SHIPPED}) == len(SHIPPED)
 
 
-def test_product_is_part_of_the_value() -> None:
+def test_product_affects_reading_equality_and_hash() -> None:
     """Two readings that differ in their product alone are different, by their hash as well."""
     other = replace(MSCS_PAGE, product=Product(restore_force=True))
 
@@ -277,8 +277,8 @@ def test_reading_is_found() -> None:
     ],
     ids=["part", "upper-case", "empty", "hostile", "huge"],
 )
-def test_unknown_reading_is_explained(name: str, shown: str) -> None:
-    """An unknown name is answered with what came and with the allowed names."""
+def test_unknown_reading_error_lists_valid_names(name: str, shown: str) -> None:
+    """The error for an unknown reading contains the given name and the valid names."""
     with pytest.raises(UnknownReading) as raised:
         reading(name)
 

@@ -112,8 +112,8 @@ def test_altered_sentence_is_not_verbatim() -> None:
     assert not is_quoted(sentence.replace("deleted, the", "removed, the"))
 
 
-def test_page_is_covered() -> None:
-    """Every statement of the page, from its first rule to its last note, is some rule's."""
+def test_every_checkpointing_page_statement_has_a_rule() -> None:
+    """Every statement on Microsoft's Checkpointing page belongs to a rule."""
     start = page_text().index("- Whenever anything changes")
     end = page_text().index("The following control codes work with checkpoints")
     left = page_text()[start:end]
@@ -126,7 +126,7 @@ def test_page_is_covered() -> None:
 
 
 @pytest.mark.parametrize("record", RECORDS, ids=lambda record: record.id)
-def test_record_is_readable(record: Rule) -> None:
+def test_record_text_is_well_formed(record: Rule) -> None:
     """Title and meaning are short, and no text is empty or padded with blanks."""
     texts = (
         record.title,
@@ -154,7 +154,7 @@ def test_example_is_concrete(record: Rule) -> None:
     assert [step for step in record.example.steps if not step.endswith(".")] == []
 
 
-def test_no_two_records_share_words() -> None:
+def test_titles_sentences_and_meanings_are_unique() -> None:
     """No two rules have the same title, sentence or meaning."""
     for words in ("title", "sentence", "meaning"):
         assert len({getattr(record, words) for record in RECORDS}) == len(RECORDS)
@@ -190,7 +190,7 @@ def test_twice_documented_has_two_sources() -> None:
     assert single == []
 
 
-def test_inference_is_admitted() -> None:
+def test_inferred_rule_states_its_inference() -> None:
     """Whatever is graded inferred says in its sentence what is inferred."""
     silent = [
         record.id
@@ -207,7 +207,7 @@ def test_every_grade_is_used() -> None:
 
 
 @pytest.mark.parametrize("record", CONTROL_CODE_RULES, ids=lambda record: record.id)
-def test_contract_has_code(record: Rule) -> None:
+def test_contract_starts_with_its_control_code(record: Rule) -> None:
     """Every contract begins with the code that the published bit tables give."""
     kind, function, access = CODES[record.id]
     code = kind << 24 | (MODIFY if access == WRITE else 0) | function << 2 | access
@@ -216,7 +216,7 @@ def test_contract_has_code(record: Rule) -> None:
 
 
 @pytest.mark.parametrize("record", CONTROL_CODE_RULES, ids=lambda record: record.id)
-def test_contract_has_answers(record: Rule) -> None:
+def test_contract_lists_the_published_return_codes(record: Rule) -> None:
     """Every contract gives the numbers of the published return codes and of no other."""
     assert answers(record.sentence) == ANSWERS[record.id]
 
@@ -257,8 +257,8 @@ def test_rule_is_found(identifier: RuleID | str) -> None:
     ],
     ids=["misspelt", "lower-case", "unlike-any", "empty", "hostile", "huge"],
 )
-def test_unknown_rule_is_explained(identifier: str, message: str) -> None:
-    """An unknown ID is answered with what came and with the nearest IDs."""
+def test_unknown_rule_error_suggests_nearest_ids(identifier: str, message: str) -> None:
+    """The error for an unknown rule contains the given ID and the closest matches."""
     with pytest.raises(UnknownRule) as raised:
         rule(identifier)
 
@@ -266,7 +266,7 @@ def test_unknown_rule_is_explained(identifier: str, message: str) -> None:
     assert raised.value.identifier == identifier
 
 
-def test_unknown_rule_survives_a_process() -> None:
+def test_unknown_rule_error_can_be_pickled() -> None:
     """The error can be sent from one process to another without losing anything."""
     error = UnknownRule("CKPT-IN-BACKUPS")
     received = pickle.loads(pickle.dumps(error))  # noqa: S301  # made in the line itself
@@ -274,7 +274,7 @@ def test_unknown_rule_survives_a_process() -> None:
     assert (str(received), received.identifier) == (str(error), error.identifier)
 
 
-def test_record_survives_a_copy() -> None:
+def test_record_equals_its_deep_copy() -> None:
     """A record is a value: its deep copy equals it."""
     record = RULES[RuleID.INSTANCES]
 

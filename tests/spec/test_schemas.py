@@ -132,7 +132,7 @@ def test_writing_gives_the_committed_files(tmp_path: Path, monkeypatch: pytest.M
 
 
 @pytest.mark.parametrize("file_name", FILES)
-def test_schemas_are_schemas(file_name: str) -> None:
+def test_schemas_are_valid_for_their_draft(file_name: str) -> None:
     """Each schema keeps to its own draft, and says which format and version it is for."""
     schema = committed_schema(file_name)
     Draft202012Validator.check_schema(schema)
@@ -153,7 +153,7 @@ def test_definitions_are_described(file_name: str) -> None:
 
 
 @pytest.mark.parametrize(("notation", "text"), EXAMPLES)
-def test_examples_in_the_prose(tmp_path: Path, notation: str, text: str) -> None:
+def test_documented_examples_validate_and_load(tmp_path: Path, notation: str, text: str) -> None:
     """Every example in the description is valid for its schema and is read."""
     path = tmp_path / "example"
     path.write_text(text, encoding="utf-8")
@@ -181,14 +181,14 @@ def test_examples_in_the_prose(tmp_path: Path, notation: str, text: str) -> None
     assert read > 0
 
 
-def test_there_are_examples_of_everything() -> None:
+def test_docs_have_an_example_in_each_notation() -> None:
     """The description has an example in each notation."""
     notations = [notation for notation, _ in EXAMPLES]
 
     assert notations == ["yaml", "json", "jsonl", "toml", "yaml", "json"]
 
 
-def test_prose_names_every_field() -> None:
+def test_docs_describe_every_field() -> None:
     """Every field of the formats, every call with its fields and every state is described."""
     fields = {
         name
@@ -253,7 +253,7 @@ def test_fleets_are_described() -> None:
         changed(CLUSTER, "resources.0.registry_checkpoints.0.view", "32"),
     ],
 )
-def test_good_clusters(tmp_path: Path, document: dict[str, Any]) -> None:
+def test_schema_and_reader_accept_valid_cluster(tmp_path: Path, document: dict[str, Any]) -> None:
     """Schema and reader both take a good cluster."""
     assert CLUSTER_VALIDATOR.is_valid(document)
     assert reads(tmp_path / "a", document)
@@ -283,7 +283,7 @@ def test_good_clusters(tmp_path: Path, document: dict[str, Any]) -> None:
         changed(CLUSTER, "resources.0.crypto_checkpoints.0", {}),
     ],
 )
-def test_bad_clusters(tmp_path: Path, document: object) -> None:
+def test_schema_and_reader_reject_malformed_cluster(tmp_path: Path, document: object) -> None:
     """Schema and reader both refuse a cluster of the wrong shape."""
     assert not CLUSTER_VALIDATOR.is_valid(document)
     assert not reads(tmp_path / "a", document)
@@ -300,8 +300,10 @@ def test_bad_clusters(tmp_path: Path, document: object) -> None:
         changed(CLUSTER, "resources.0.crypto_checkpoints.0", "MyKey"),
     ],
 )
-def test_beyond_the_cluster_schema(tmp_path: Path, document: dict[str, Any]) -> None:
-    """What the description calls beyond the schema is refused by the reader alone."""
+def test_only_reader_rejects_semantic_cluster_errors(
+    tmp_path: Path, document: dict[str, Any]
+) -> None:
+    """The reader rejects errors that the schema cannot express."""
     assert CLUSTER_VALIDATOR.is_valid(document)
     assert not reads(tmp_path / "a", document)
 
@@ -332,7 +334,9 @@ def example_of(event: type[msgspec.Struct]) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("event", EVENTS)
-def test_every_event(tmp_path: Path, event: type[msgspec.Struct]) -> None:
+def test_every_event_is_accepted_unless_a_field_is_unknown(
+    tmp_path: Path, event: type[msgspec.Struct]
+) -> None:
     """Schema and reader both take each event, and neither takes it with an unknown field."""
     line = example_of(event)
 
@@ -362,7 +366,7 @@ def test_every_event(tmp_path: Path, event: type[msgspec.Struct]) -> None:
         {"observed": {"output": None, "bytes_returned": None}},
     ],
 )
-def test_good_lines(tmp_path: Path, beside: dict[str, Any]) -> None:
+def test_schema_and_reader_accept_valid_trace_line(tmp_path: Path, beside: dict[str, Any]) -> None:
     """Schema and reader both take a good line."""
     assert LINE_VALIDATOR.is_valid(SET_VALUE | beside)
     assert reads(tmp_path / "a", HEADER, SET_VALUE | beside)
@@ -407,7 +411,7 @@ def test_good_lines(tmp_path: Path, beside: dict[str, Any]) -> None:
         CONTROL | {"server": "down"},
     ],
 )
-def test_bad_lines(tmp_path: Path, line: object) -> None:
+def test_schema_and_reader_reject_malformed_trace_line(tmp_path: Path, line: object) -> None:
     """Schema and reader both refuse a line of the wrong shape."""
     assert not LINE_VALIDATOR.is_valid(line)
     assert not reads(tmp_path / "a", HEADER, line)
@@ -428,8 +432,8 @@ def test_bad_lines(tmp_path: Path, line: object) -> None:
         HEADER,
     ],
 )
-def test_beyond_the_trace_schema(tmp_path: Path, line: dict[str, Any]) -> None:
-    """What the description calls beyond the schema is refused by the reader alone."""
+def test_only_reader_rejects_semantic_trace_errors(tmp_path: Path, line: dict[str, Any]) -> None:
+    """The reader rejects errors that the schema cannot express."""
     assert LINE_VALIDATOR.is_valid(line)
     assert not reads(tmp_path / "a", HEADER, line)
 
@@ -452,7 +456,11 @@ def test_beyond_the_trace_schema(tmp_path: Path, line: dict[str, Any]) -> None:
         (HEADER | {"containers": {"N1": {"1\\\\K": None}}}, False),
     ],
 )
-def test_headers(tmp_path: Path, header: dict[str, Any], good: bool) -> None:  # noqa: FBT001
+def test_schema_and_reader_agree_on_headers(
+    tmp_path: Path,
+    header: dict[str, Any],
+    good: bool,  # noqa: FBT001
+) -> None:
     """Schema and reader agree about headers."""
     assert LINE_VALIDATOR.is_valid(header) is good
     assert reads(tmp_path / "a", header) is good

@@ -55,7 +55,7 @@ def test_the_warning_names_the_cluster():
     assert report.endswith("Not tested: capture and restore")
 
 
-def test_own_values_are_the_only_ones_written():
+def test_only_user_supplied_values_are_written():
     """A system that supports two numbers gets no near-copy of them."""
     written = set()
 

@@ -70,7 +70,7 @@ def test_a_reproduction_with_a_raw_value_runs_without_imports():
     state.teardown()
 
 
-def test_a_bug_that_shows_in_some_executions_only_is_shrunk():
+def test_intermittent_bug_is_shrunk():
     """As with a race, equal calls give different results. That is not reported as flaky."""
     executions = count(1)
 

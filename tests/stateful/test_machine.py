@@ -145,7 +145,7 @@ def test_a_missing_watcher_shows_after_a_crash():
         machine.crash("N1")
 
 
-def test_own_rules_and_invariants():
+def test_custom_rules_and_invariants_run():
     """They run with the inherited ones."""
 
     class Machine(machine_for(Replicator)):
@@ -161,13 +161,13 @@ def test_own_rules_and_invariants():
         run_state_machine_as_test(Machine, settings=bounded(100, 20))
 
 
-def test_a_required_method_is_named():
+def test_missing_required_method_is_named_in_the_error():
     """A misspelt name is not left out silently."""
     with pytest.raises(TypeError, match="has no method read_key;"):
         machine_for(type("Typo", (Replicator,), {"read_key": None}))()
 
 
-def test_an_adapter_with_generated_clusters():
+def test_machine_confines_adapter_keys_to_the_prefix():
     """Keys move under the prefix, and others are refused."""
 
     class Machine(CheckpointMachine):
@@ -201,6 +201,6 @@ def test_strategies_fit_the_model(cluster, tree, data):
     ("system", "verdict"),
     [(Replicator, "conforms"), (NeverSaves, "violates"), (ADAPTER, "conforms")],
 )
-def test_conform_as_a_function(system, verdict):
+def test_conform_function_returns_the_expected_verdict(system, verdict):
     """It takes the same classes and commands."""
     assert clusckpt.conform(system, budget=8).verdict == verdict

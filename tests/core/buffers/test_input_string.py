@@ -20,8 +20,8 @@ def as_bytes(given_units: list[int]) -> bytes:
 
 
 @given(texts)
-def test_a_written_string_is_read_without_flaw(text: str) -> None:
-    """What is written as a string with its terminator is read as that string, and is accepted."""
+def test_encoded_string_decodes_without_flaws(text: str) -> None:
+    """An encoded, terminated string decodes to itself and is accepted."""
     string = read_string(encode_string(text))
 
     assert string == InputString(text)
@@ -29,16 +29,16 @@ def test_a_written_string_is_read_without_flaw(text: str) -> None:
 
 
 @given(units)
-def test_a_terminated_string_is_written_as_it_was(given_units: list[int]) -> None:
-    """Whatever characters come before a terminator, writing them gives the same bytes."""
+def test_terminated_bytes_round_trip(given_units: list[int]) -> None:
+    """Decoding and re-encoding a terminated string gives the same bytes."""
     data = as_bytes([*given_units, 0])
 
     assert encode_string(read_string(data).text) == data
 
 
 @given(st.binary(max_size=40))
-def test_any_bytes_are_read(data: bytes) -> None:
-    """Any bytes have a text without a NUL; only those without a flaw pass every choice."""
+def test_arbitrary_bytes_decode_to_text_without_nul(data: bytes) -> None:
+    """Any bytes decode to text without a NUL; only flawless input passes every choice."""
     string = read_string(data)
 
     assert "\0" not in string.text
@@ -68,8 +68,8 @@ def test_the_documented_size_counts_the_terminator() -> None:
         (b"\x00\x41\x00\x42\0\0", "\u4100\u4200", set()),
     ],
 )
-def test_flaws(data: bytes, text: str, flaws: set[Flaw]) -> None:
-    """Each way to spoil the bytes of a string is told apart; a zero byte alone ends nothing."""
+def test_each_string_flaw_is_detected(data: bytes, text: str, flaws: set[Flaw]) -> None:
+    """Each kind of malformed buffer is identified; one zero byte is not a terminator."""
     assert read_string(data) == InputString(text, frozenset(flaws))
 
 
@@ -84,10 +84,10 @@ def test_flaws(data: bytes, text: str, flaws: set[Flaw]) -> None:
         (b"\x00\xd8\0\0", None, None, "\ud800"),
     ],
 )
-def test_what_each_choice_accepts(
+def test_accepted_flaws_depend_on_the_choice(
     data: bytes, refused: str | None, normalised: str | None, stored: str | None
 ) -> None:
-    """Refused takes no flaw, normalised those at the end, as given all but an empty string (A8)."""
+    """Each choice for A8 accepts a different set of flaws."""
     string = read_string(data)
 
     assert [accepted_text(string, choice) for choice in CHOICES] == [refused, normalised, stored]

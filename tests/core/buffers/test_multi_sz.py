@@ -22,7 +22,7 @@ def whole(listed: list[str]) -> list[str]:
 
 
 @given(strings, endings)
-def test_an_encoded_list_is_decoded(listed: list[str], ending: Ending) -> None:
+def test_encode_then_decode_returns_the_list(listed: list[str], ending: Ending) -> None:
     """Decoding gives back the strings of a list, in their order."""
     assert list(decode_list(encode_list(listed, ending), ending)) == whole(listed)
 
@@ -51,7 +51,7 @@ def test_damaged_bytes_are_rejected_or_decoded_exactly(buffer, data):
 
 
 @given(buffers())
-def test_decoded_bytes_are_encoded(buffer):
+def test_decode_then_encode_returns_the_bytes(buffer):
     """Encoding a decoded list returns its bytes, except that an empty list has several forms."""
     data, ending = buffer
     listed = decode_list(data, ending)
@@ -71,7 +71,7 @@ def test_the_size_does_not_depend_on_the_order(
     assert size_of(listed, ending) == 2 * (characters + (ending is Ending.DOUBLE))
 
 
-def test_the_two_endings() -> None:
+def test_list_ends_with_single_or_double_terminator() -> None:
     """The double terminator ends the last string and the list; the single one only the string."""
     assert encode_list(["A"], Ending.DOUBLE) == b"A\0\0\0\0\0"
     assert encode_list(["A"], Ending.SINGLE) == b"A\0\0\0"
@@ -79,7 +79,7 @@ def test_the_two_endings() -> None:
 
 @pytest.mark.parametrize("size", [0, 2, 4])
 @pytest.mark.parametrize("ending", Ending)
-def test_the_forms_of_an_empty_list(size: int, ending: Ending) -> None:
+def test_zero_to_two_terminators_decode_as_empty_list(size: int, ending: Ending) -> None:
     """No bytes, one terminator and two terminators are all an empty list."""
     assert decode_list(bytes(size), ending) == ()
 
@@ -99,8 +99,8 @@ def test_the_forms_of_an_empty_list(size: int, ending: Ending) -> None:
         (bytes(6), Ending.DOUBLE, "the list contains an empty string before its end"),
     ],
 )
-def test_malformed_lists(data: bytes, ending: Ending, message: str) -> None:
-    """Bytes that are no list are refused with the reason."""
+def test_malformed_list_is_rejected_with_reason(data: bytes, ending: Ending, message: str) -> None:
+    """Malformed bytes are rejected, and the error gives the reason."""
     with pytest.raises(MalformedList) as raised:
         decode_list(data, ending)
 
@@ -108,8 +108,8 @@ def test_malformed_lists(data: bytes, ending: Ending, message: str) -> None:
 
 
 @pytest.mark.parametrize("bad", ["", "A\0B"])
-def test_strings_that_no_list_can_hold(bad: str) -> None:
-    """An empty string and one with a NUL would be taken for an end."""
+def test_empty_string_or_embedded_nul_is_rejected(bad: str) -> None:
+    """An empty string or an embedded NUL would be mistaken for a terminator."""
     with pytest.raises(MalformedList) as raised:
         encode_list(["A", bad])
 

@@ -57,13 +57,13 @@ def summarize_results(
         (2**32 - 1, Status.ERROR_SUCCESS),
     ],
 )
-def test_a_list_fits_or_its_size_is_told(size: int, status: Status) -> None:
-    """A buffer of the required size takes the list; a smaller one is told that size."""
+def test_small_buffer_returns_required_size(size: int, status: Status) -> None:
+    """A large enough buffer receives the list; a smaller one returns the required size."""
     assert summarize_results(ACME, OutputBuffer(size)) == {status: {ACME_SIZE}}
 
 
-def test_an_unknown_size_may_be_too_small() -> None:
-    """Where the size of the buffer was not seen, both answers are possible."""
+def test_unknown_buffer_size_allows_success_or_more_data() -> None:
+    """If the buffer size was not recorded, both results are allowed."""
     assert summarize_results(ACME, OutputBuffer()) == {
         Status.ERROR_SUCCESS: {ACME_SIZE},
         Status.ERROR_MORE_DATA: {ACME_SIZE},
@@ -71,7 +71,7 @@ def test_an_unknown_size_may_be_too_small() -> None:
 
 
 @given(ranks, st.sampled_from(Ending), st.integers(0, 100))
-def test_what_is_written_fits_and_is_the_list(
+def test_output_fits_buffer_and_contains_the_list(
     listed: tuple[tuple[str, ...], ...], ending: Ending, size: int
 ) -> None:
     """What is written is no longer than the buffer, and holds exactly the strings of the list."""
@@ -89,8 +89,8 @@ def test_what_is_written_fits_and_is_the_list(
 
 
 @given(ranks)
-def test_there_is_always_an_answer(listed: tuple[tuple[str, ...], ...]) -> None:
-    """Every buffer has at least one answer, and no status twice."""
+def test_every_buffer_has_a_result(listed: tuple[tuple[str, ...], ...]) -> None:
+    """Every buffer has at least one result, and no status appears twice."""
     for buffer in (OutputBuffer(), OutputBuffer(0), OutputBuffer(3), NULL):
         statuses = [one.status for one in list_results(listed, buffer, MSCS_PAGE)]
 
@@ -109,8 +109,10 @@ def test_there_is_always_an_answer(listed: tuple[tuple[str, ...], ...]) -> None:
         ("more-data", {Status.ERROR_MORE_DATA: {ACME_SIZE}}),
     ],
 )
-def test_without_a_buffer(choice: str, expected: dict[Status, set[int]]) -> None:
-    """NULL and zero may be answered with success, with the size, or with either (A17)."""
+def test_null_buffer_status_depends_on_the_choice(
+    choice: str, expected: dict[Status, set[int]]
+) -> None:
+    """A NULL buffer of size zero returns success, the required size, or either (A17)."""
     assert summarize_results(ACME, NULL, {AmbiguityID.A17: choice}) == expected
     assert (
         summarize_results(ACME, OutputBuffer(is_null=True), {AmbiguityID.A17: choice}) == expected
@@ -124,8 +126,8 @@ def test_nothing_is_written_without_a_buffer() -> None:
     assert written == [False, False]
 
 
-def test_null_with_a_size_fails() -> None:
-    """A NULL buffer that is said to have room makes the call fail, with a status not published."""
+def test_null_buffer_with_nonzero_size_fails() -> None:
+    """A NULL buffer with a nonzero size fails with an undocumented status."""
     buffer = OutputBuffer(8, is_null=True)
 
     assert list(list_results(ACME, buffer, MSCS_PAGE)) == [
@@ -142,7 +144,7 @@ def test_null_with_a_size_fails() -> None:
         ("two-terminators", {4}),
     ],
 )
-def test_the_forms_of_an_empty_list(choice: str, forms: set[int]) -> None:
+def test_empty_list_encoding_depends_on_the_choice(choice: str, forms: set[int]) -> None:
     """An empty list has no bytes, one terminator or two, or any of these (A16)."""
     reading = {AmbiguityID.A16: choice}
 
@@ -150,8 +152,8 @@ def test_the_forms_of_an_empty_list(choice: str, forms: set[int]) -> None:
     assert summarize_results((), OutputBuffer(), reading)[Status.ERROR_SUCCESS] == forms
 
 
-def test_an_empty_list_can_be_too_long() -> None:
-    """A form that does not fit is answered with its size, and one that fits with success."""
+def test_empty_list_can_exceed_the_buffer() -> None:
+    """An encoding that does not fit returns its size; one that fits returns success."""
     assert summarize_results((), OutputBuffer(2)) == {
         Status.ERROR_SUCCESS: {0, 2},
         Status.ERROR_MORE_DATA: {4},
@@ -164,12 +166,12 @@ def test_an_empty_list_can_be_too_long() -> None:
 @pytest.mark.parametrize(
     ("choice", "size"), [("double-terminator", ACME_SIZE), ("single-terminator", ACME_SIZE - 2)]
 )
-def test_the_ending_counts(choice: str, size: int) -> None:
+def test_final_terminator_adds_two_bytes(choice: str, size: int) -> None:
     """A list without the last terminator is two bytes shorter (A18)."""
     assert allowed_sizes(ACME, read_as({AmbiguityID.A18: choice})) == {size}
 
 
-def test_ranks_come_in_order() -> None:
+def test_strings_are_ordered_by_rank() -> None:
     """Strings of one rank come in any order, and before those of the next."""
     listing = Listing((("A", "B"), ("C",)), frozenset({14}), Ending.DOUBLE, is_written=True)
 
@@ -178,8 +180,8 @@ def test_ranks_come_in_order() -> None:
     assert [listing.admits(one) for one in (("A", "B"), ("A", "B", "C", "C"))] == [False, False]
 
 
-def test_faults_of_form() -> None:
-    """The form of the bytes is judged apart from what they list."""
+def test_listing_reports_encoding_errors() -> None:
+    """Encoding errors are checked separately from the contents of the list."""
     listing = Listing((), frozenset({2}), Ending.DOUBLE, is_written=True)
 
     assert listing.fault(bytes(2)) is None

@@ -33,55 +33,55 @@ def left_out(exclude: str, *keys: str) -> list[bool]:
     return [is_excluded([ROOT], [at(exclude)], at(key)) for key in keys]
 
 
-def test_key_below_the_root() -> None:
-    """An excluded key goes with everything below it; the root and other keys stay."""
+def test_excluding_a_key_excludes_its_subtree() -> None:
+    """The key and its subkeys are excluded; the root and other keys are not."""
     keys = ("Software\\Acme", "Software\\Acme\\Y", "Software\\Acme\\Y\\Z", "Software\\Acme\\X")
 
     assert left_out("Software\\Acme\\Y", *keys) == [False, True, True, False]
 
 
-def test_odd_row() -> None:
+def test_excluding_a_nested_key_excludes_its_parent() -> None:
     r"""Excluding KEY_Y\KEY_Z excludes KEY_Y as well, with what else is below it."""
     keys = ("Software\\Acme", "Software\\Acme\\Y", "Software\\Acme\\Y\\W", "Software\\Acme\\X")
 
     assert left_out("Software\\Acme\\Y\\Z", *keys) == [False, True, True, False]
 
 
-def test_odd_row_reaches_one_key_up() -> None:
-    """A deeper excluded key takes out the key above it and none above that."""
+def test_exclusion_extends_only_one_level_up() -> None:
+    """Excluding a deep key also excludes its parent, but no higher ancestor."""
     keys = ("Software\\Acme\\Y", "Software\\Acme\\Y\\Z", "Software\\Acme\\Y\\Z\\Q")
 
     assert left_out("Software\\Acme\\Y\\Z\\Q", *keys) == [False, True, True]
 
 
 @pytest.mark.parametrize("exclude", ["Software\\Acme", "software\\ACME", "Software"])
-def test_root_and_what_is_above_it_stay(exclude: str) -> None:
+def test_excluding_root_or_its_ancestor_is_ignored(exclude: str) -> None:
     """An exclude that names the root or a key above it is ignored, and is reported as ignored."""
     assert left_out(exclude, "Software\\Acme", "Software\\Acme\\Y") == [False, False]
     assert ignored_excludes([ROOT], [at(exclude)]) == (at(exclude),)
 
 
-def test_exclude_in_force_is_not_reported() -> None:
+def test_effective_exclude_is_not_reported_as_ignored() -> None:
     """An exclude below the root, or beside every root, is not reported as ignored."""
     assert ignored_excludes([ROOT], [at("Software\\Acme\\Y"), at("Software\\Other")]) == ()
 
 
-def test_odd_row_stops_at_another_root() -> None:
-    """The key above an excluded key stays if it is a root itself."""
+def test_parent_that_is_a_root_is_not_excluded() -> None:
+    """The parent of an excluded key is replicated if it is itself a root."""
     roots = [ROOT, at("Software\\Acme\\Y")]
 
     assert not is_excluded(roots, [at("Software\\Acme\\Y\\Z")], at("Software\\Acme\\Y"))
     assert is_excluded(roots, [at("Software\\Acme\\Y\\Z")], at("Software\\Acme\\Y\\Z"))
 
 
-def test_nothing_excluded() -> None:
+def test_all_keys_are_replicated_without_excludes() -> None:
     """Without excluded keys every key is replicated."""
     assert effective_excludes([ROOT], []) == frozenset()
     assert not is_excluded([ROOT], [], ROOT)
 
 
 @given(roots=several, excludes=several)
-def test_no_root_is_ever_left_out(roots: list[FoldedPath], excludes: list[FoldedPath]) -> None:
+def test_roots_are_never_excluded(roots: list[FoldedPath], excludes: list[FoldedPath]) -> None:
     """Whatever is excluded, every root is replicated."""
     assert [root for root in roots if is_excluded(roots, excludes, root)] == []
 
@@ -98,10 +98,10 @@ def test_every_exclude_works_or_is_reported(
 
 
 @given(roots=several, excludes=several, key=paths)
-def test_what_is_below_goes_as_well(
+def test_subkeys_of_excluded_key_are_excluded(
     roots: list[FoldedPath], excludes: list[FoldedPath], key: FoldedPath
 ) -> None:
-    """Whatever lies below a key that is left out is left out too, except above a root."""
+    """Subkeys of an excluded key are excluded too, unless they lead to a root."""
     below = (*key, *at("C"))
 
     assert not is_excluded(roots, excludes, key) or is_excluded(roots, excludes, below)

@@ -34,8 +34,8 @@ def part(tree: RegistryKey, product: Product) -> RegistryKey:
     return replicated_part(tree, ROOT, [ROOT], product)
 
 
-def test_excluded_key_stays() -> None:
-    """An excluded key is after the restore what it was before, in its spelling."""
+def test_restore_preserves_excluded_key() -> None:
+    """A restore leaves an excluded key unchanged, including its case."""
     local = put_key(EMPTY_KEY, ("Cache",), EMPTY_KEY.with_value(value_of("v", "local")))
     copy = put_key(EMPTY_KEY, ("Ports",), EMPTY_KEY)
     product = Product(exclude_keys=("SOFTWARE\\ACME\\CACHE",))
@@ -45,15 +45,15 @@ def test_excluded_key_stays() -> None:
     assert after.subkeys[fold_path(("Cache",))[0]][0] == "Cache"
 
 
-def test_without_exclusion_nothing_stays() -> None:
+def test_restore_without_excludes_keeps_no_local_key() -> None:
     """A product that replicates everything leaves nothing of the local tree."""
     local = put_key(EMPTY_KEY, ("Cache",), EMPTY_KEY)
 
     assert merge_excluded(EMPTY_KEY, local, ROOT, [ROOT], MSCS) == EMPTY_KEY
 
 
-def test_missing_key_above_is_made() -> None:
-    """An excluded key stays although the copy lacks the key above it."""
+def test_restore_creates_missing_parent_of_excluded_key() -> None:
+    """An excluded key is preserved even if the stored copy lacks its parent."""
     roots = [ROOT]
     local = put_key(EMPTY_KEY, ("A", "B", "C"), EMPTY_KEY)
     product = Product(exclude_keys=("Software\\Acme\\A\\B\\C",))
@@ -63,7 +63,9 @@ def test_missing_key_above_is_made() -> None:
 
 
 @given(local=trees(), stored=trees(), product=st.sampled_from(PRODUCTS))
-def test_restore_makes_the_copy(local: RegistryKey, stored: RegistryKey, product: Product) -> None:
+def test_replicated_part_equals_copy_after_restore(
+    local: RegistryKey, stored: RegistryKey, product: Product
+) -> None:
     """After a restore the replicated part is the copy, and what is not replicated is unchanged."""
     copy = part(stored, product)
     after = merge_excluded(copy, local, ROOT, [ROOT], product)
@@ -73,7 +75,9 @@ def test_restore_makes_the_copy(local: RegistryKey, stored: RegistryKey, product
 
 
 @given(local=trees(), product=st.sampled_from(PRODUCTS), other=st.sampled_from(KEYS))
-def test_restore_of_the_own_copy(local: RegistryKey, product: Product, other: FoldedPath) -> None:
+def test_restoring_a_fresh_copy_changes_nothing(
+    local: RegistryKey, product: Product, other: FoldedPath
+) -> None:
     """Restoring what was just stored changes nothing, whatever else is a root."""
     roots = [ROOT, fold_path(("Other", *other))]
     copy = replicated_part(local, ROOT, roots, product)

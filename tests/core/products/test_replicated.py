@@ -19,7 +19,7 @@ def names(tree: RegistryKey) -> list[str]:
 
 
 @pytest.mark.parametrize("product", [MSCS, VCS_REGREP.product], ids=["mscs", "vcs-regrep"])
-def test_everything_is_replicated(product: Product) -> None:
+def test_whole_tree_is_replicated_without_excludes(product: Product) -> None:
     """A product that leaves nothing out replicates the whole tree."""
     assert replicated_part(TREE, ROOT, [ROOT], product) == TREE
 
@@ -54,7 +54,7 @@ def test_subkeys_are_ignored() -> None:
     assert replicated_part(TREE, other, [ROOT, other], product) == TREE
 
 
-def test_wrong_path_is_refused() -> None:
-    """A product that names something that is no path is refused, and not silently ignored."""
+def test_invalid_path_in_product_is_rejected() -> None:
+    """An invalid path in a product is rejected, not silently ignored."""
     with pytest.raises(InvalidPath, match="not a path relative to HKEY_LOCAL_MACHINE"):
         replicated_part(TREE, ROOT, [ROOT], Product(exclude_keys=("\\Software",)))

@@ -33,24 +33,24 @@ MEGABYTE = 1 << 20
     ],
     ids=str,
 )
-def test_keys(path: tuple[str, ...], fits: bool) -> None:  # noqa: FBT001 - the expectation
+def test_key_name_length_and_tree_depth_are_limited(path: tuple[str, ...], fits: bool) -> None:  # noqa: FBT001 - the expectation
     """A key name has at most 255 characters of two bytes, and a tree at most 512 levels."""
     assert key_fits(path) is fits
 
 
-def test_value_names() -> None:
+def test_value_name_length_is_limited() -> None:
     """A value name has at most 16,383 characters."""
     assert value_name_fits("x" * 16_383)
     assert not value_name_fits("x" * 16_384)
 
 
-def test_contents() -> None:
+def test_standard_format_limits_values_to_one_megabyte() -> None:
     """The standard format holds contents of one megabyte."""
     assert content_fits_everywhere(Value("v", 3, bytes(MEGABYTE)))
     assert not content_fits_everywhere(Value("v", 3, bytes(MEGABYTE + 1)))
 
 
-def test_missing_levels() -> None:
+def test_missing_levels_count_from_deepest_existing_key() -> None:
     """The levels that a call must create are those below the deepest key that exists."""
     tree = put_key(EMPTY_KEY, ("Software", "Acme"), EMPTY_KEY)
 
@@ -68,7 +68,7 @@ def test_missing_levels() -> None:
     ],
     ids=lambda event: type(event).__name__,
 )
-def test_beyond_the_limits(event: RegistryWrite) -> None:
+def test_write_beyond_a_limit_fails(event: RegistryWrite) -> None:
     """A write beyond a limit fails with a status that is not documented, and changes nothing."""
     driver = Driver()
     before = driver.state
@@ -78,7 +78,7 @@ def test_beyond_the_limits(event: RegistryWrite) -> None:
     assert driver.state == before
 
 
-def test_at_the_limits() -> None:
+def test_write_at_a_limit_succeeds() -> None:
     """A write at a limit succeeds."""
     driver = Driver()
     driver.do(RegCreateKeyEx("N1", "\\".join("x" * 32)))
@@ -87,8 +87,8 @@ def test_at_the_limits() -> None:
     assert driver.value("N1", "Software") is None
 
 
-def test_large_contents_may_be_refused() -> None:
-    """Whether a node's registry has the standard format is not known: both answers are allowed."""
+def test_large_value_may_succeed_or_fail() -> None:
+    """The registry format of a node is unknown, so both results are allowed."""
     driver = Driver()
     event = RegSetValueEx("N1", "Software", "v", RawValue("REG_BINARY", "00" * (MEGABYTE + 1)))
     answers = {Status.ERROR_SUCCESS, Status.UNSPECIFIED_FAILURE}

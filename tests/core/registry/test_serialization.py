@@ -30,10 +30,10 @@ def test_every_type_keeps_its_bytes(kind: RegistryType, content: bytes) -> None:
 
 
 @given(types, types, st.binary(max_size=3), st.binary(max_size=3))
-def test_observed_by_type_and_bytes(
+def test_value_matches_only_if_type_and_bytes_match(
     one: RegistryType, other: RegistryType, here: bytes, there: bytes
 ) -> None:
-    """A value is as observed exactly if both its type and its bytes are."""
+    """A value matches an observation exactly when its type and bytes both match."""
     key = EMPTY_KEY.with_value(value_of("v", RawValue(one.name, here.hex())))
     seen: dict[str, WrittenValue | None] = {"V": RawValue(other.name, there.hex())}
 
@@ -48,7 +48,7 @@ def test_observed_by_type_and_bytes(
         (258, RawValue("REG_DWORD", "02010000")),
     ],
 )
-def test_short_forms(written: str | int, raw: RawValue) -> None:
+def test_string_and_int_map_to_reg_sz_and_reg_dword(written: str | int, raw: RawValue) -> None:
     """Text and whole numbers are short for REG_SZ and REG_DWORD."""
     assert value_of("v", written) == value_of("v", raw)
 
@@ -62,19 +62,19 @@ def test_short_forms(written: str | int, raw: RawValue) -> None:
         (RawValue("REG_SZ", "6"), "non-hexadecimal number found"),
     ],
 )
-def test_what_is_no_value(written: WrittenValue, message: str) -> None:
+def test_invalid_values_are_rejected(written: WrittenValue, message: str) -> None:
     """A number that is too large, an unknown type and odd digits are refused."""
     with pytest.raises(ValueError, match=re.escape(message)):
         value_of("v", written)
 
 
-def test_types_by_number() -> None:
+def test_unnamed_type_is_identified_by_number() -> None:
     """A type that has no name is given by its number."""
     assert value_of("v", RawValue("42", "00")).type == 42
 
 
-def test_trees_of_written_keys() -> None:
-    """A tree has every written key with those above it, under the paths that stand for them."""
+def test_tree_contains_declared_keys_and_ancestors() -> None:
+    """A tree contains each declared key and its ancestors, under their canonical paths."""
     tree = tree_from_written(
         {
             "Software\\Acme": {"v": "text", "w": 1},
@@ -102,19 +102,19 @@ def test_trees_of_written_keys() -> None:
         ({"v": "a"}, {"v": None}, False),
     ],
 )
-def test_observed_keys(
+def test_key_matches_observed_presence_and_absence(
     there: dict[str, WrittenValue] | None,
     seen: dict[str, WrittenValue | None] | None,
     matches: bool,  # noqa: FBT001 - expected
 ) -> None:
-    """A key is as observed if what was seen is there, and what was seen missing is not."""
+    """A key matches if the observed items exist and those observed as missing do not."""
     key = None if there is None else key_from_written(there)
 
     assert observed_matches(key, seen) is matches
 
 
-def test_observations_in_words() -> None:
-    """A message says of a key what was observed of it, and beside it what it holds."""
+def test_message_describes_observed_and_actual_key() -> None:
+    """A message describes both the observation and the actual contents of the key."""
     seen: dict[str, WrittenValue | None] = {
         "": "text",
         "n": 7,

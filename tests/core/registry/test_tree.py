@@ -7,7 +7,7 @@ from clusckpt.core.registry import EMPTY_KEY, delete_key, find, put_key, value_o
 ACME = ("Software", "Acme")
 
 
-def test_missing_keys_above_are_created() -> None:
+def test_missing_parent_keys_are_created() -> None:
     """Putting a key creates the keys above it, empty."""
     tree = put_key(EMPTY_KEY, ACME, EMPTY_KEY.with_value(value_of("v", "x")))
 
@@ -24,7 +24,7 @@ def test_names_keep_the_case_they_were_created_with() -> None:
     assert again == tree
 
 
-def test_absent_is_not_empty() -> None:
+def test_missing_key_differs_from_empty_key() -> None:
     """A key that does not exist differs from one that holds nothing."""
     tree = put_key(EMPTY_KEY, ACME, EMPTY_KEY)
 
@@ -32,7 +32,7 @@ def test_absent_is_not_empty() -> None:
     assert find(tree, ("Software", "Other")) is None
 
 
-def test_deleting_takes_everything_below() -> None:
+def test_deleting_a_key_deletes_its_subkeys() -> None:
     """Deleting a key deletes its subkeys, and deleting a missing key changes nothing."""
     tree = put_key(EMPTY_KEY, (*ACME, "Sub"), EMPTY_KEY)
     without = delete_key(tree, ACME)
@@ -42,7 +42,7 @@ def test_deleting_takes_everything_below() -> None:
     assert delete_key(without, ACME) == without
 
 
-def test_values_replace_values_of_any_case() -> None:
+def test_setting_a_value_matches_name_case_insensitively() -> None:
     """Setting a value of the same name in another case replaces it and keeps its name."""
     key = EMPTY_KEY.with_value(value_of("Start", 3)).with_value(value_of("START", 4))
 

@@ -61,7 +61,7 @@ def test_native_view_is_the_identity(path: Path) -> None:
 
 
 @given(paths, paths)
-def test_views_meet_on_shared_keys_only(one: Path, other: Path) -> None:
+def test_views_overlap_only_on_shared_or_wow6432node_keys(one: Path, other: Path) -> None:
     """A key of the 32-bit view is one of the native view only if it is shared, or named there."""
     narrow, wide = fold_path(canonical(one, "32")), fold_path(canonical(other))
     through = fold_path(other[:2]) == ("SOFTWARE", "WOW6432NODE")
@@ -70,8 +70,8 @@ def test_views_meet_on_shared_keys_only(one: Path, other: Path) -> None:
 
 
 @given(paths)
-def test_a_key_is_in_one_place_or_in_two(path: Path) -> None:
-    """Both views have a key in one place exactly if it is shared or lies in Wow6432Node."""
+def test_path_is_same_in_both_views_unless_redirected(path: Path) -> None:
+    """Both views give the same path exactly when the key is shared or in Wow6432Node."""
     through = fold_path(path[:2]) == ("SOFTWARE", "WOW6432NODE")
 
     assert (canonical(path, "32") == canonical(path)) is (is_shared(fold_path(path)) or through)
@@ -100,7 +100,7 @@ def test_x86_has_one_view(path: Path, view: View) -> None:
         (r"Security\Software", r"Security\Software"),
     ],
 )
-def test_32bit_view(key: str, lies: str) -> None:
+def test_32bit_view_redirects_to_wow6432node(key: str, lies: str) -> None:
     """A key of the 32-bit view lies below Wow6432Node, unless both views share it."""
     assert in_32bit_view(parse_path(key)) == parse_path(lies)
 
@@ -113,8 +113,8 @@ def test_another_control_set_can_be_current() -> None:
     assert canonical(first, current_set=2) == first
 
 
-def test_written_trees_are_kept_canonically() -> None:
-    """What a header writes under the name of a control set is found under the link to it."""
+def test_header_trees_use_canonical_paths() -> None:
+    """A key declared under a numbered control set is found under CurrentControlSet."""
     tree = tree_from_written({r"System\ControlSet001\Services\X": {"Start": 4}})
     there = find(tree, ("System", "CurrentControlSet", "Services", "X"))
 
@@ -122,7 +122,7 @@ def test_written_trees_are_kept_canonically() -> None:
     assert find(tree, ("System", "ControlSet001")) is None
 
 
-def test_the_table_contradicts_itself_nowhere() -> None:
+def test_no_key_is_both_shared_and_redirected() -> None:
     """No key is both shared and redirected, and all of them are in Software."""
     assert SHARED_KEYS.isdisjoint(REDIRECTED_KEYS)
     assert {key[0] for key in SHARED_KEYS | REDIRECTED_KEYS} == {"SOFTWARE"}

@@ -69,8 +69,8 @@ def test_eventual_capture_comes_later() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 @pytest.mark.parametrize(("choice", "copied"), [("eventual", "second"), ("optional", "first")])
-def test_the_delay_passes(choice: str, copied: str) -> None:
-    """When the delay has passed, what is due is captured, unless capture is optional (A1)."""
+def test_pending_capture_runs_after_delay_unless_optional(choice: str, copied: str) -> None:
+    """After the delay, pending changes are captured unless capture is optional (A1)."""
     cluster = online(A1=choice)
     cluster.write("N1", KEY, "second")
     cluster.do(CaptureDelayPasses())
@@ -79,8 +79,8 @@ def test_the_delay_passes(choice: str, copied: str) -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_optional_capture_may_come() -> None:
-    """Where capture is optional, it may come all the same (A1)."""
+def test_optional_capture_can_still_occur() -> None:
+    """A capture can occur even under a reading that makes it optional (A1)."""
     cluster = online(A1="optional")
     cluster.write("N1", KEY, "second")
     cluster.do(CAPTURE)
@@ -100,7 +100,7 @@ def test_no_capture_while_offline() -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_a_change_elsewhere_is_no_change() -> None:
+def test_change_on_non_owner_node_is_not_captured() -> None:
     """What changes on a node that does not host the resource does not reach the copy."""
     cluster = online()
     cluster.write("N2", KEY, "second")
@@ -113,7 +113,9 @@ def test_a_change_elsewhere_is_no_change() -> None:
     ("choice", "copied"), [("like-offline", "first"), ("like-online", "second")]
 )
 @pytest.mark.parametrize("soon", ["immediate", "eventual"])
-def test_changes_while_failed(choice: str, copied: str, soon: str) -> None:
+def test_change_while_failed_counts_as_offline_or_online(
+    choice: str, copied: str, soon: str
+) -> None:
     """A change while failed counts as one while offline, or as one while online (A29)."""
     cluster = online(A29=choice, A1=soon)
     cluster.do(FailClusterResource("A"))
@@ -129,7 +131,9 @@ def test_changes_while_failed(choice: str, copied: str, soon: str) -> None:
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.parametrize(("choice", "copied"), [("not-monitored", "k1"), ("monitored", "k2")])
 @pytest.mark.parametrize("soon", ["immediate", "eventual"])
-def test_changes_of_containers(choice: str, copied: str, soon: str) -> None:
+def test_container_change_is_captured_only_if_monitored(
+    choice: str, copied: str, soon: str
+) -> None:
     """New keys in a container are captured only where containers are monitored (A39)."""
     cluster = online(A39=choice, A1=soon)
     cluster.do(CryptGenKey("N1", BOX, "k2"))
@@ -162,8 +166,8 @@ def test_a_deleted_root_is_not_captured(soon: str) -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_a_full_quorum_takes_no_capture() -> None:
-    """On a full quorum the capture fails, is logged, and stays due until there is room."""
+def test_capture_fails_while_quorum_is_full() -> None:
+    """On a full quorum, the capture fails, is logged, and stays pending until space frees."""
     cluster = online(A1="immediate")
     cluster.do(QuorumChange("full"))
     outcome = cluster.write("N1", KEY, "second")
@@ -181,8 +185,8 @@ def test_a_full_quorum_takes_no_capture() -> None:
 @pytest.mark.parametrize(
     ("choice", "copied"), [("captured-over", "edited again"), ("good-copy-kept", "first")]
 )
-def test_after_a_failed_restore(choice: str, copied: str) -> None:
-    """After a failed restore the next capture replaces the good copy, or none comes (A28)."""
+def test_capture_after_failed_restore_depends_on_the_choice(choice: str, copied: str) -> None:
+    """After a failed restore, a capture replaces the good copy or is suppressed (A28)."""
     cluster = online(A25="logged-and-survived", A28=choice)
     cluster.do(OfflineClusterResource("A"))
     cluster.write("N1", KEY, "edited")
@@ -203,7 +207,9 @@ def test_after_a_failed_restore(choice: str, copied: str) -> None:
         ("either", "first", {"first", "second"}),
     ],
 )
-def test_restores_of_another_resource(choice: str, at_once: str, possible: set[str]) -> None:
+def test_capture_of_other_resource_restore_depends_on_choice(
+    choice: str, at_once: str, possible: set[str]
+) -> None:
     """Another resource's restore is captured, or is not, or may be (A24)."""
     cluster = online(A24=choice)
     cluster.write("N2", KEY, "second")
@@ -223,8 +229,8 @@ def test_restores_of_another_resource(choice: str, at_once: str, possible: set[s
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-CRYPTO-CONTAINERS")
-def test_the_clause_of_the_page() -> None:
-    """To the letter of the page, a change concerns the trees of online resources (A29, A39)."""
+def test_mscs_page_capture_logs_failure_for_missing_root() -> None:
+    """Under mscs-page, capturing a missing root of an online resource logs a failure."""
     cluster = online()
     state = cluster.state.with_registry(fold("N1"), EMPTY_KEY)
     transition = MSCS_PAGE_RULES.capture(Transition(state), fold("N1"), lambda _: True)
@@ -232,8 +238,8 @@ def test_the_clause_of_the_page() -> None:
     assert transition.logged == {LogEntry(SAVE_FAILED, fold("A"), KEY)}
 
 
-def test_what_a_node_has() -> None:
-    """A node has for a checkpoint the tree under its root, or the keys of its container."""
+def test_local_copy_returns_the_tree_or_container() -> None:
+    """The local copy is the tree under the root, or the keys of the container."""
     cluster = online()
     root = registry_checkpoint(RegistryCheckpoint(KEY))
 

@@ -123,7 +123,7 @@ def test_a_change_after_the_restore_is_captured(soon: str) -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN")
-def test_a_change_after_the_restore_has_either_fate() -> None:
+def test_change_after_restore_may_be_captured_or_overwritten() -> None:
     """Where both are allowed, it can be captured, be overwritten once more, or be left (A3)."""
     cluster = coming(A3="either")
     cluster.do(RESTORE)
@@ -150,8 +150,10 @@ def test_a_change_after_the_restore_has_either_fate() -> None:
     ("choice", "at_once", "possible"),
     [("overwritten", "first", False), ("captured", "last", False), ("either", "first", True)],
 )
-def test_a_change_on_the_way_to_offline(choice: str, at_once: str, *, possible: bool) -> None:
-    """A change on the way to offline is not captured, is captured, or may be (A3)."""
+def test_capture_while_going_offline_depends_on_the_choice(
+    choice: str, at_once: str, *, possible: bool
+) -> None:
+    """A change while going offline is not captured, is captured, or may be (A3)."""
     cluster = going(A3=choice)
     cluster.write("N1", KEY, "last")
 
@@ -168,8 +170,10 @@ def test_a_change_on_the_way_to_offline(choice: str, at_once: str, *, possible: 
 @pytest.mark.parametrize(
     ("choice", "after_delay"), [("overwritten", "first"), ("captured", "last"), ("either", "first")]
 )
-def test_the_delay_on_the_way_to_offline(choice: str, after_delay: str) -> None:
-    """On the way to offline a capture must come only where the change counts as online (A3)."""
+def test_delay_while_going_offline_captures_online_changes_only(
+    choice: str, after_delay: str
+) -> None:
+    """While going offline, a capture is required only if the change counts as online (A3)."""
     cluster = going(A1="eventual", A3=choice)
     cluster.write("N1", KEY, "last")
     cluster.do(CaptureDelayPasses())
@@ -179,7 +183,7 @@ def test_the_delay_on_the_way_to_offline(choice: str, after_delay: str) -> None:
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.parametrize(("choice", "keys"), [("not-monitored", "k1"), ("monitored", "k2")])
-def test_containers_on_the_way_to_offline(choice: str, keys: str) -> None:
+def test_monitored_container_is_captured_while_going_offline(choice: str, keys: str) -> None:
     """New keys on the way to offline are captured where containers are monitored (A3, A39)."""
     cluster = going(A3="captured", A39=choice)
     cluster.do(CryptGenKey("N1", BOX, "k2"))
@@ -188,8 +192,8 @@ def test_containers_on_the_way_to_offline(choice: str, keys: str) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_what_is_waited_for() -> None:
-    """Every copy is waited for, or every checkpoint (A27); where trees are live, nothing is."""
+def test_reading_selects_the_required_restores() -> None:
+    """Online waits for every copy, every checkpoint (A27), or nothing under live-pair."""
     fatal = rules_with({AmbiguityID.A27: "fatal"}).reading
 
     assert select_required_restores(MSCS_PAGE) is every_stored_copy
@@ -212,16 +216,16 @@ def test_what_is_waited_for() -> None:
         ("registry-removed", "one-step", delete_with_trees),
     ],
 )
-def test_what_a_deletion_takes(tree: str, copies: str, clause: object) -> None:
-    """A32 and A42 say what goes with a resource, and when."""
+def test_reading_selects_the_deletion_clause(tree: str, copies: str, clause: object) -> None:
+    """A32 and A42 determine what is deleted with a resource, and when."""
     choices = {AmbiguityID.A32: tree, AmbiguityID.A42: copies}
 
     assert select_deletion(rules_with(choices).reading) is clause
 
 
 @pytest.mark.rule("CKPT-IN-BACKUP", "CKPT-NAMES-CASELESS")
-def test_backups_and_names() -> None:
-    """A36 says what a backup has, and A9 how names are compared."""
+def test_reading_selects_backup_and_name_comparison() -> None:
+    """A36 determines the contents of a backup, and A9 how names are compared."""
     other = rules_with({AmbiguityID.A36: "registry-only", AmbiguityID.A9: "case-sensitive"}).reading
 
     assert (select_backup(MSCS_PAGE), select_backup(other)) == (full_backup, backup_without_crypto)

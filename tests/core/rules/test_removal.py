@@ -53,7 +53,7 @@ def cluster_with(**choices: str) -> Driver:
 @pytest.mark.parametrize(
     ("choice", "left"), [("registry-untouched", "first"), ("registry-removed", None)]
 )
-def test_trees_of_a_deleted_resource(choice: str, left: str | None) -> None:
+def test_resource_deletion_keeps_or_removes_local_trees(choice: str, left: str | None) -> None:
     """The trees of a deleted resource stay on its node, or are removed there (A32)."""
     cluster = cluster_with(A32=choice)
     cluster.write("N2", KEY, "elsewhere")
@@ -80,7 +80,7 @@ def test_copies_can_outlive_their_resource() -> None:
 
 
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE")
-def test_one_step_leaves_nothing_to_drop() -> None:
+def test_one_step_deletion_leaves_no_copies_to_drop() -> None:
     """Where a deletion takes one step, no second one can follow (A42)."""
     cluster = cluster_with(A42="one-step")
     cluster.do(DeleteClusterResource("A"))
@@ -89,7 +89,7 @@ def test_one_step_leaves_nothing_to_drop() -> None:
 
 
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE")
-def test_leftover_copies_are_nobody_elses() -> None:
+def test_recreated_resource_does_not_inherit_copies() -> None:
     """A resource created under the name of a deleted one does not get its copies (A42, A4)."""
     cluster = cluster_with(A42="two-steps", A4="on-change-only", A5="nothing-captured")
     cluster.do(OnlineClusterResource("A"))
@@ -105,7 +105,7 @@ def test_leftover_copies_are_nobody_elses() -> None:
     assert cluster.copy("A", KEY) is None
 
 
-def test_copies_of_one_resource_are_dropped() -> None:
+def test_only_copies_of_the_named_resource_are_dropped() -> None:
     """Only the copies of the named resource go."""
     cluster = cluster_with()
     cluster.write("N2", KEY, "of B")
@@ -117,8 +117,8 @@ def test_copies_of_one_resource_are_dropped() -> None:
 
 @pytest.mark.rule("CKPT-DELETE-REGISTRY")
 @pytest.mark.parametrize("choice", ["dropped", "kept-until-offline"])
-def test_removal_at_rest_drops_the_copy(choice: str) -> None:
-    """A checkpoint that is removed while the resource rests takes its copy along (A33)."""
+def test_removal_while_stopped_drops_the_copy(choice: str) -> None:
+    """Removing a checkpoint of a stopped resource drops its stored copy (A33)."""
     cluster = cluster_with(A33=choice)
     cluster.control("A", DELETE, KEY)
 
@@ -147,8 +147,8 @@ def test_removal_while_online_drops_the_copy() -> None:
         MoveClusterGroup("GA", "N2"),
     ],
 )
-def test_a_kept_copy_goes_when_the_resource_rests(to_rest: AnyEvent) -> None:
-    """A kept copy takes no more captures, and is dropped when the resource rests (A33)."""
+def test_kept_copy_is_dropped_when_resource_stops(to_rest: AnyEvent) -> None:
+    """A kept copy gets no more captures and is dropped when the resource stops (A33)."""
     cluster = cluster_with(A33="kept-until-offline")
     cluster.do(OnlineClusterResource("A"))
     cluster.control("A", DELETE, KEY)
@@ -169,8 +169,8 @@ def test_a_kept_copy_goes_when_the_resource_rests(to_rest: AnyEvent) -> None:
 
 @pytest.mark.rule("CKPT-DELETE-REGISTRY", "CKPT-FAILOVER")
 @pytest.mark.parametrize("lost", [QuorumChange("lost"), NodeCrash("N1")])
-def test_nobody_drops_a_kept_copy_without_a_node(lost: AnyEvent) -> None:
-    """When the last node goes, a kept copy stays until one takes part again (A33)."""
+def test_kept_copy_remains_while_all_nodes_are_down(lost: AnyEvent) -> None:
+    """When the last node stops, a kept copy remains until a node rejoins (A33)."""
     cluster = cluster_with(A33="kept-until-offline")
     cluster.do(OnlineClusterResource("A"))
     cluster.control("A", DELETE, KEY)
@@ -201,7 +201,7 @@ def test_a_kept_copy_is_not_restored() -> None:
 
 
 @pytest.mark.rule("CKPT-DELETE-REGISTRY", "CKPT-RESTORE-DATABASE")
-def test_a_kept_copy_does_not_come_back() -> None:
+def test_database_restore_discards_kept_copies() -> None:
     """A restored database starts with every resource offline, so kept copies are gone (A33)."""
     cluster = cluster_with(A33="kept-until-offline")
     cluster.do(OnlineClusterResource("A"))
@@ -229,7 +229,7 @@ def test_a_root_added_again_is_a_new_checkpoint() -> None:
 
 
 @pytest.mark.rule("CKPT-IN-BACKUP")
-def test_backups_have_both_kinds_or_one() -> None:
+def test_backup_includes_or_omits_crypto_copies() -> None:
     """A backup has every list, and every copy or those of registry checkpoints alone (A36)."""
     cluster = cluster_with()
     whole, part = full_backup(cluster.state), backup_without_crypto(cluster.state)
@@ -241,7 +241,7 @@ def test_backups_have_both_kinds_or_one() -> None:
 
 
 @pytest.mark.rule("CKPT-NAMES-CASELESS")
-def test_comparisons() -> None:
-    """Two spellings are one name, or two (A9)."""
+def test_name_comparison_is_case_sensitive_or_insensitive() -> None:
+    """Names that differ only in case are equal or distinct, depending on A9."""
     assert case_insensitive("Software") == case_insensitive("SOFTWARE")
     assert case_sensitive("Software") != case_sensitive("SOFTWARE")

@@ -65,7 +65,7 @@ def test_the_copy_replaces_the_tree() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-CRYPTO-CONTAINERS")
-def test_a_copy_is_put_back(cluster: Driver) -> None:
+def test_copy_is_restored_to_its_root_or_container(cluster: Driver) -> None:
     """A tree goes back under its root, and keys into the container of the same name."""
     box, root = listed(cluster)
     transition = write_stored_copy(Transition(cluster.state), N2, A, root)
@@ -78,8 +78,8 @@ def test_a_copy_is_put_back(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_a_copy_of_no_tree_removes_the_root(cluster: Driver) -> None:
-    """The copy of a tree that was not there takes the root away again (A6)."""
+def test_restoring_copy_of_missing_tree_removes_the_root(cluster: Driver) -> None:
+    """Restoring the copy of a tree that did not exist deletes the root (A6)."""
     _, root = listed(cluster)
     nothing_there = cluster.state.copies.insert((A, root.name), NoTree())
     transition = write_stored_copy(
@@ -90,7 +90,7 @@ def test_a_copy_of_no_tree_removes_the_root(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_only_the_owner_is_restored_to(cluster: Driver) -> None:
+def test_restore_changes_only_the_owner_node(cluster: Driver) -> None:
     """Restores go to the owner of the group, also after a move; other nodes stay stale (A31)."""
     cluster.do(OnlineClusterResource("A"))
 
@@ -102,7 +102,7 @@ def test_only_the_owner_is_restored_to(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-KB-RESTORE-AT-ONLINE")
-def test_what_must_have_been_restored(cluster: Driver) -> None:
+def test_missing_copy_is_required_only_when_fatal(cluster: Driver) -> None:
     """A missing copy is waited for only where it is fatal (A27)."""
     box, root = listed(cluster)
     cluster.do(LoseStoredCopy("A", KEY))
@@ -113,7 +113,7 @@ def test_what_must_have_been_restored(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_the_node_of_the_last_offline_may_be_spared(cluster: Driver) -> None:
+def test_product_can_skip_restore_on_the_same_node(cluster: Driver) -> None:
     """A product may restore nothing where the resource was last offline (RestoreLocally)."""
     box, root = listed(cluster)
     resource = cluster.state.resources[A]
@@ -125,8 +125,8 @@ def test_the_node_of_the_last_offline_may_be_spared(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_hindrances(cluster: Driver) -> None:
-    """An open or denied key hinders the restore of its tree, a lock that of its container."""
+def test_open_denied_or_locked_target_blocks_restore(cluster: Driver) -> None:
+    """An open or denied key blocks a tree restore; a lock blocks a container restore."""
     box, root = listed(cluster)
     assert find_blocker(cluster.state, A, N1, root) is None
     assert find_blocker(cluster.state, A, N1, box) is None
@@ -143,7 +143,7 @@ def test_hindrances(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES", "CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.parametrize(("name", "keys"), [(SAME_BOX, "k2"), ("1\\\\Other", None)])
-def test_two_names_of_one_container(name: str, keys: str | None) -> None:
+def test_container_restore_is_captured_under_an_alias(name: str, keys: str | None) -> None:
     """A restore is captured by an online resource that has the same container, however named."""
     cluster = Driver(rules_with({AmbiguityID.A39: "monitored"}))
     cluster.do(CryptGenKey("N1", BOX, "k1"))
@@ -161,7 +161,7 @@ def test_two_names_of_one_container(name: str, keys: str | None) -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_a_container_is_no_key() -> None:
+def test_container_restore_changes_no_registry_tree() -> None:
     """The restore of a container changes no tree that another resource has a checkpoint of."""
     cluster = Driver()
     cluster.do(CryptGenKey("N1", BOX, "k1"))

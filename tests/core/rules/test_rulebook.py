@@ -21,7 +21,7 @@ def test_every_shipped_reading_has_a_rulebook(reading: Reading) -> None:
     assert rulebook(reading).reading is reading
 
 
-def test_readings_differ_in_what_they_save_and_survive() -> None:
+def test_reading_selects_offline_save_and_restore_failure() -> None:
     """The save at offline and the failed restore are decided by the reading alone."""
     named = (MSCS_PAGE_RULES, KB174070_RULES, MS_CMRP_RULES, WINDOWS_OBSERVED_RULES)
 
@@ -30,14 +30,14 @@ def test_readings_differ_in_what_they_save_and_survive() -> None:
     assert [rules.survives_failures for rules in named] == [False, False, False, True]
 
 
-def test_a_rulebook_says_which_choice_it_has() -> None:
-    """A choice is asked for by its name, and no other name is true of it."""
+def test_rulebook_reports_its_choice_by_name() -> None:
+    """A query by name is true only for the choice that the rulebook has."""
     assert MSCS_PAGE_RULES.chooses(AmbiguityID.A1, "immediate")
     assert not MSCS_PAGE_RULES.chooses(AmbiguityID.A1, "eventual")
 
 
-def test_clauses_name_their_rules() -> None:
-    """Every clause is of the model, and says at least one rule."""
+def test_every_clause_cites_a_rule() -> None:
+    """Every clause belongs to the model and cites at least one rule."""
     found = dict(clauses())
 
     assert all(name.startswith("clusckpt.") and rules for name, rules in found.items())

@@ -40,7 +40,7 @@ def cluster() -> Driver:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_open_and_close(cluster: Driver) -> None:
+def test_key_is_blocked_until_handles_are_closed(cluster: Driver) -> None:
     """An open key is blocked, however often it is opened, until all its handles are closed."""
     assert cluster.do(RegOpenKeyEx("n1", KEY.upper())).moves == (BLOCK,)
     assert cluster.do(RegOpenKeyEx("N1", KEY)).moves == ()
@@ -51,7 +51,7 @@ def test_open_and_close(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_two_reasons(cluster: Driver) -> None:
+def test_open_and_denied_key_is_blocked_until_both_clear(cluster: Driver) -> None:
     """A key that is both open and unwritable is blocked until it is neither."""
     events: list[AnyEvent] = [
         RegSetKeySecurity("N1", KEY, writable=False),
@@ -66,7 +66,7 @@ def test_two_reasons(cluster: Driver) -> None:
 @pytest.mark.parametrize(
     "event", [RegOpenKeyEx("N1", KEY), RegSetKeySecurity("N1", KEY, writable=False)]
 )
-def test_missing_key(event: AnyEvent) -> None:
+def test_missing_key_cannot_be_opened_or_secured(event: AnyEvent) -> None:
     """A key that does not exist cannot be opened, and so cannot be secured."""
     driver = Driver()
     before = driver.state
@@ -75,7 +75,7 @@ def test_missing_key(event: AnyEvent) -> None:
     assert driver.state == before
 
 
-def test_view(cluster: Driver) -> None:
+def test_key_is_opened_in_the_given_view(cluster: Driver) -> None:
     """A key is opened in the view that is named."""
     cluster.do(RegOpenKeyEx("N1", KEY, "32"), Status.ERROR_FILE_NOT_FOUND)
     cluster.do(RegCreateKeyEx("N1", KEY, "32"))
@@ -84,7 +84,7 @@ def test_view(cluster: Driver) -> None:
     assert cluster.state.nodes[NODE].opened == {("SOFTWARE", "WOW6432NODE", "ACME")}
 
 
-def test_deleted_key(cluster: Driver) -> None:
+def test_deleting_a_key_clears_its_handles_and_permissions(cluster: Driver) -> None:
     """A deleted key has no handles and no rights left, and one created in its place has none."""
     cluster.do(RegCreateKeyEx("N1", KEY + r"\Sub"))
     cluster.do(RegOpenKeyEx("N1", KEY + r"\Sub"))
@@ -99,7 +99,7 @@ def test_deleted_key(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
-def test_containers(cluster: Driver) -> None:
+def test_container_can_be_locked_under_any_alias(cluster: Driver) -> None:
     """A container that exists can be locked and unlocked, under any of its names."""
     named = r"1\Microsoft Strong Cryptographic Provider\k"
     before = cluster.state
@@ -130,8 +130,8 @@ def after(told: frozenset[FoldedPath], action: str, key: FoldedPath) -> frozense
 
 
 @given(st.lists(hindrances, max_size=12))
-def test_moves_tell_what_is_blocked(events: list[AnyEvent]) -> None:
-    """The moves say exactly which keys are blocked, and only keys that exist are."""
+def test_recorded_actions_match_the_blocked_keys(events: list[AnyEvent]) -> None:
+    """The recorded actions identify exactly the blocked keys, all of which exist."""
     driver, told = Driver(), frozenset[FoldedPath]()
     for event in events:
         before = driver.state.nodes[NODE]

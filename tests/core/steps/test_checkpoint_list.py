@@ -49,7 +49,7 @@ def cluster_with(**choices: str) -> Driver:
         (ON_CHANGE, None, None, "second"),
     ],
 )
-def test_the_first_copy_of_a_root_added_offline(
+def test_first_copy_after_offline_add_depends_on_the_choice(
     choices: dict[str, str], at_add: str | None, at_online: str | None, at_change: str
 ) -> None:
     """It is taken at the add, at the next online, or at the first change online (A4, A5)."""
@@ -74,7 +74,7 @@ def test_the_first_copy_of_a_root_added_offline(
         (ON_CHANGE, None, None),
     ],
 )
-def test_the_first_copy_of_a_root_added_online(
+def test_first_copy_after_online_add_depends_on_the_choice(
     choices: dict[str, str], at_add: str | None, at_next_online: str | None
 ) -> None:
     """It is taken at the add, or at the first online after it (A4)."""
@@ -92,7 +92,7 @@ def test_the_first_copy_of_a_root_added_online(
 
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD", "CKPT-RESTORE-BEFORE-ONLINE")
-def test_the_local_tree_is_what_the_next_online_restores() -> None:
+def test_re_adding_a_root_stores_the_local_tree() -> None:
     """Removing a root and adding it again makes the local tree the copy, however edited (A5)."""
     cluster = cluster_with()
     cluster.control("A", ADD, KEY)
@@ -105,7 +105,7 @@ def test_the_local_tree_is_what_the_next_online_restores() -> None:
 
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD")
-def test_a_lost_copy_is_no_first_copy() -> None:
+def test_online_does_not_recapture_a_lost_copy() -> None:
     """The first online captures what was never captured; a copy that was lost stays lost (A4)."""
     cluster = cluster_with(**LATER)
     cluster.control("A", ADD, KEY)
@@ -119,7 +119,7 @@ def test_a_lost_copy_is_no_first_copy() -> None:
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD", "CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.parametrize("choices", [LATER, NOT_OFFLINE, ON_CHANGE])
-def test_what_was_never_captured_is_not_missing(choices: dict[str, str]) -> None:
+def test_never_captured_copy_does_not_count_as_missing(choices: dict[str, str]) -> None:
     """Where a missing copy is fatal, one that was never taken is not, even after a failure (A27).
 
     The resource fails before its first online after the add; the checkpoint has still never been
@@ -135,7 +135,7 @@ def test_what_was_never_captured_is_not_missing(choices: dict[str, str]) -> None
 
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD")
-def test_a_first_copy_that_cannot_be_taken_is_tried_again() -> None:
+def test_failed_first_capture_is_retried_at_next_online() -> None:
     """When the first online finds no root, or no room, the next one takes the first copy (A4)."""
     cluster = cluster_with(**LATER)
     cluster.control("A", ADD, KEY)
@@ -151,8 +151,8 @@ def test_a_first_copy_that_cannot_be_taken_is_tried_again() -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
 @pytest.mark.parametrize("choice", ["fails", "succeeds-empty"])
-def test_a_root_that_is_not_there(choice: str) -> None:
-    """The add of a missing root fails, or copies that there is none (A6)."""
+def test_adding_missing_root_fails_or_stores_absent_tree(choice: str) -> None:
+    """Adding a missing root fails, or stores a copy that records its absence (A6)."""
     cluster = cluster_with(A6=choice)
     if choice == "fails":
         cluster.control("A", ADD, "Software\\Missing", FAILS)
@@ -171,7 +171,9 @@ def test_a_root_that_is_not_there(choice: str) -> None:
     ("choice", "answer"), [("allowed-any-order", Status.ERROR_SUCCESS), ("refused", FAILS)]
 )
 @pytest.mark.parametrize(("first", "second"), [(KEY, INNER), (INNER, KEY)])
-def test_nested_roots_of_one_resource(choice: str, answer: Status, first: str, second: str) -> None:
+def test_adding_nested_root_depends_on_the_choice(
+    choice: str, answer: Status, first: str, second: str
+) -> None:
     """A root within or above another one of the resource is added, or refused (A22)."""
     cluster = cluster_with(A22=choice)
     cluster.control("A", ADD, first)
@@ -186,7 +188,7 @@ def test_nested_roots_of_one_resource(choice: str, answer: Status, first: str, s
 @pytest.mark.parametrize(
     ("choice", "answer"), [("allowed", Status.ERROR_SUCCESS), ("refused", FAILS)]
 )
-def test_the_same_key_for_two_resources(choice: str, answer: Status) -> None:
+def test_adding_key_of_another_resource_depends_on_the_choice(choice: str, answer: Status) -> None:
     """A key that another resource has is added, or refused (A23); containers are always added."""
     cluster = cluster_with(A23=choice)
     cluster.control("A", ADD, KEY)
@@ -199,7 +201,7 @@ def test_the_same_key_for_two_resources(choice: str, answer: Status) -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
-def test_a_product_has_room_for_so_many() -> None:
+def test_add_fails_beyond_the_product_checkpoint_limit() -> None:
     """A product that limits the roots of a resource refuses one more (MostCheckpoints)."""
     cluster = Driver(rules_with({}, VCS_REGREP, Product(most_checkpoints=1)))
     for key in (KEY, OTHER):
@@ -212,7 +214,7 @@ def test_a_product_has_room_for_so_many() -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
-def test_a_full_quorum_takes_no_add() -> None:
+def test_add_fails_while_quorum_is_full() -> None:
     """While nothing can be stored on the quorum, an add fails and leaves nothing behind."""
     cluster = cluster_with()
     cluster.do(QuorumChange("full"))
@@ -224,7 +226,7 @@ def test_a_full_quorum_takes_no_add() -> None:
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO", "CKPT-ADD-REGISTRY")
 @pytest.mark.parametrize(("choice", "left"), [("list-unchanged", 0), ("listed-without-copy", 2)])
-def test_adds_that_fail(choice: str, left: int) -> None:
+def test_failed_add_leaves_nothing_or_entry_without_copy(choice: str, left: int) -> None:
     """An add that fails leaves the list as it was, or an entry without a copy (A41)."""
     cluster = cluster_with(A41=choice)
     cluster.control("A", ADD, "Software\\Missing", FAILS)
@@ -236,7 +238,7 @@ def test_adds_that_fail(choice: str, left: int) -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY", "CKPT-RESTORE-BEFORE-ONLINE")
-def test_adding_while_pending_and_online() -> None:
+def test_root_needs_restore_if_added_pending_but_not_online() -> None:
     """A root that is added while online has nothing to restore; one added while pending does."""
     cluster = cluster_with()
     cluster.do(OnlineClusterResource("A"), Status.ERROR_IO_PENDING)

@@ -28,8 +28,8 @@ def _nested(levels: int) -> Driver:
     return cluster
 
 
-def test_copies_that_agree_need_one_order() -> None:
-    """Twenty nested roots whose copies agree come to one end, at once."""
+def test_consistent_nested_copies_have_one_outcome() -> None:
+    """Twenty nested roots with consistent copies give a single outcome quickly."""
     cluster = _nested(20)
     ends = finish_online(RULES, begin_online(Transition(cluster.state), fold("A")), fold("A"))
 
@@ -38,8 +38,8 @@ def test_copies_that_agree_need_one_order() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_copies_that_disagree_have_every_end() -> None:
-    """Two nested roots whose copies disagree have two ends: which is restored last is open."""
+def test_conflicting_nested_copies_have_two_outcomes() -> None:
+    """Nested roots with conflicting copies give one outcome for each restore order."""
     cluster = _nested(1)
     cluster.write("N1", "Software\\L0\\Inner", "edited offline")
     cluster.control("A", ADD, "Software\\L0\\Inner")
@@ -51,8 +51,8 @@ def test_copies_that_disagree_have_every_end() -> None:
     assert ends == {None, "edited offline"}
 
 
-def test_too_many_ends_are_not_followed(monkeypatch: pytest.MonkeyPatch) -> None:
-    """When more ends are possible than are followed, that is said and nothing is left out."""
+def test_too_many_restore_orders_raise_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Exceeding MAX_ORDERS raises TooManyOrders instead of dropping outcomes."""
     monkeypatch.setattr(restore, "MAX_ORDERS", 1)
     cluster = _nested(1)
     cluster.write("N1", "Software\\L0\\Inner", "edited offline")
@@ -74,8 +74,8 @@ def test_a_resource_without_checkpoints_just_comes_online() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_a_copy_of_no_tree_disagrees_with_a_tree() -> None:
-    """An outer root that was not there and an inner one that was have two ends (A6, A22)."""
+def test_absent_outer_copy_conflicts_with_inner_copy() -> None:
+    """An absent outer root and an existing inner root give two outcomes (A6, A22)."""
     cluster = Driver(rules_with({AmbiguityID.A6: "succeeds-empty"}))
     cluster.control("A", ADD, "Software\\Outer")
     cluster.write("N1", "Software\\Outer\\Inner", "made later")

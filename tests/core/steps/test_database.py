@@ -36,7 +36,7 @@ def cluster_with(**choices: str) -> Driver:
 
 
 @pytest.mark.rule("CKPT-IN-BACKUP", "CKPT-RESTORE-DATABASE")
-def test_a_deleted_resource_comes_back() -> None:
+def test_database_restore_recovers_a_deleted_resource() -> None:
     """A resource that was deleted after the backup is there again, with its checkpoints."""
     cluster = cluster_with()
     cluster.do(BACKUP)
@@ -49,8 +49,8 @@ def test_a_deleted_resource_comes_back() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-DATABASE")
-def test_every_resource_is_offline_afterwards() -> None:
-    """The service starts anew: what was online at the backup is offline, and comes back."""
+def test_resources_are_offline_after_database_restore() -> None:
+    """The service restarts: resources online at backup time are offline, then come online."""
     cluster = cluster_with()
     cluster.do(OnlineClusterResource("A"))
     cluster.do(BACKUP)
@@ -61,7 +61,7 @@ def test_every_resource_is_offline_afterwards() -> None:
 
 
 @pytest.mark.rule("CKPT-IN-BACKUP")
-def test_a_path_is_used_again() -> None:
+def test_backup_to_same_path_replaces_previous_backup() -> None:
     """A backup to a path that was used before replaces the one that was there."""
     cluster = cluster_with()
     cluster.do(BACKUP)
@@ -75,7 +75,7 @@ def test_a_path_is_used_again() -> None:
 
 @pytest.mark.rule("CKPT-IN-BACKUP", "CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.parametrize(("choice", "keys"), [("both-kinds", "k1"), ("registry-only", None)])
-def test_containers_in_backups(choice: str, keys: str | None) -> None:
+def test_container_copies_in_backup_depend_on_the_choice(choice: str, keys: str | None) -> None:
     """A restored backup has the copies of containers, or only their entries (A36)."""
     cluster = cluster_with(A36=choice)
     cluster.do(BACKUP)
@@ -88,7 +88,9 @@ def test_containers_in_backups(choice: str, keys: str | None) -> None:
 
 @pytest.mark.rule("CKPT-IN-BACKUP", "CKPT-RESTORE-DATABASE")
 @pytest.mark.parametrize("event", [BACKUP, RESTORE, BackupClusterDatabase("D:\\quolog.log")])
-def test_both_functions_were_removed(event: BackupClusterDatabase | RestoreClusterDatabase) -> None:
+def test_backup_and_restore_are_not_implemented_since_2008(
+    event: BackupClusterDatabase | RestoreClusterDatabase,
+) -> None:
     """Since Windows Server 2008 both answer ERROR_CALL_NOT_IMPLEMENTED and do nothing (A43)."""
     cluster = cluster_with(A43="since-2008")
     before = cluster.state
@@ -99,8 +101,8 @@ def test_both_functions_were_removed(event: BackupClusterDatabase | RestoreClust
 
 
 @pytest.mark.rule("CKPT-IN-BACKUP")
-def test_what_a_backup_needs() -> None:
-    """A path with a file name in it is no directory, and somebody has to make the backup."""
+def test_backup_requires_a_directory_and_an_active_node() -> None:
+    """A backup fails if the path ends in a file name, or if the node is down."""
     cluster = cluster_with()
     named = BackupClusterDatabase("D:\\Backup\\quolog.log")
     assert cluster.statuses(named) == {Status.ERROR_DIRECTORY}
@@ -126,8 +128,8 @@ def test_a_forced_restore_stops_the_other_nodes() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-DATABASE")
-def test_a_restored_database_reaches_no_registry() -> None:
-    """The restore of a database is no capture: no node gets a tree by it (A31)."""
+def test_database_restore_changes_no_node_registry() -> None:
+    """Restoring a database is not a capture, so no tree is replicated to a node (A31)."""
     cluster = cluster_with(A31="eager")
     cluster.do(BACKUP)
     cluster.control("A", DELETE, KEY)

@@ -53,7 +53,7 @@ def started(outcome_moves: object, action: str) -> list[str]:
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
-def test_online_brings_what_it_needs(cluster: Driver) -> None:
+def test_online_starts_dependencies_first(cluster: Driver) -> None:
     """What a resource depends on comes online first; what it does not need stays offline."""
     outcome = cluster.do(OnlineClusterResource("App"))
 
@@ -63,7 +63,7 @@ def test_online_brings_what_it_needs(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
-def test_online_needs_only_what_is_not_there(cluster: Driver) -> None:
+def test_online_skips_dependencies_that_are_online(cluster: Driver) -> None:
     """What is online already does not come online again."""
     cluster.do(OnlineClusterResource("Name"))
     assert resources_to_start(cluster.state, APP) == [APP]
@@ -95,8 +95,8 @@ def test_offline_waits_for_a_pending_dependent(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-OFFLINE-STATES")
-def test_a_dependent_may_be_on_its_way_already(cluster: Driver) -> None:
-    """What is going offline already does not begin to once more, and is offline first."""
+def test_dependent_already_going_offline_finishes_first(cluster: Driver) -> None:
+    """A dependent that is already going offline is not stopped again, and finishes first."""
     cluster.do(OnlineClusterResource("App"))
     cluster.state = next(
         one.state
@@ -110,7 +110,7 @@ def test_a_dependent_may_be_on_its_way_already(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-ONLINE-STATES")
-def test_what_depends_on_a_failed_one_waits(cluster: Driver) -> None:
+def test_dependent_stays_pending_if_dependency_fails(cluster: Driver) -> None:
     """When the restore of what it needs fails, the resource stays pending."""
     cluster.write("N1", KEY, "first")
     cluster.control("Disk", ADD, KEY)
@@ -124,7 +124,7 @@ def test_what_depends_on_a_failed_one_waits(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
-def test_a_move_goes_in_order(cluster: Driver) -> None:
+def test_move_follows_dependency_order(cluster: Driver) -> None:
     """A group goes offline from the top and comes online from the bottom."""
     cluster.do(OnlineClusterResource("App"))
     outcome = cluster.do(MoveClusterGroup("GA", "N2"))
@@ -134,7 +134,7 @@ def test_a_move_goes_in_order(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
-def test_what_is_wanted_next(cluster: Driver) -> None:
+def test_service_starts_dependencies_first(cluster: Driver) -> None:
     """The service starts what a wanted resource depends on before the resource itself."""
     cluster.do(OnlineClusterResource("App"))
     for name in ("App", "Name", "Disk"):
@@ -151,7 +151,7 @@ def test_what_is_wanted_next(cluster: Driver) -> None:
     assert states(cluster) == [ONLINE, ONLINE, ONLINE]
 
 
-def test_a_dependency_outside_the_group_orders_nothing() -> None:
+def test_dependency_outside_the_group_is_ignored() -> None:
     """Dependencies exist only inside one group; one that leads outside has no place in it."""
     outside = Resource("B", group="GB")
     inside = Resource("A", group="GA", dependencies=("B",))
@@ -160,7 +160,7 @@ def test_a_dependency_outside_the_group_orders_nothing() -> None:
     assert in_dependency_order(cluster.state, fold("GA")) == [fold("A")]
 
 
-def test_what_two_resources_need_comes_first_once() -> None:
+def test_shared_dependency_starts_first_and_only_once() -> None:
     """What a resource depends on in two ways is brought online once, before everything else."""
     top = Resource("Top", group="GA", dependencies=("Left", "Right"))
     sides = [Resource(name, group="GA", dependencies=("Base",)) for name in ("Left", "Right")]

@@ -44,8 +44,8 @@ def cluster() -> Driver:
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
-def test_who_may_begin_to_come_online(cluster: Driver) -> None:
-    """A resource at rest may, on an active owner; one that runs may not."""
+def test_only_stopped_resource_can_begin_online(cluster: Driver) -> None:
+    """A stopped resource on an active owner can begin to come online; a running one cannot."""
     assert may_begin_online(cluster.state, A)
     pending = begin_online(Transition(cluster.state), A).state
     assert not may_begin_online(pending, A)
@@ -54,7 +54,7 @@ def test_who_may_begin_to_come_online(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
-def test_only_a_possible_owner_brings_online() -> None:
+def test_online_requires_a_possible_owner() -> None:
     """A resource does not come online on a node that is no possible owner of it."""
     cluster = Driver(PAGE, Resource("A", group="GA", possible_owners=("N2",)))
 
@@ -62,7 +62,7 @@ def test_only_a_possible_owner_brings_online() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_online_after_every_restore(cluster: Driver) -> None:
+def test_dll_online_waits_for_every_restore(cluster: Driver) -> None:
     """The Online of the DLL may run when each checkpoint has been restored, and not before."""
     transition = begin_online(Transition(cluster.state), A)
     assert not may_complete_online(PAGE, cluster.state, A)
@@ -82,7 +82,7 @@ def test_online_after_every_restore(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
-def test_online_after_what_it_needs() -> None:
+def test_dll_online_waits_for_dependencies() -> None:
     """The Online of the DLL waits for what the resource depends on."""
     needing = Resource("B", group="GA", dependencies=("A",))
     cluster = Driver(PAGE, Resource("A", group="GA"), needing)
@@ -93,7 +93,7 @@ def test_online_after_what_it_needs() -> None:
 
 
 @pytest.mark.rule("CKPT-OFFLINE-STATES")
-def test_nothing_is_under_way_at_rest(cluster: Driver) -> None:
+def test_stopping_a_resource_clears_its_restore_progress(cluster: Driver) -> None:
     """A resource that failed, was terminated or lost its node has nothing restored any more."""
     transition = begin_online(Transition(cluster.state), A)
     (_, root) = sorted_checkpoints(cluster.state.resources[A])
@@ -107,7 +107,7 @@ def test_nothing_is_under_way_at_rest(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-FAILOVER")
-def test_a_crash_stops_what_runs_there(cluster: Driver) -> None:
+def test_crash_takes_resources_on_the_node_offline(cluster: Driver) -> None:
     """A crash makes what runs on the node offline, and nothing else changes but the node."""
     running = begin_online(Transition(cluster.state), A)
     elsewhere = crash(running, N2)
@@ -120,7 +120,7 @@ def test_a_crash_stops_what_runs_there(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
-def test_who_can_host_a_group() -> None:
+def test_host_must_be_active_possible_owner_of_all_resources() -> None:
     """An active node that is a possible owner of every resource of the group can."""
     bound = Resource("B", group="GA", possible_owners=("N1",))
     cluster = Driver(PAGE, Resource("A", group="GA"), bound)
@@ -131,8 +131,8 @@ def test_who_can_host_a_group() -> None:
 
 
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE")
-def test_a_deletion_goes_by_the_rulebook(cluster: Driver) -> None:
-    """What a deletion takes along is a clause of the rulebook (A42)."""
+def test_deletion_uses_the_rulebook_clause(cluster: Driver) -> None:
+    """A clause of the rulebook determines what is deleted with a resource (A42)."""
     later = rules_with({AmbiguityID.A42: "two-steps"})
 
     assert len(delete(PAGE, Transition(cluster.state), A).state.copies) == 0
@@ -140,7 +140,7 @@ def test_a_deletion_goes_by_the_rulebook(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
-def test_the_persistent_state_is_kept_beside(cluster: Driver) -> None:
+def test_persistent_state_is_separate_from_resource_state(cluster: Driver) -> None:
     """The persistent state changes for the named resources, and no state of a resource does."""
     state = set_persistent_state(cluster.state, [A], online=True)
 

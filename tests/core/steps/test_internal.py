@@ -63,21 +63,21 @@ def going(**choices: str) -> Driver:
         LoseStoredCopy("X", KEY),
     ],
 )
-def test_nothing_happens_to_a_resource_that_is_not_there(event: AnyEvent) -> None:
+def test_events_are_disabled_for_unknown_resource(event: AnyEvent) -> None:
     """Nothing can happen to a resource that does not exist."""
     assert not online().can(event)
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES", "CKPT-OFFLINE-STATES")
 @pytest.mark.parametrize("event", [DllOnline("A"), DllOffline("A"), DllTerminate("A")])
-def test_entry_points_run_in_their_states(event: AnyEvent) -> None:
+def test_dll_entry_points_are_disabled_while_online(event: AnyEvent) -> None:
     """While a resource is online, neither Online nor Offline nor Terminate ends."""
     assert not online().can(event)
 
 
 @pytest.mark.rule("CKPT-OFFLINE-STATES")
 @pytest.mark.parametrize("event", [DllOffline("A"), DllTerminate("A")])
-def test_two_ways_to_offline(event: AnyEvent) -> None:
+def test_offline_or_terminate_completes_pending_offline(event: AnyEvent) -> None:
     """A resource that is going offline is offline after Offline, or after Terminate."""
     cluster = going()
     assert cluster.by_itself() == [DllOffline("A"), DllTerminate("A")]
@@ -117,7 +117,7 @@ def test_a_capture_that_fails_is_tried_again() -> None:
 
 
 @pytest.mark.rule("CKPT-KB-SAVE-AT-OFFLINE")
-def test_saves_one_by_one() -> None:
+def test_offline_waits_for_each_root_to_be_saved() -> None:
     """Where later changes may count, each root is saved for itself, and Offline waits (A2, A3)."""
     cluster = going(**SAVES)
     cluster.write("N1", KEY, "last")
@@ -149,7 +149,7 @@ def test_terminate_saves_nothing_more() -> None:
 
 
 @pytest.mark.rule("CKPT-KB-SAVE-AT-OFFLINE", "CKPT-ROOT-DELETED")
-def test_a_root_that_is_gone_is_not_waited_for() -> None:
+def test_offline_does_not_wait_for_a_deleted_root() -> None:
     """A root that was deleted cannot be saved, and Offline does not wait for it (A2)."""
     cluster = going(**SAVES)
     cluster.do(RegDeleteTree("N1", KEY))
@@ -161,7 +161,9 @@ def test_a_root_that_is_gone_is_not_waited_for() -> None:
 @pytest.mark.rule("CKPT-KB-SAVE-AT-OFFLINE")
 @pytest.mark.parametrize("between", ["overwritten", "captured", "either"])
 @pytest.mark.parametrize(("choice", "copied"), [("saved", "second"), ("not-saved", "first")])
-def test_an_orderly_offline_saves(choice: str, copied: str, between: str) -> None:
+def test_save_at_orderly_offline_depends_on_the_choice(
+    choice: str, copied: str, between: str
+) -> None:
     """An orderly offline saves what was not captured yet, or does not (A2)."""
     cluster = online(A1="optional", A2=choice, A3=between)
     cluster.write("N1", KEY, "second")
@@ -172,8 +174,8 @@ def test_an_orderly_offline_saves(choice: str, copied: str, between: str) -> Non
 
 
 @pytest.mark.rule("CKPT-KB-SAVE-AT-OFFLINE")
-def test_a_change_on_the_way_is_saved_at_the_end() -> None:
-    """Where a change on the way counts, the save at offline has it as well (A2, A3)."""
+def test_offline_save_includes_change_while_going_offline() -> None:
+    """If changes while going offline count, the save at offline includes them (A2, A3)."""
     cluster = going(A1="optional", A2="saved", A3="captured")
     cluster.write("N1", KEY, "last")
     cluster.do(DllOffline("A"))
@@ -194,8 +196,8 @@ def test_a_save_on_a_full_quorum_is_tried_once() -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_time_decides_nothing_doubtful() -> None:
-    """What may be captured or not is as doubtful when the delay has passed (A24)."""
+def test_delay_does_not_force_an_optional_capture() -> None:
+    """An optional capture is still optional after the delay has passed (A24)."""
     cluster = online(A24="either")
     cluster.write("N2", KEY, "of B")
     cluster.control("B", ADD, KEY)
@@ -207,7 +209,7 @@ def test_time_decides_nothing_doubtful() -> None:
     assert cluster.by_itself() == [CaptureCheckpoint("A", KEY)]
 
 
-def test_time_passes_without_anything_due() -> None:
+def test_delay_changes_nothing_without_pending_captures() -> None:
     """When nothing is due, time changes nothing."""
     cluster = online(A1="eventual")
     before = cluster.state

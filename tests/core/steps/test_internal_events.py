@@ -35,7 +35,7 @@ def cluster() -> Driver:
     return with_root()
 
 
-def test_a_quiet_cluster_stays_so(cluster: Driver) -> None:
+def test_stable_cluster_has_no_internal_events(cluster: Driver) -> None:
     """With every resource in its persistent state, nothing happens by itself."""
     assert cluster.by_itself() == []
     cluster.do(OnlineClusterResource("A"))
@@ -52,7 +52,7 @@ def test_a_failed_resource_is_restarted_or_fails_over(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-FAILOVER")
-def test_a_group_without_a_node_fails_over(cluster: Driver) -> None:
+def test_group_fails_over_when_its_owner_is_down(cluster: Driver) -> None:
     """A group whose owner is down goes to a node that is not; with none, nothing happens."""
     cluster.do(NodeCrash("N1"))
     assert cluster.by_itself() == [FailoverClusterGroup("GA", "N2")]
@@ -74,7 +74,7 @@ def test_leftover_copies_are_dropped() -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_a_failed_resource_can_have_something_due() -> None:
+def test_failed_resource_can_have_a_pending_capture() -> None:
     """Where failed counts as online, a change while failed is captured (A29)."""
     cluster = Driver(rules_with({AmbiguityID.A29: "like-online", AmbiguityID.A1: "eventual"}))
     cluster.write("N1", KEY, "first")
@@ -100,7 +100,7 @@ happenings = st.sampled_from(
 
 
 @given(st.lists(st.tuples(happenings, st.integers(0, 7)), max_size=6))
-def test_whatever_may_happen_by_itself_can_happen(events: list[tuple[AnyEvent, int]]) -> None:
+def test_every_listed_internal_event_has_an_outcome(events: list[tuple[AnyEvent, int]]) -> None:
     """Each event that is offered has an outcome, in every state, whichever way it came about."""
     needing = Resource("B", group="GA", dependencies=("A",))
     cluster = Driver(rules_with({}, WINDOWS_OBSERVED), Resource("A", group="GA"), needing)

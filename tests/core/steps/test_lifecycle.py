@@ -34,7 +34,7 @@ def cluster() -> Driver:
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
-def test_online_answers_by_state(cluster: Driver) -> None:
+def test_online_status_depends_on_resource_state(cluster: Driver) -> None:
     """From offline it succeeds or goes on, while pending it is refused, online it succeeds."""
     event = OnlineClusterResource("A")
 
@@ -45,8 +45,8 @@ def test_online_answers_by_state(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-OFFLINE-STATES")
-def test_offline_answers_by_state(cluster: Driver) -> None:
-    """Offline succeeds on an offline resource, is refused while pending, and told of a failure."""
+def test_offline_status_depends_on_resource_state(cluster: Driver) -> None:
+    """Offline succeeds if already offline, is rejected while pending, and reports a failure."""
     event = OfflineClusterResource("A")
 
     assert cluster.statuses(event) == {Status.ERROR_SUCCESS}
@@ -57,7 +57,7 @@ def test_offline_answers_by_state(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-DELETE-STATES", "CKPT-DELETED-WITH-RESOURCE")
-def test_only_a_resting_resource_is_deleted(cluster: Driver) -> None:
+def test_only_a_stopped_resource_can_be_deleted(cluster: Driver) -> None:
     """An online resource is not deleted; an offline one is, with its copy, and then unknown."""
     cluster.do(OnlineClusterResource("A"))
     cluster.do(DeleteClusterResource("A"), Status.ERROR_RESOURCE_ONLINE)
@@ -70,7 +70,7 @@ def test_only_a_resting_resource_is_deleted(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-DELETE-STATES")
-def test_a_resource_that_others_need_stays() -> None:
+def test_resource_with_dependents_cannot_be_deleted() -> None:
     """A resource on which another depends is not deleted."""
     needed = Resource("A", group="GA")
     needing = Resource("B", group="GA", dependencies=("A",))
@@ -139,7 +139,7 @@ def test_a_deleted_root_keeps_the_last_copy(cluster: Driver) -> None:
 @pytest.mark.parametrize(
     ("rules", "kept"), [(MSCS_PAGE_RULES, {"outer", "inner"}), (KB174070_RULES, {"inner"})]
 )
-def test_saving_at_offline_shows_with_nested_roots(rules: Rulebook, kept: set[str]) -> None:
+def test_offline_save_is_observable_with_nested_roots(rules: Rulebook, kept: set[str]) -> None:
     """Only copies of nested roots that disagree show whether an orderly offline saves them.
 
     Given an outer root and an inner one that was added after an offline change, whichever copy
@@ -165,7 +165,7 @@ def test_saving_at_offline_shows_with_nested_roots(rules: Rulebook, kept: set[st
     assert ends == kept
 
 
-def test_the_service_only_returns_what_should_be_online(cluster: Driver) -> None:
+def test_restart_requires_persistent_state_online(cluster: Driver) -> None:
     """The service brings a failed resource back only while its persistent state is Online."""
     assert step(cluster.state, BringOnline("A")) == frozenset()
     cluster.do(OnlineClusterResource("A"))
@@ -182,13 +182,13 @@ def test_the_service_only_returns_what_should_be_online(cluster: Driver) -> None
         DeleteClusterResource("X"),
     ],
 )
-def test_unknown_resources_have_a_status(cluster: Driver, event: AnyEvent) -> None:
+def test_unknown_resource_returns_resource_not_found(cluster: Driver, event: AnyEvent) -> None:
     """A request about a resource that does not exist answers ERROR_RESOURCE_NOT_FOUND."""
     assert cluster.statuses(event) == {Status.ERROR_RESOURCE_NOT_FOUND}
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES", "CKPT-OFFLINE-STATES")
-def test_what_is_done_already_succeeds(cluster: Driver) -> None:
+def test_online_and_offline_succeed_if_already_in_that_state(cluster: Driver) -> None:
     """An online of an online resource succeeds, and so does an offline of an offline one."""
     assert cluster.do(OfflineClusterResource("A")).moves == ()
     cluster.do(OnlineClusterResource("A"))
@@ -198,7 +198,7 @@ def test_what_is_done_already_succeeds(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
-def test_an_online_without_a_host_keeps_the_wish(cluster: Driver) -> None:
+def test_online_without_a_host_still_sets_persistent_state(cluster: Driver) -> None:
     """An online that cannot begin fails, and the persistent state is Online all the same."""
     cluster.do(NodeCrash("N1"))
     cluster.do(OnlineClusterResource("A"), Status.UNSPECIFIED_FAILURE)
@@ -208,8 +208,8 @@ def test_an_online_without_a_host_keeps_the_wish(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-OFFLINE-STATES")
-def test_only_what_runs_can_fail(cluster: Driver) -> None:
-    """A resource at rest cannot fail; a pending one can."""
+def test_stopped_resource_cannot_fail(cluster: Driver) -> None:
+    """A stopped resource cannot fail; a pending one can."""
     assert cluster.statuses(FailClusterResource("A")) == {Status.UNSPECIFIED_FAILURE}
     cluster.do(OnlineClusterResource("A"), Status.ERROR_IO_PENDING)
     cluster.do(FailClusterResource("A"))
@@ -229,7 +229,7 @@ def test_a_pending_resource_is_not_deleted(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE")
-def test_a_created_resource_starts_from_nothing(cluster: Driver) -> None:
+def test_recreated_resource_is_offline_without_checkpoints(cluster: Driver) -> None:
     """A resource created under the name of a deleted one has no checkpoints, and is offline."""
     cluster.do(DeleteClusterResource("A"))
     cluster.do(CreateClusterResource("a", "GA"))
@@ -241,7 +241,7 @@ def test_a_created_resource_starts_from_nothing(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE")
-def test_what_a_creation_needs(cluster: Driver) -> None:
+def test_create_requires_group_unused_name_and_active_owner(cluster: Driver) -> None:
     """The group must exist, the name be free, and the owner of the group be active."""
     assert cluster.statuses(CreateClusterResource("C", "GX")) == {Status.ERROR_GROUP_NOT_FOUND}
     assert cluster.statuses(CreateClusterResource("A", "GA")) == {Status.UNSPECIFIED_FAILURE}
@@ -251,7 +251,7 @@ def test_what_a_creation_needs(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
-def test_the_service_starts_nobody_else(cluster: Driver) -> None:
+def test_service_does_not_start_unknown_or_offline_resource(cluster: Driver) -> None:
     """The service does not start a resource that is not there, or that is to stay offline."""
     assert not cluster.can(BringOnline("X"))
     assert not cluster.can(BringOnline("A"))

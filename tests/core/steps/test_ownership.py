@@ -51,8 +51,8 @@ def test_data_follow_a_move(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
-def test_move_answers_by_destination(cluster: Driver) -> None:
-    """A move to the owner succeeds at once, to a node that is down it fails, and groups exist."""
+def test_move_status_depends_on_the_destination(cluster: Driver) -> None:
+    """A move to the owner succeeds at once; a down node or an unknown group makes it fail."""
     cluster.do(NodeCrash("N2"))
 
     assert cluster.statuses(MoveClusterGroup("GA", "N1")) == {Status.ERROR_SUCCESS}
@@ -62,7 +62,7 @@ def test_move_answers_by_destination(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
-def test_move_without_a_node_takes_any_other(cluster: Driver) -> None:
+def test_move_without_destination_picks_another_node(cluster: Driver) -> None:
     """Without a destination the group goes to another node that can host it."""
     cluster.do(MoveClusterGroup("GA"))
 
@@ -70,7 +70,7 @@ def test_move_without_a_node_takes_any_other(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
-def test_a_group_goes_only_where_all_its_resources_may() -> None:
+def test_move_requires_possible_owner_of_every_resource() -> None:
     """One resource that cannot run on a node keeps its whole group from it."""
     free = Resource("A", group="GA")
     bound = Resource("C", group="GA", possible_owners=("N1",))
@@ -93,7 +93,7 @@ def test_data_follow_a_failover(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-FAILOVER")
-def test_nodes_crash_and_join_once(cluster: Driver) -> None:
+def test_active_node_cannot_join_and_down_node_cannot_crash(cluster: Driver) -> None:
     """A node that is up cannot join, and one that is down cannot crash."""
     assert step(cluster.state, NodeJoin("N1")) == frozenset()
     cluster.do(NodeCrash("N1"))
@@ -102,7 +102,7 @@ def test_nodes_crash_and_join_once(cluster: Driver) -> None:
     assert cluster.resource_state("A") is ResourceState.OFFLINE
 
 
-def test_dependencies_order_a_group() -> None:
+def test_group_is_ordered_by_dependency_then_name() -> None:
     """A resource comes after those it depends on, and otherwise in order of name."""
     first = Resource("Z", group="GA")
     second = Resource("A", group="GA", dependencies=("Z",))
@@ -129,7 +129,7 @@ def test_a_restored_database_has_its_checkpoints(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-DATABASE")
-def test_no_backup_cannot_be_restored(cluster: Driver) -> None:
+def test_restoring_a_missing_backup_fails(cluster: Driver) -> None:
     """A path without a backup fails."""
     cluster.do(NodeCrash("N2"))
     event = RestoreClusterDatabase("elsewhere", "N1")
@@ -191,7 +191,7 @@ def test_a_group_fails_over_with_its_failed_resource() -> None:
 
 
 @pytest.mark.rule("CKPT-FAILOVER")
-def test_where_a_group_fails_over_to(cluster: Driver) -> None:
+def test_failover_requires_a_failure_and_another_active_node(cluster: Driver) -> None:
     """A group goes to another active node, and only when its owner is down or a resource failed."""
     cluster.do(FailClusterResource("A"))
     assert cluster.can(FailoverClusterGroup("GA", "N2"))
@@ -201,7 +201,7 @@ def test_where_a_group_fails_over_to(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-FAILOVER")
-def test_a_pending_resource_holds_the_group_back() -> None:
+def test_pending_resource_blocks_failover_and_failback() -> None:
     """While a resource is pending, neither failover nor failback moves its group."""
     cluster = _preferring("N2", "N1")
     cluster.do(OnlineClusterResource("A"), Status.ERROR_IO_PENDING)
@@ -246,7 +246,7 @@ def test_a_group_fails_back_with_its_data() -> None:
 
 
 @pytest.mark.rule("CKPT-FAILOVER")
-def test_the_most_preferred_node_that_can_host() -> None:
+def test_failback_picks_most_preferred_available_node() -> None:
     """A preferred node that is down is passed over; a group without a better one stays."""
     cluster = _preferring("N2")
     assert cluster.by_itself() == [FailbackClusterGroup("GA")]
@@ -256,7 +256,7 @@ def test_the_most_preferred_node_that_can_host() -> None:
 
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
-def test_a_move_brings_what_a_resource_needs() -> None:
+def test_move_brings_dependencies_online() -> None:
     """After a move each resource returns to its persistent state, with what it depends on."""
     needed = Resource("A", group="GA")
     needing = Resource("B", group="GA", dependencies=("A",))
@@ -272,8 +272,8 @@ def test_a_move_brings_what_a_resource_needs() -> None:
 
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
-def test_what_a_resource_needs_may_not_be_startable() -> None:
-    """A resource that cannot begin to come online stays offline after a move, and that is all."""
+def test_offline_resource_stays_offline_after_move() -> None:
+    """Moving a group leaves its offline resource offline."""
     cluster = Driver(MSCS_PAGE_RULES, Resource("A", group="GA"))
     cluster.do(MoveClusterGroup("GA", "N2"), Status.ERROR_IO_PENDING)
 
@@ -281,7 +281,7 @@ def test_what_a_resource_needs_may_not_be_startable() -> None:
 
 
 @pytest.mark.rule("CKPT-FAILOVER")
-def test_nobody_joins_without_a_quorum(cluster: Driver) -> None:
+def test_node_cannot_join_without_a_quorum(cluster: Driver) -> None:
     """A node joins when there is a quorum to join."""
     cluster.do(QuorumChange("lost"))
     assert not cluster.can(NodeJoin("N1"))

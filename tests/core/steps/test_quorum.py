@@ -45,7 +45,7 @@ def cluster() -> Driver:
     return driver
 
 
-def test_the_quorum_changes_only_when_it_changes(cluster: Driver) -> None:
+def test_quorum_cannot_change_to_its_current_state(cluster: Driver) -> None:
     """A quorum that is online cannot become online."""
     assert not cluster.can(QuorumChange("online"))
     cluster.do(QuorumChange("full"))
@@ -54,7 +54,7 @@ def test_the_quorum_changes_only_when_it_changes(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_a_full_quorum_can_be_read(cluster: Driver) -> None:
+def test_restore_succeeds_while_quorum_is_full(cluster: Driver) -> None:
     """From a full quorum every copy is restored, and the resource comes online."""
     cluster.write("N1", KEY, "edited")
     cluster.do(QuorumChange("full"))
@@ -64,7 +64,7 @@ def test_a_full_quorum_can_be_read(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-FAILOVER")
-def test_without_a_quorum_nothing_runs(cluster: Driver) -> None:
+def test_quorum_loss_stops_all_nodes_and_resources(cluster: Driver) -> None:
     """When the quorum is lost every node leaves, and its resources stop where they are."""
     cluster.do(NodeCrash("N2"))
     cluster.do(OnlineClusterResource("A"))
@@ -100,7 +100,7 @@ def test_without_a_quorum_nothing_runs(cluster: Driver) -> None:
         BackupClusterDatabase("D:\\B"),
     ],
 )
-def test_without_a_quorum_nobody_answers(cluster: Driver, event: AnyEvent) -> None:
+def test_requests_fail_without_a_quorum(cluster: Driver, event: AnyEvent) -> None:
     """While the quorum is lost every request is refused, and nothing changes."""
     cluster.do(QuorumChange("lost"))
     before = cluster.state
@@ -114,7 +114,7 @@ def test_without_a_quorum_nobody_answers(cluster: Driver, event: AnyEvent) -> No
 @pytest.mark.parametrize(
     "event", [OnlineClusterResource("A"), OfflineClusterResource("A"), MoveClusterGroup("GA", "N1")]
 )
-def test_without_a_node_nobody_answers(cluster: Driver, event: AnyEvent) -> None:
+def test_requests_fail_when_all_nodes_are_down(cluster: Driver, event: AnyEvent) -> None:
     """With every node down a request is refused, and the persistent state stays as it was."""
     for node in ("N1", "N2"):
         cluster.do(NodeCrash(node))
@@ -126,7 +126,7 @@ def test_without_a_node_nobody_answers(cluster: Driver, event: AnyEvent) -> None
 
 
 @pytest.mark.rule("CKPT-RESTORE-DATABASE")
-def test_nothing_is_restored_to_a_lost_quorum(cluster: Driver) -> None:
+def test_database_restore_fails_without_a_quorum(cluster: Driver) -> None:
     """A database cannot be restored without a quorum disk to restore it to."""
     cluster.do(BackupClusterDatabase("D:\\B"))
     cluster.do(QuorumChange("lost"))
@@ -136,7 +136,7 @@ def test_nothing_is_restored_to_a_lost_quorum(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_a_copy_gets_lost_once(cluster: Driver) -> None:
+def test_losing_a_copy_keeps_its_entry_and_cannot_repeat(cluster: Driver) -> None:
     """A lost copy is gone and its entry is not; it cannot get lost twice."""
     cluster.do(LoseStoredCopy("a", KEY.upper()))
 
@@ -147,8 +147,8 @@ def test_a_copy_gets_lost_once(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_a_lost_copy_is_captured_anew(cluster: Driver) -> None:
-    """The next change while online makes the copy anew, and the tree is not restored over it."""
+def test_lost_copy_is_recreated_by_next_online_change(cluster: Driver) -> None:
+    """The next change while online recreates the copy, and no restore overwrites the tree."""
     cluster.do(OnlineClusterResource("A"))
     cluster.do(LoseStoredCopy("A", KEY))
     cluster.write("N1", KEY, "second")
@@ -159,7 +159,7 @@ def test_a_lost_copy_is_captured_anew(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD")
 @pytest.mark.parametrize("online", [False, True])
-def test_the_recovery_tool_makes_every_copy_anew(cluster: Driver, *, online: bool) -> None:
+def test_recovery_tool_recreates_copies_from_the_owner(cluster: Driver, *, online: bool) -> None:
     """It copies what the owner has now, in every state of the resource; what is gone stays."""
     if online:
         cluster.do(OnlineClusterResource("A"))
@@ -173,7 +173,7 @@ def test_the_recovery_tool_makes_every_copy_anew(cluster: Driver, *, online: boo
 
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD")
-def test_the_recovery_tool_needs_a_node_and_room(cluster: Driver) -> None:
+def test_recovery_tool_requires_active_owner_and_quorum_space(cluster: Driver) -> None:
     """It fails on a full quorum, while the owner is down, and for a resource that is not there."""
     event = RecreateCheckpoints("A")
     assert cluster.statuses(RecreateCheckpoints("X")) == {Status.ERROR_RESOURCE_NOT_FOUND}

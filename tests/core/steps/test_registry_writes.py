@@ -42,7 +42,7 @@ def actions(cluster: Driver, event: AnyEvent) -> list[str]:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_keys_are_created_from_the_top(cluster: Driver) -> None:
+def test_creating_a_key_creates_missing_parents(cluster: Driver) -> None:
     """A key is created with every missing one above it; one that is there is opened."""
     assert actions(cluster, RegCreateKeyEx("N1", SUB + "\\Deep")) == ["write", "write"]
     assert actions(cluster, RegCreateKeyEx("N1", SUB)) == []
@@ -52,7 +52,7 @@ def test_keys_are_created_from_the_top(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_a_value_that_stays_is_no_change(cluster: Driver) -> None:
+def test_writing_the_same_value_changes_nothing(cluster: Driver) -> None:
     """A write of what is there already changes nothing, and nothing follows from it."""
     before = cluster.state
 
@@ -79,7 +79,7 @@ def test_a_deleted_value_is_captured(cluster: Driver) -> None:
         RegDeleteTree("N2", KEY),
     ],
 )
-def test_what_is_not_there_is_not_deleted(cluster: Driver, event: AnyEvent) -> None:
+def test_deleting_a_missing_key_or_value_fails(cluster: Driver, event: AnyEvent) -> None:
     """The deletion of a key or value that is not there fails."""
     assert cluster.statuses(event) == MISSING
 
@@ -102,8 +102,10 @@ def test_a_deleted_subtree_is_captured(cluster: Driver) -> None:
         ("Software\\Other", RuleID.CAPTURE_ONLINE),
     ],
 )
-def test_changes_fall_under_a_rule(cluster: Driver, key: str, rule: RuleID) -> None:
-    """A change falls under the rule about offline changes if only resting resources cover it."""
+def test_offline_change_rule_applies_only_to_stopped_resources(
+    cluster: Driver, key: str, rule: RuleID
+) -> None:
+    """The offline-change rule applies if only stopped resources cover the key."""
     online = {change.rule for change in cluster.write("N1", KEY, "second").changes}
     cluster.do(FailClusterResource("A"))
     (change,) = cluster.write("N1", key, "third").changes[-1:]
@@ -113,7 +115,7 @@ def test_changes_fall_under_a_rule(cluster: Driver, key: str, rule: RuleID) -> N
 
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
-def test_keys_are_generated_once() -> None:
+def test_generating_the_same_keys_again_changes_nothing() -> None:
     """A container gets new keys; the same keys again change nothing."""
     cluster = Driver()
     cluster.do(CryptGenKey("N1", BOX, "k1"))
@@ -138,8 +140,8 @@ def test_new_keys_before_online_are_overwritten() -> None:
     assert cluster.resource_state("A") is ResourceState.ONLINE_PENDING
 
 
-def test_a_key_that_no_path_names() -> None:
-    """An event whose key is no path cannot be meant, and is refused before anything is done."""
+def test_event_with_invalid_key_path_is_rejected() -> None:
+    """An event with an invalid key path is rejected before it has any effect."""
     with pytest.raises(InvalidPath, match="leading, trailing or doubled backslash"):
         Driver().outcomes(RegSetValueEx("N1", "\\Software", "v", 1))
 
@@ -147,21 +149,21 @@ def test_a_key_that_no_path_names() -> None:
 @pytest.mark.parametrize(
     ("key", "name"), [("Software\\" + "x" * 256, "v"), ("Software", "v" * 16_384)]
 )
-def test_what_no_registry_can_hold(key: str, name: str) -> None:
+def test_overlong_key_or_value_name_is_rejected(key: str, name: str) -> None:
     """A key or a value with too long a name is refused."""
     event = RegSetValueEx("N1", key, name, 1)
 
     assert Driver().statuses(event) == {Status.UNSPECIFIED_FAILURE}
 
 
-def test_values_that_only_some_registries_hold() -> None:
+def test_value_over_one_megabyte_may_be_rejected() -> None:
     """A value of more than a megabyte may be refused, or not."""
     event = RegSetValueEx("N1", "Software", "v", "x" * (1 << 19))
 
     assert Driver().statuses(event) == {Status.ERROR_SUCCESS, Status.UNSPECIFIED_FAILURE}
 
 
-def test_too_many_levels_at_once() -> None:
+def test_one_call_creates_at_most_32_levels() -> None:
     """One call creates 32 levels and not 33; a node keeps its own registry."""
     deep = "\\".join(["L"] * 32)
     cluster = Driver()

@@ -65,7 +65,7 @@ def there(cluster: Driver) -> tuple[str | None, str | None, str]:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN")
-def test_everything_is_restored() -> None:
+def test_all_trees_and_containers_are_restored() -> None:
     """With nothing in the way, every tree and every container is as it was stored."""
     cluster = edited()
     outcome = cluster.do(ONLINE_A)
@@ -102,7 +102,7 @@ def test_a_failed_restore_is_survived(hindrance: AnyEvent) -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.parametrize(("choice", "state"), [("fatal", FAILED), ("logged-and-survived", ONLINE)])
-def test_a_locked_container(choice: str, state: ResourceState) -> None:
+def test_locked_container_fails_restore_with_event_1121(choice: str, state: ResourceState) -> None:
     """A container that may not be written is event 1121, and like a tree otherwise (A25)."""
     cluster = edited(A25=choice)
     cluster.do(LOCKED)
@@ -117,7 +117,7 @@ def test_a_locked_container(choice: str, state: ResourceState) -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_a_hindrance_that_is_gone() -> None:
+def test_restore_succeeds_after_handle_is_closed() -> None:
     """Once the handle is closed, the next online restores the tree."""
     cluster = edited(A25="fatal")
     cluster.do(OPEN)
@@ -136,8 +136,10 @@ def test_a_hindrance_that_is_gone() -> None:
         ("all-or-nothing", ("local", "local", "local")),
     ],
 )
-def test_one_of_several_restores_fails(choice: str, after: tuple[str, str, str]) -> None:
-    """The others are made all the same, or no tree is left restored (A26)."""
+def test_partial_restore_failure_depends_on_the_choice(
+    choice: str, after: tuple[str, str, str]
+) -> None:
+    """If one restore fails, the others still happen, or no tree is restored (A26)."""
     cluster = edited(A25="logged-and-survived", A26=choice)
     cluster.do(OPEN)
     outcome = cluster.do(ONLINE_A)
@@ -149,7 +151,7 @@ def test_one_of_several_restores_fails(choice: str, after: tuple[str, str, str])
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.parametrize("choice", ["independent", "all-or-nothing"])
-def test_several_restores_fail(choice: str) -> None:
+def test_each_failed_restore_is_logged(choice: str) -> None:
     """Two failures log two events, and a fatal one fails the online once (A25, A26)."""
     cluster = edited(A25="fatal", A26=choice)
     cluster.do(OPEN)
@@ -178,7 +180,9 @@ def test_all_or_nothing_restores_all() -> None:
     ("choice", "state"), [("online-without-overwrite", ONLINE), ("fatal", FAILED)]
 )
 @pytest.mark.parametrize("together", ["independent", "all-or-nothing"])
-def test_a_missing_copy(choice: str, state: ResourceState, together: str) -> None:
+def test_online_with_missing_copy_depends_on_the_choice(
+    choice: str, state: ResourceState, together: str
+) -> None:
     """Without a copy the resource runs with the local tree, or does not come online (A27)."""
     cluster = edited(A27=choice, A26=together)
     cluster.do(LoseStoredCopy("A", OTHER))
@@ -226,7 +230,9 @@ def test_a_good_copy_is_kept_until_a_restore_succeeds() -> None:
 @pytest.mark.parametrize(
     ("hindrance", "state", "text"), [(OPEN, ONLINE, "stored"), (DENIED, FAILED, "local")]
 )
-def test_a_forced_restore(hindrance: AnyEvent, state: ResourceState, text: str) -> None:
+def test_forced_restore_ignores_handles_but_needs_write_access(
+    hindrance: AnyEvent, state: ResourceState, text: str
+) -> None:
     """A forced restore deletes the tree under open handles, and still needs the right to write."""
     cluster = edited(Product(restore_force=True), A25="fatal")
     cluster.do(hindrance)
@@ -252,8 +258,8 @@ def test_a_forced_restore_stops_at_one_denied_key() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-CRYPTO-CONTAINERS")
-def test_a_forced_restore_of_a_locked_container() -> None:
-    """No force gets keys into a container that may not be written."""
+def test_forced_restore_fails_on_a_locked_container() -> None:
+    """Even a forced restore cannot write to a locked container."""
     cluster = edited(Product(restore_force=True), A25="fatal")
     cluster.do(LOCKED)
     cluster.do(ONLINE_A, Status.ERROR_IO_PENDING)
@@ -263,8 +269,8 @@ def test_a_forced_restore_of_a_locked_container() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_what_is_restored_next() -> None:
-    """A resource at rest has nothing to see restored, a pending one all, an online one nothing."""
+def test_only_a_pending_resource_has_outstanding_restores() -> None:
+    """A pending resource has all restores outstanding; a stopped or online one has none."""
     cluster = edited()
     rules = cluster.rules
     assert unrestored(rules, cluster.state, A) == []
@@ -278,7 +284,7 @@ def test_what_is_restored_next() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_restores_that_come_late() -> None:
+def test_rulebook_without_waits_restores_after_online() -> None:
     """A rulebook that waits for nothing restores after the online, and that is a bug."""
     cluster = edited()
     cluster.rules = replace(cluster.rules, waits=no_restores)

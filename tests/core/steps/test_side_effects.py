@@ -43,7 +43,7 @@ def cluster_with(
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.parametrize(("choice", "there"), [("not-until-online", None), ("at-move", "first")])
-def test_a_move_of_an_offline_resource(choice: str, there: str | None) -> None:
+def test_restore_on_offline_move_depends_on_the_choice(choice: str, there: str | None) -> None:
     """The move of an offline resource restores on the new node, or nothing does yet (A30)."""
     cluster = cluster_with(A30=choice)
     cluster.do(CryptGenKey("N1", BOX, "k1"))
@@ -70,7 +70,7 @@ def test_a_restore_at_a_move_can_fail() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_a_move_restores_what_there_is() -> None:
+def test_move_skips_a_checkpoint_without_a_copy() -> None:
     """A checkpoint without a copy leaves the new node as it is, and so does a deletion (A30)."""
     cluster = cluster_with(A30="at-move")
     cluster.write("N2", KEY, "stale")
@@ -83,7 +83,7 @@ def test_a_move_restores_what_there_is() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 @pytest.mark.parametrize(("choice", "there"), [("at-online", None), ("eager", "second")])
-def test_other_nodes(choice: str, there: str | None) -> None:
+def test_replication_to_other_nodes_depends_on_the_choice(choice: str, there: str | None) -> None:
     """The other nodes stay stale, or get every tree as soon as it is captured (A31)."""
     cluster = cluster_with(A31=choice)
     cluster.do(OnlineClusterResource("A"))
@@ -93,7 +93,7 @@ def test_other_nodes(choice: str, there: str | None) -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_other_nodes_get_what_they_can_use() -> None:
+def test_replication_skips_down_and_ineligible_nodes() -> None:
     """A node that is down, or that is no possible owner, does not get the tree (A31)."""
     down = cluster_with(A31="eager")
     down.do(NodeCrash("N2"))
@@ -109,8 +109,8 @@ def test_other_nodes_get_what_they_can_use() -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_eager_nodes_forget_deleted_resources() -> None:
-    """A resource that is deleted leaves what its trees were on the other nodes (A31)."""
+def test_resource_deletion_keeps_replicated_trees() -> None:
+    """Deleting a resource leaves its replicated trees on the other nodes (A31)."""
     cluster = cluster_with(A31="eager")
     cluster.do(DeleteClusterResource("A"))
 
@@ -134,7 +134,7 @@ def test_a_live_pair_restores_nothing() -> None:
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-MOVE-GROUP")
-def test_a_live_pair_moves_with_its_last_changes() -> None:
+def test_live_pair_replicates_the_offline_save_of_a_move() -> None:
     """What the offline of a move saves is on the new node, though no online restores it."""
     cluster = cluster_with(LIVE_PAIR.product, LIVE_PAIR)
     cluster.do(OnlineClusterResource("A"))
@@ -152,7 +152,9 @@ NOT_HERE = Product(restore_same_node=False)
     "stop", [OfflineClusterResource("A"), FailClusterResource("A")], ids=["offline", "failed"]
 )
 @pytest.mark.parametrize(("product", "text"), [(MSCS, "first"), (NOT_HERE, "edited")])
-def test_the_node_of_the_last_offline(product: Product, text: str, stop: AnyEvent) -> None:
+def test_same_node_restore_depends_on_restore_locally(
+    product: Product, text: str, stop: AnyEvent
+) -> None:
     """An online there restores, or where RestoreLocally is off, it does not."""
     cluster = cluster_with(product)
     cluster.do(OnlineClusterResource("A"))
@@ -164,7 +166,7 @@ def test_the_node_of_the_last_offline(product: Product, text: str, stop: AnyEven
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_another_node_is_restored_to() -> None:
+def test_other_node_restores_regardless_of_restore_locally() -> None:
     """On any other node the trees are restored, also where RestoreLocally is off."""
     cluster = cluster_with(NOT_HERE)
     cluster.do(OnlineClusterResource("A"))
@@ -176,7 +178,7 @@ def test_another_node_is_restored_to() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-MOVE-GROUP")
-def test_a_move_passes_the_node_of_the_last_offline() -> None:
+def test_move_restores_on_the_new_node() -> None:
     """A move takes the resource offline on the old node, so the new one is restored to."""
     cluster = cluster_with(NOT_HERE)
     cluster.do(MoveClusterGroup("GA", "N2"), Status.ERROR_IO_PENDING)
@@ -196,7 +198,7 @@ IGNORES = Product(ignore_subkeys=(KEY,))
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-TREE-REPLACED")
 @pytest.mark.parametrize("product", [EXCLUDES, IGNORES])
-def test_keys_that_are_left_out(product: Product) -> None:
+def test_excluded_keys_are_neither_captured_nor_restored(product: Product) -> None:
     """What a product does not replicate is in no copy, and a restore leaves it as it is."""
     cluster = cluster_with(product)
     cluster.do(OnlineClusterResource("A"))
@@ -213,7 +215,7 @@ def test_keys_that_are_left_out(product: Product) -> None:
 
 @pytest.mark.rule("CKPT-TREE-REPLACED")
 @pytest.mark.parametrize("product", [EXCLUDES, IGNORES])
-def test_keys_left_out_do_not_travel_with_a_save(product: Product) -> None:
+def test_move_does_not_transfer_excluded_keys(product: Product) -> None:
     """A move that saves on one node and restores on the other carries no excluded key over."""
     cluster = cluster_with(product, VCS_REGREP)
     cluster.do(OnlineClusterResource("A"))
@@ -227,7 +229,9 @@ def test_keys_left_out_do_not_travel_with_a_save(product: Product) -> None:
 @pytest.mark.rule("CKPT-TREE-REPLACED")
 @pytest.mark.parametrize("product", [EXCLUDES, IGNORES])
 @pytest.mark.parametrize("choices", [{"A31": "eager"}, {"A30": "at-move"}])
-def test_keys_left_out_stay_on_other_nodes(product: Product, choices: dict[str, str]) -> None:
+def test_replication_preserves_excluded_keys_on_other_nodes(
+    product: Product, choices: dict[str, str]
+) -> None:
     """A tree that reaches another node leaves the excluded keys there alone (A30, A31)."""
     cluster = cluster_with(product, MSCS_PAGE, **choices)
     cluster.write("N2", CACHE, "of N2")
@@ -252,8 +256,8 @@ def test_containers_are_replicated_whole() -> None:
     assert cluster.value("N1", "Software\\Missing") is None
 
 
-def test_windows_does_none_of_it() -> None:
-    """Under the page's reading no step has side effects."""
+def test_mscs_page_reading_has_no_side_effects() -> None:
+    """Under the mscs-page reading, no step has side effects."""
     cluster = cluster_with()
 
     assert not cluster.rules.has_side_effects

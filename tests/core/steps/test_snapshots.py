@@ -33,7 +33,7 @@ def after(*calls, rules=WINDOWS_OBSERVED_RULES):
         ((events.QuorumChange("full"), STORE), 1),
     ],
 )
-def test_the_stored_copy(calls, port):
+def test_store_writes_snapshot_and_later_write_is_captured(calls, port):
     """The store writes what was read, and the later write is still captured."""
     (copy,) = after(TWO, READ, THREE, *calls).copies.values()
 
@@ -50,12 +50,12 @@ def test_the_stored_copy(calls, port):
         events.CaptureDelayPasses(),
     ],
 )
-def test_no_late_store(event):
+def test_stale_snapshot_is_discarded(event):
     """After these events no snapshot is left that could overwrite the copy."""
     assert not step(after(TWO, READ, THREE, event), STORE, WINDOWS_OBSERVED_RULES)
 
 
-def test_when_no_snapshot_is_taken():
+def test_snapshot_is_disabled_unless_preconditions_hold():
     """It needs a change, delayed capture, a checkpoint, and no other snapshot in flight."""
     strangers = (
         events.TakeSnapshot("X", KEY),

@@ -58,7 +58,7 @@ def test_entry_points_are_those_of_a_resource_dll() -> None:
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 @pytest.mark.parametrize("inside", EntryPoint)
-def test_no_checkpoint_code_closes_a_cycle(inside: EntryPoint) -> None:
+def test_checkpoint_codes_never_deadlock(inside: EntryPoint) -> None:
     """Each of the eleven codes can be issued from each entry point, for any resource."""
     calls = [ControlCall("R", inside, code, target) for code in ControlCode for target in "RQ"]
 
@@ -69,9 +69,7 @@ def test_no_checkpoint_code_closes_a_cycle(inside: EntryPoint) -> None:
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 @pytest.mark.parametrize("inside", EntryPoint)
 @pytest.mark.parametrize("code", OrdinaryCode)
-def test_ordinary_code_for_the_own_resource_closes_a_cycle(
-    inside: EntryPoint, code: OrdinaryCode
-) -> None:
+def test_ordinary_code_for_own_resource_deadlocks(inside: EntryPoint, code: OrdinaryCode) -> None:
     """An ordinary code in the same place waits for the entry point that waits for it."""
     cycle = cycle_of(ControlCall("R", inside, code, "R"))
 
@@ -86,14 +84,14 @@ def test_ordinary_code_for_the_own_resource_closes_a_cycle(
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 @pytest.mark.parametrize("inside", EntryPoint)
-def test_ordinary_code_for_an_idle_resource_closes_no_cycle(inside: EntryPoint) -> None:
-    """An ordinary code for a resource whose DLL waits for nobody is answered there."""
+def test_ordinary_code_for_idle_resource_does_not_deadlock(inside: EntryPoint) -> None:
+    """An ordinary code completes if the DLL of the target resource is not waiting."""
     assert cycle_of(ControlCall("R", inside, ASK, "Q")) is None
 
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 @pytest.mark.parametrize(("one", "other"), list(product(EntryPoint, repeat=2)))
-def test_two_resources_that_ask_each_other(one: EntryPoint, other: EntryPoint) -> None:
+def test_mutual_calls_deadlock_only_with_ordinary_codes(one: EntryPoint, other: EntryPoint) -> None:
     """Ordinary codes of A for B and of B for A close a cycle; a checkpoint code among them none."""
     there, back = ControlCall("A", one, ASK, "B"), ControlCall("B", other, ASK, "A")
     codes = [
@@ -108,13 +106,13 @@ def test_two_resources_that_ask_each_other(one: EntryPoint, other: EntryPoint) -
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 @pytest.mark.parametrize("codes", list(product((ASK, ADD), repeat=4)))
-def test_ring_of_four_resources(codes: tuple[Code, ...]) -> None:
+def test_ring_deadlocks_only_if_all_codes_are_ordinary(codes: tuple[Code, ...]) -> None:
     """Around a ring a cycle is closed exactly if every code is an ordinary one."""
     assert (cycle_of(*chain(*codes)) is not None) == (set(codes) == {ASK})
 
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
-def test_checkpoint_code_beside_a_deadlock_is_answered() -> None:
+def test_checkpoint_code_completes_despite_a_deadlock() -> None:
     """A checkpoint code waits for nobody in a deadlock, even for a resource that is in one."""
     graph = wait_for_graph(
         [
@@ -129,7 +127,7 @@ def test_checkpoint_code_beside_a_deadlock_is_answered() -> None:
     assert nx.descendants(graph, DllEntryPoint("C", EntryPoint.ONLINE)) >= stuck != set()
 
 
-def test_several_calls_of_one_dll() -> None:
+def test_dll_is_blocked_if_any_of_its_calls_is() -> None:
     """A DLL that has more calls than one is stuck if one of them is."""
     add = ControlCall("R", EntryPoint.IS_ALIVE, ADD, "R")
     ask = ControlCall("R", EntryPoint.ONLINE, ASK, "R")
@@ -138,15 +136,15 @@ def test_several_calls_of_one_dll() -> None:
     assert cycle_of(add, ask) is not None
 
 
-def test_code_that_is_not_on_its_way() -> None:
-    """An ordinary code that was not passed on so far is waited for by no resource monitor."""
+def test_undispatched_code_blocks_no_resource_monitor() -> None:
+    """No resource monitor waits on an ordinary code that has not been dispatched."""
     held = ControlCall("R", EntryPoint.ONLINE, ASK, "R", on_its_way=False)
 
     assert cycle_of(held) is None
 
 
 @pytest.mark.parametrize("code", [ASK, ADD])
-def test_caller_outside_every_dll(code: Code) -> None:
+def test_external_caller_does_not_deadlock(code: Code) -> None:
     """Nobody waits for a program outside every DLL, so its codes close no cycle."""
     graph = wait_for_graph([ControlCall(None, None, code, "R")])
 
@@ -188,7 +186,7 @@ def test_explanation_names_every_party() -> None:
         assert lines.count(f"  {waiting}") == 1
 
 
-def test_explanation_says_why_there_is_none() -> None:
+def test_no_deadlock_explanation_cites_the_rule() -> None:
     """Where there is no deadlock the text says so, and cites the rule."""
     assert explain_cycle(chain(ADD, ADD)) == (
         "no deadlock: the wait-for graph has no cycle. The cluster service handles "
@@ -196,7 +194,7 @@ def test_explanation_says_why_there_is_none() -> None:
     )
 
 
-def test_parties_are_named_in_words() -> None:
+def test_each_party_has_a_readable_name() -> None:
     """Each kind of party has a name that fits into a sentence."""
     parties = [
         Caller(1),

@@ -49,19 +49,19 @@ def found(cluster: Cluster, *, whole: bool = True) -> set[str]:
     return set(places_of_advice(cluster, whole=whole))
 
 
-def test_ids_stay() -> None:
-    """Each piece has an ID of its own, and none is lost or renamed."""
+def test_advice_ids_are_stable() -> None:
+    """No advice ID is removed or renamed."""
     assert [one.id for one in ALL_ADVICE] == list(EXAMPLES)
 
 
 @pytest.mark.parametrize("advice", ALL_ADVICE, ids=lambda one: one.id)
-def test_examples(advice: Advice) -> None:
-    """Each piece is found in its own example, and nothing else that is not meant."""
+def test_each_example_triggers_its_advice(advice: Advice) -> None:
+    """Each example triggers its own advice and no unintended advice."""
     assert found(advice.example) == {advice.id} | EXAMPLES[advice.id]
 
 
 @pytest.mark.parametrize("advice", ALL_ADVICE, ids=lambda one: one.id)
-def test_texts(advice: Advice) -> None:
+def test_advice_has_title_sentences_and_source(advice: Advice) -> None:
     """A title is one line, the rest is a few complete sentences, and a source is named."""
     assert re.fullmatch(r"[A-Z].{20,75}[^.]", advice.title)
     for text in (advice.reason, advice.advice):
@@ -95,13 +95,13 @@ def test_texts(advice: Advice) -> None:
         pytest.param(example_design(rf"{SERVICES}\CertSvc"), "service-root-key", id="RC21"),
     ],
 )
-def test_incidents(cluster: Cluster, expected: str) -> None:
-    """The design of each published incident is advised against, as what went wrong there."""
+def test_published_incidents_trigger_advice(cluster: Cluster, expected: str) -> None:
+    """The design of each published incident gets the advice that matches its cause."""
     assert expected in found(cluster)
 
 
-def test_names_are_refused_by_readers() -> None:
-    """RC19 also has a backslash at the end, which no reader lets into a design."""
+def test_key_with_trailing_backslash_is_rejected() -> None:
+    """The key in RC19 ends with a backslash, which key validation rejects."""
     fault = key_fault(rf"{DTC}\\"[:-1])
 
     assert fault is not None
@@ -167,8 +167,10 @@ def test_names_are_refused_by_readers() -> None:
         ),
     ],
 )
-def test_what_vendors_checkpoint(cluster: Cluster, expected: set[str]) -> None:
-    """The keys of real products are left alone, unless something was published about them."""
+def test_vendor_keys_get_advice_only_for_known_problems(
+    cluster: Cluster, expected: set[str]
+) -> None:
+    """Keys of real products get no advice unless a problem with them was published."""
     assert found(cluster) == expected
 
 
@@ -176,7 +178,7 @@ def test_what_vendors_checkpoint(cluster: Cluster, expected: set[str]) -> None:
     ("name", "expected"),
     [("page-example", set()), ("sql-key-management", {"machine-wide-key"})],
 )
-def test_bundled_clusters(name: str, expected: set[str]) -> None:
+def test_only_bundled_sql_server_cluster_gets_advice(name: str, expected: set[str]) -> None:
     """Of the bundled clusters only that with the shared key of SQL Server needs advice."""
     path = resources.files("clusckpt").joinpath("data", "clusters", f"{name}.yaml")
 
@@ -205,12 +207,12 @@ def test_bundled_clusters(name: str, expected: set[str]) -> None:
         example_design(crypto=(r"1\Microsoft Strong Cryptographic Provider\Card",)),
     ],
 )
-def test_near_misses(cluster: Cluster) -> None:
-    """What only resembles the examples is left alone."""
+def test_near_misses_get_no_advice(cluster: Cluster) -> None:
+    """Keys that only resemble the examples do not match."""
     assert found(cluster) == set()
 
 
-def test_instances_on_different_nodes() -> None:
+def test_machine_wide_key_advice_needs_a_common_node() -> None:
     """A key that all instances on a node share matters only if a node can host two of them."""
     together = example_design(PROVIDER, type="SQL Server", instances=BOTH)
     apart = cluster_with_owners(together, ("N1",), ("N2",))
@@ -232,7 +234,7 @@ def cluster_with_owners(cluster: Cluster, *owners: tuple[str, ...] | None) -> Cl
     return structs.replace(cluster, resources=changed)
 
 
-def test_only_one_instance_has_the_key() -> None:
+def test_machine_wide_key_advice_needs_no_conflict() -> None:
     """No conflict is needed: another instance that only reads the key is enough."""
     both = example_design(PROVIDER, type="SQL Server", instances=BOTH)
     first, second = both.resources
@@ -244,8 +246,8 @@ def test_only_one_instance_has_the_key() -> None:
     }
 
 
-def test_missing_checkpoints_of_a_design_in_part() -> None:
-    """That a checkpoint is missing is said only if the whole design could be read."""
+def test_partial_design_gets_no_missing_checkpoint_advice() -> None:
+    """A missing checkpoint is reported only if the whole design could be read."""
     cluster = example_design(rf"{SQL_SERVER}\Cluster", "Software")
 
     assert found(example_design(rf"{SQL_SERVER}\Cluster")) == {"uncovered-key"}
@@ -253,8 +255,8 @@ def test_missing_checkpoints_of_a_design_in_part() -> None:
     assert found(cluster) == {"shared-branch"}
 
 
-def test_places() -> None:
-    """A place names the resource, the key as the design has it or needs it, and its view."""
+def test_advice_location_has_resource_key_and_view() -> None:
+    """A location names the resource, the existing or required key, and its view."""
     advised = {one.id: one for one in ALL_ADVICE}
     shown = {
         name: [str(place) for place in places_of_advice(advised[name].example)[name]]

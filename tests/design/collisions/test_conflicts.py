@@ -42,7 +42,7 @@ def pairs(found: Analysis) -> list[tuple[str, str, str, tuple[str, ...], bool]]:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_same_key() -> None:
+def test_same_key_conflicts_on_each_common_owner() -> None:
     """Two resources with one key and common possible owners are in conflict on each of them."""
     found = analysis(resource("B", KEY), resource("A", KEY), resource("C", r"Software\Y"))
 
@@ -52,30 +52,30 @@ def test_same_key() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_different_keys() -> None:
-    """With different key names there is no conflict, as the page says."""
+def test_different_keys_do_not_conflict() -> None:
+    """This matches Microsoft's Checkpointing page."""
     found = analysis(resource("A", r"Software\X"), resource("B", r"Software\X2"))
 
     assert found == Analysis((), (), ("A", "B"))
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_nested_roots() -> None:
-    """Of nested roots the deeper one is the key in conflict, whoever has it."""
+def test_nested_roots_conflict_over_the_deeper_key() -> None:
+    """It does not matter which resource has the deeper root."""
     found = analysis(resource("A", r"Software\X\Y"), resource("B", KEY))
 
     assert pairs(found) == [("A", "B", r"Software\X\Y", BOTH, True)]
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_case_differences() -> None:
+def test_keys_that_differ_only_in_case_conflict() -> None:
     """Keys that differ in case only are the same key."""
     assert len(analysis(resource("A", r"SOFTWARE\x"), resource("B", KEY)).conflicts) == 1
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_32bit_alias() -> None:
-    """A key of the 32-bit view is in conflict with its native name, and not with its namesake."""
+def test_32bit_key_conflicts_with_its_native_alias() -> None:
+    """It does not conflict with the native key of the same name."""
     narrow = resource("A", KEY, view="32")
 
     assert pairs(analysis(narrow, resource("B", r"Software\WOW6432Node\X\Y"))) == [
@@ -85,8 +85,8 @@ def test_32bit_alias() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_containers() -> None:
-    """Key containers of the same name are in conflict; names that only begin alike are not."""
+def test_containers_with_the_same_name_conflict() -> None:
+    """Container names that only share a prefix do not conflict."""
     one, other = r"1\Provider\Key", r"1\PROVIDER\key"
     longer = rf"{one}\2"
     found = analysis(
@@ -100,15 +100,15 @@ def test_containers() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_same_group() -> None:
-    """Resources of one group always share a node, so their conflict crosses none."""
+def test_conflict_within_a_group_does_not_cross_nodes() -> None:
+    """Resources of one group always share a node."""
     found = analysis(resource("A", KEY, group="G"), resource("B", KEY, group="g"))
 
     assert pairs(found) == [("A", "B", KEY, BOTH, False)]
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_disjoint_possible_owners() -> None:
+def test_disjoint_possible_owners_prevent_a_conflict() -> None:
     """Without a common possible owner there is no conflict."""
     found = analysis(resource("A", KEY, owners=("N1",)), resource("B", KEY, owners=("n2",)))
 
@@ -127,8 +127,8 @@ def test_a_third_resource_keeps_groups_apart() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_where_the_group_is_now() -> None:
-    """A group that is where it could not move to is in conflict there all the same."""
+def test_current_owner_counts_as_a_host_in_conflicts() -> None:
+    """A group conflicts on its current node even if it could not move there."""
     bound = resource("Disk", owners=("N1",), group="GA")
     here = resource("A", KEY, group="GA")
     other = resource("B", KEY, owners=("N2",), group="GB")
@@ -138,8 +138,8 @@ def test_where_the_group_is_now() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_group_that_can_move_nowhere() -> None:
-    """A group that no node can host, and that is nobody knows where, is left undecided."""
+def test_group_without_host_or_known_owner_is_undecided() -> None:
+    """No node can host the whole group, and its current owner is unknown."""
     bound = resource("Disk", owners=("N1",), group="GA")
     here = resource("A", KEY, owners=("N2",), group="GA")
     other = resource("B", KEY, owners=("N2",), group="GB")
@@ -157,13 +157,13 @@ def test_group_that_can_move_nowhere() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_one_resource_alone() -> None:
+def test_resource_does_not_conflict_with_itself() -> None:
     """Overlapping roots of one resource are no conflict (A22)."""
     assert analysis(resource("A", KEY, r"Software\X\Y")).free == ("A",)
 
 
-def test_unknown_possible_owners() -> None:
-    """Where possible owners are not known, nothing is said, and the reason names the resource."""
+def test_unknown_possible_owners_leave_pair_undecided() -> None:
+    """The reason names the resource whose possible owners are unknown."""
     found = analysis(resource("A", KEY), resource("B", KEY, owners=None), resource("C", "Other"))
 
     assert found.conflicts == ()
@@ -173,7 +173,7 @@ def test_unknown_possible_owners() -> None:
     assert found.free == ("C",)
 
 
-def test_unknown_possible_owners_in_the_group() -> None:
+def test_unknown_possible_owners_leave_group_undecided() -> None:
     """A resource of unknown possible owners leaves its whole group undecided, and is named."""
     silent = resource("Disk", owners=None, group="GA")
     found = analysis(resource("A", KEY, group="GA"), silent, resource("B", KEY))
@@ -182,8 +182,8 @@ def test_unknown_possible_owners_in_the_group() -> None:
     assert found.free == ("Disk",)
 
 
-def test_unknown_possible_owners_that_do_not_matter() -> None:
-    """What is known can suffice: with no node left in common there is no conflict."""
+def test_known_owners_can_rule_out_a_conflict() -> None:
+    """If the known owners leave no common node, the unknown ones do not matter."""
     silent = resource("Disk", owners=None, group="GA")
     bound = resource("A", KEY, owners=("N1",), group="GA")
     found = analysis(bound, silent, resource("B", KEY, owners=("N2",)))
@@ -191,7 +191,7 @@ def test_unknown_possible_owners_that_do_not_matter() -> None:
     assert (found.causes, found.undecided, found.free) == ((), (), ("A", "Disk", "B"))
 
 
-def test_a_reason_names_few() -> None:
+def test_undecided_reason_stays_short() -> None:
     """A reason stays short, however many possible owners are missing."""
     silent = [resource(f"D{place}", owners=None, group="GA") for place in range(6)]
     found = analysis(resource("A", KEY, group="GA"), *silent, resource("B", KEY))
@@ -201,7 +201,7 @@ def test_a_reason_names_few() -> None:
     )
 
 
-def test_provider_left_out() -> None:
+def test_container_without_provider_is_undecided() -> None:
     """A container without a provider name may be that of any provider, which is not guessed."""
     silent, named, other = r"1\\Key", r"1\P\KEY", r"24\P\Key"
     found = analysis(
@@ -216,8 +216,8 @@ def test_provider_left_out() -> None:
     assert found.free == ("C",)
 
 
-def test_default_provider_named() -> None:
-    """Of the default provider the names conflict; of another, who names it matters (A20)."""
+def test_omitted_provider_conflicts_with_default_provider() -> None:
+    """If the other resource names a different provider, the pair is undecided (A20)."""
     silent, named, other = (rf"1\{name}\Key" for name in ("", DEFAULT_PROVIDERS[1], "P"))
     found = analysis(
         resource("A", crypto=(silent,)),
@@ -230,8 +230,8 @@ def test_default_provider_named() -> None:
     assert [one.resources for one in found.undecided] == [("A", "C"), ("C", "D")]
 
 
-def test_platform() -> None:
-    """On x86 the views are one, so a key in the 32-bit view conflicts with the same key."""
+def test_32bit_and_native_keys_conflict_on_x86() -> None:
+    """x86 has only one registry view."""
     pair = resource("A", KEY), resource("B", KEY, view="32")
     groups = tuple(Group(one.group) for one in pair)
     x64 = Cluster("clusckpt-cluster/1", BOTH, groups, pair)
@@ -243,7 +243,7 @@ def test_platform() -> None:
     assert find_conflicts(x64).conflicts == ()
 
 
-def test_provider_left_out_on_different_nodes() -> None:
+def test_omitted_provider_is_irrelevant_without_common_node() -> None:
     """Which container is meant does not matter for resources that no node can both host."""
     one = resource("A", owners=("N1",), crypto=(r"1\\Key",))
     other = resource("B", owners=("N2",), crypto=(r"1\P\Key",))
@@ -251,7 +251,7 @@ def test_provider_left_out_on_different_nodes() -> None:
     assert analysis(one, other) == Analysis((), (), ("A", "B"))
 
 
-def test_causes() -> None:
+def test_conflicts_are_grouped_by_cause() -> None:
     """One key on five instances is one cause; conflicts over other keys are another."""
     crowd = [resource(f"R{place}", KEY) for place in range(5)]
     found = analysis(*crowd, resource("S", r"Software\S"), resource("T", r"Software\S\T"))
@@ -269,8 +269,8 @@ def test_order_of_the_file_does_not_matter() -> None:
     assert analysis(*resources).causes == analysis(*reversed(resources)).causes
 
 
-def test_latent() -> None:
-    """Resources that only their possible owners keep apart are free, and told all the same."""
+def test_overlap_without_common_owner_is_latent() -> None:
+    """Resources that only possible owners separate are collision-free but still reported."""
     found = analysis(resource("A", KEY, owners=("N1",)), resource("B", KEY, owners=("N2",)))
 
     assert [(cause.resources, cause.conflicts, len(cause.apart)) for cause in found.latent] == [
@@ -278,8 +278,8 @@ def test_latent() -> None:
     ]
 
 
-def test_apart_beside_a_conflict() -> None:
-    """A resource that no node shares with the others is told with their conflict over its key."""
+def test_separated_resource_is_listed_with_the_conflict() -> None:
+    """A resource with the same key but no common node is listed under the same cause."""
     found = analysis(resource("A", KEY), resource("B", KEY), resource("C", KEY, owners=()))
 
     assert found.latent == ()
@@ -289,8 +289,8 @@ def test_apart_beside_a_conflict() -> None:
     assert found.free == ("C",)
 
 
-def test_two_causes_of_the_same_resources() -> None:
-    """Two keys that do not overlap are two things to repair, whoever shares them."""
+def test_disjoint_keys_are_separate_causes() -> None:
+    """The same resources can share two keys, each of which needs its own repair."""
     found = analysis(resource("A", KEY, r"Software\Y"), resource("B", KEY, r"Software\Y"))
 
     assert [cause.resources for cause in found.causes] == [("A", "B"), ("A", "B")]

@@ -145,7 +145,9 @@ def flagged(cluster: Cluster) -> set[Folded]:
     [{"G": None, "H": None}, {"G": "N1", "H": "N2"}, {"G": "N2", "H": "N2"}],
     ids=["owners not said", "apart", "together"],
 )
-def test_two_groups(roots: tuple[str, str], owners: dict[str, str | None]) -> None:
+def test_analysis_matches_model_for_two_groups(
+    roots: tuple[str, str], owners: dict[str, str | None]
+) -> None:
     """In two groups, exactly the flagged resources lose data, whichever nodes can host them."""
     for one, other in HOSTS:
         cluster = design(
@@ -158,7 +160,7 @@ def test_two_groups(roots: tuple[str, str], owners: dict[str, str | None]) -> No
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("roots", [(r"S\X", r"S\X"), (r"S\X\Y", r"S\X"), (r"S\X", r"S\Z")])
 @pytest.mark.parametrize("owner", STARTS)
-def test_one_group(roots: tuple[str, str], owner: str | None) -> None:
+def test_analysis_matches_model_for_one_group(roots: tuple[str, str], owner: str | None) -> None:
     """In one group, exactly the flagged resources lose data, wherever the group is."""
     for one, other in HOSTS:
         if owner is None and not set(one) & set(other):
@@ -172,7 +174,9 @@ def test_one_group(roots: tuple[str, str], owner: str | None) -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize(("bound", "owner"), list(product((ONE, BOTH), STARTS)))
-def test_bound_by_a_third(bound: tuple[str, ...], owner: str | None) -> None:
+def test_analysis_matches_model_if_third_resource_limits_hosts(
+    bound: tuple[str, ...], owner: str | None
+) -> None:
     """A third resource of the group, without a checkpoint, decides where the group can go."""
     cluster = design(
         (
@@ -189,8 +193,10 @@ def test_bound_by_a_third(bound: tuple[str, ...], owner: str | None) -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("disk", HOSTS)
-def test_dependency_that_cannot_follow(disk: tuple[tuple[str, ...], tuple[str, ...]]) -> None:
-    """Where what a resource depends on cannot be online, it loses nothing, and is not flagged."""
+def test_resource_with_unhostable_dependency_is_not_flagged(
+    disk: tuple[tuple[str, ...], tuple[str, ...]],
+) -> None:
+    """A resource loses no data on a node where its dependency cannot come online."""
     (one, other) = disk
     needing = msgspec.structs.replace(resource("A", "G", BOTH, r"S\X"), dependencies=("Disk",))
     members = needing, resource("Disk", "G", one)
@@ -200,8 +206,8 @@ def test_dependency_that_cannot_follow(disk: tuple[tuple[str, ...], tuple[str, .
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_nested_roots_of_one_resource() -> None:
-    """Nested roots of one resource lose nothing to each other, and all to another resource."""
+def test_nested_roots_lose_data_only_to_another_resource() -> None:
+    """Nested roots of one resource do not overwrite each other's data."""
     nested = resource("A", "G", BOTH, r"S\X", r"S\X\Y")
 
     for other in (r"S\X\Y", r"S\Z"):
@@ -234,7 +240,7 @@ Named = tuple[str, View]
         ),
     ],
 )
-def test_other_names_of_a_key(one: Named, other: Named, meet: bool) -> None:  # noqa: FBT001
+def test_analysis_matches_model_for_key_aliases(one: Named, other: Named, meet: bool) -> None:  # noqa: FBT001
     """Two names of one key are flagged, two keys are not, and the model loses data accordingly."""
     named = zip("AB", "GH", (one, other), strict=True)
     resources = [
@@ -258,13 +264,13 @@ def test_other_names_of_a_key(one: Named, other: Named, meet: bool) -> None:  # 
     ],
     ids=["disjoint possible owners", "different keys", "conflict"],
 )
-def test_thoroughly(
+def test_analysis_matches_model_with_crashes(
     hosts: tuple[tuple[str, ...], tuple[str, ...]],
     roots: tuple[str, str],
     lost: set[str],
     visited: int,
 ) -> None:
-    """With crashes, and every step of the service seen, exactly the flagged ones lose data."""
+    """With crashes and all internal service steps, exactly the flagged resources lose data."""
     pair = zip("AB", "GH", hosts, roots, strict=True)
     cluster = design(tuple(resource(*one) for one in pair), G=None, H=None)
 

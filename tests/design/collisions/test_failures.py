@@ -23,7 +23,7 @@ def failures(cluster: Cluster) -> FailureSimulator:
     return FailureSimulator(cluster, find_conflicts(cluster).conflicts)
 
 
-def test_without_a_preference() -> None:
+def test_group_without_preferred_owner_may_move_to_any_host() -> None:
     """A group may go to any node that is up and can host it, so its conflicts are not certain."""
     found = failures(design(Group("GA", "N1"), Group("GB", "N2"))).after(["n1"])
     (live,) = found.live
@@ -33,7 +33,7 @@ def test_without_a_preference() -> None:
     assert (live.conflict.resources, live.nodes, live.certain) == (("A", "B"), ("N2",), False)
 
 
-def test_preferred_owner() -> None:
+def test_group_moves_to_first_available_preferred_owner() -> None:
     """A group goes to the first preferred owner that is up, and only there."""
     cluster = design(Group("GA", "N1", ("N1", "n3", "N2")), Group("GB", "N2"))
 
@@ -42,8 +42,8 @@ def test_preferred_owner() -> None:
     assert [one.certain for one in failures(cluster).after(["N1", "N3"]).live] == [True]
 
 
-def test_nowhere_to_go() -> None:
-    """A group without another possible owner goes nowhere, and is in nobody's way."""
+def test_group_without_another_owner_does_not_move() -> None:
+    """A group without another possible owner makes no conflict live."""
     cluster = design(Group("GA", "N1"), Group("GB", "N1"), owners=("N1",))
     found = failures(cluster).after(["N1"])
 
@@ -53,8 +53,8 @@ def test_nowhere_to_go() -> None:
 
 @given(colliding_clusters(known=True))
 @settings(max_examples=60)
-def test_the_count_is_right(cluster: Cluster) -> None:
-    """As many nodes as are counted suffice for a conflict to be live, and fewer never do."""
+def test_failure_count_is_sufficient_and_minimal(cluster: Cluster) -> None:
+    """The reported number of node failures can make a conflict live, and fewer cannot."""
     plain = Cluster(
         cluster.format,
         cluster.nodes,

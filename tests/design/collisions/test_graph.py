@@ -18,8 +18,8 @@ def design(*resources: Resource) -> Cluster:
     return Cluster("clusckpt-cluster/1", ("N1", "N2"), groups, resources)
 
 
-def test_relations() -> None:
-    """Each edge says what it means, between the vertices that it is about."""
+def test_edges_have_expected_relations_and_vertices() -> None:
+    """Each edge has the expected relation and connects the expected vertices."""
     graph = collision_graph(design(resource("A", r"S\X", r"S\X\Y\Z"), resource("B", owners=None)))
     told = {
         (type(start).__name__, edge["relation"], type(end).__name__)
@@ -38,8 +38,8 @@ def test_relations() -> None:
     ] == ["B"]
 
 
-def test_nearest_root_above() -> None:
-    """A root lies under the nearest root above it, not under every one."""
+def test_root_is_linked_only_to_its_nearest_ancestor() -> None:
+    """A root has no edge to more distant ancestors."""
     graph = collision_graph(design(resource("A", r"S\X", r"S\X\Y", r"S\X\Y\Z")))
     lies_under = [
         ("\\".join(start.folded), "\\".join(end.folded))

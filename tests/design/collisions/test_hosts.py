@@ -22,7 +22,7 @@ def exactly(*names: str) -> Hosts:
     return Hosts(nodes(*names), nodes(*names))
 
 
-def test_group_moves_as_one() -> None:
+def test_host_must_be_possible_owner_of_whole_group() -> None:
     """Only a possible owner of every resource of the group can host any of them."""
     found = hosts(
         Resource("A", "G", possible_owners=("N1", "N2")),
@@ -32,7 +32,7 @@ def test_group_moves_as_one() -> None:
     assert found == {"A": exactly("N2"), "B": exactly("N2")}
 
 
-def test_unknown_possible_owners_leave_a_bound() -> None:
+def test_known_possible_owners_still_limit_the_hosts() -> None:
     """With a resource of unknown possible owners, the others still bound the hosts."""
     found = hosts(
         Resource("A", "G", possible_owners=("N1", "N2")),
@@ -43,7 +43,7 @@ def test_unknown_possible_owners_leave_a_bound() -> None:
     assert hosts(Resource("B", "G")) == {"B": Hosts(NO_NODES, None)}
 
 
-def test_where_the_group_is_now() -> None:
+def test_current_owner_hosts_resources_that_allow_it() -> None:
     """The owner of the group hosts those of its resources that it is a possible owner of."""
     found = hosts(
         Resource("A", "G", possible_owners=("N1", "N2")),
@@ -54,8 +54,8 @@ def test_where_the_group_is_now() -> None:
     assert found == {"A": exactly("N1", "N2"), "B": exactly("N2")}
 
 
-def test_what_a_resource_needs() -> None:
-    """Where the group is now, a resource needs the owner to host all that it depends on."""
+def test_current_owner_must_host_all_dependencies() -> None:
+    """A resource can run on its group's current owner only if its dependencies can."""
     found = hosts(
         Resource("A", "G", possible_owners=("N2",)),
         Resource("B", "G", possible_owners=("N1",), dependencies=("a",)),
@@ -67,8 +67,8 @@ def test_what_a_resource_needs() -> None:
     assert found == {"A": exactly(), "B": exactly(), "C": exactly(), "D": exactly("N1")}
 
 
-def test_where_the_group_is_now_is_known() -> None:
-    """The owner of the group hosts a resource, whatever is not known of the rest of the group."""
+def test_current_owner_is_a_host_despite_unknown_owners() -> None:
+    """Unknown possible owners elsewhere in the group do not rule out the current owner."""
     found = hosts(
         Resource("A", "G", possible_owners=("N1", "N2")),
         Resource("B", "G"),
@@ -81,7 +81,7 @@ def test_where_the_group_is_now_is_known() -> None:
     }
 
 
-def test_group_that_can_move_nowhere() -> None:
+def test_group_without_common_owner_stays_on_its_node() -> None:
     """Without a common possible owner the group stays where it is, if that is known."""
     resources = (
         Resource("A", "G", possible_owners=("N1",)),

@@ -30,8 +30,8 @@ def overlaps(cluster: Cluster) -> list[tuple[str, str, str]]:
     return sorted((upper.resource, upper.text, lower.resource) for upper, lower in pairs)
 
 
-def test_upper_root_first() -> None:
-    """Every pair of overlapping roots of two resources is given once, the upper root first."""
+def test_overlap_is_returned_once_with_ancestor_first() -> None:
+    """Each pair of overlapping roots of two resources is returned once."""
     cluster = design(
         resource("A", r"S\X", r"S\X\Y"), resource("B", r"S\X\Y"), resource("C", r"S\Z")
     )
@@ -40,8 +40,8 @@ def test_upper_root_first() -> None:
 
 
 @given(clusters())
-def test_every_overlap(cluster: Cluster) -> None:
-    """The pairs that meet are those of which one root covers the other, tried one by one."""
+def test_overlaps_match_brute_force(cluster: Cluster) -> None:
+    """The overlapping pairs are exactly those in which one root covers the other."""
     every = [(one.name, entry.root) for one in cluster.resources for entry in roots_of(one)]
     tried = {
         frozenset([(one, root), (other, key)])
@@ -60,7 +60,7 @@ def test_every_overlap(cluster: Cluster) -> None:
 
 
 @given(clusters())
-def test_text_stands_for_the_root(cluster: Cluster) -> None:
+def test_text_is_equal_iff_canonical_root_is_equal(cluster: Cluster) -> None:
     """Two checkpoints have the same text if and only if they have the same canonical root."""
     texts: dict[str, Root] = {}
     for one in cluster.resources:
@@ -71,7 +71,7 @@ def test_text_stands_for_the_root(cluster: Cluster) -> None:
     assert len(set(texts.values())) == len(texts)
 
 
-def test_many_roots_without_pairing() -> None:
+def test_many_roots_need_few_comparisons() -> None:
     """Forty thousand roots below one root and beside each other are compared with few others."""
     keys = [rf"Software\Vendor\{place:05}" for place in range(20_000)]
     resources = [resource("A", "Software", *keys), resource("B", r"System\X")]
@@ -80,8 +80,8 @@ def test_many_roots_without_pairing() -> None:
     assert sum(one.size for one in found) == 20_000
 
 
-def test_too_many_overlaps(monkeypatch: pytest.MonkeyPatch) -> None:
-    """More overlapping pairs than are judged are refused."""
+def test_too_many_overlaps_are_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
+    """More overlapping pairs than the limit raise an error."""
     monkeypatch.setattr(analysis, "MAX_OVERLAPS", 2)
     with pytest.raises(TooManyOverlaps) as refused:
         find_conflicts(design(*(resource(name, r"Software\X") for name in "ABC")))

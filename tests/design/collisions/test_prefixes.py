@@ -9,16 +9,16 @@ def path(text: str) -> FoldedPath:
     return fold_path(parse_path(text))
 
 
-def test_above() -> None:
-    """The added paths above one are given from the top, itself last, in any case of letters."""
+def test_prefixes_are_returned_shortest_first() -> None:
+    """The lookup ignores case and includes the path itself."""
     tree = PrefixTree(map(path, (r"A\B\C", r"a\b", r"A\BC", "D")))
 
     assert list(tree.above(path(r"A\b\c\D"))) == [path(r"A\B"), path(r"A\B\C")]
     assert list(tree.above(path(r"A\B"))) == [path(r"A\B")]
 
 
-def test_nothing_above() -> None:
-    """A component is compared as a whole, and a path is not above what it only begins like."""
+def test_prefixes_match_whole_components_only() -> None:
+    """A string prefix that ends inside a component does not match."""
     tree = PrefixTree(map(path, (r"A\B", r"A\B\C")))
 
     assert list(tree.above(path(r"A\BC"))) == []

@@ -79,7 +79,7 @@ def found(cluster: Cluster) -> set[tuple[Names, Root, str]]:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @given(clusters())
-def test_conflicts_are_those_of_the_definition(cluster: Cluster) -> None:
+def test_conflicts_match_the_definition(cluster: Cluster) -> None:
     """The analysis has a conflict over a key on a node if and only if the definition has."""
     assert found(cluster) == defined(cluster)
 
@@ -87,7 +87,7 @@ def test_conflicts_are_those_of_the_definition(cluster: Cluster) -> None:
 @pytest.mark.rule("CKPT-INSTANCES")
 @given(clusters().filter(somewhere))
 @settings(max_examples=40)
-def test_undecided_is_what_hangs_on_the_unknown(cluster: Cluster) -> None:
+def test_pair_is_undecided_iff_unknown_owners_matter(cluster: Cluster) -> None:
     """A pair is undecided exactly if some possible owners make it a conflict and others do not.
 
     Whether a container without a provider is the same as one with it is a question of its own.
@@ -102,7 +102,7 @@ def test_undecided_is_what_hangs_on_the_unknown(cluster: Cluster) -> None:
 
 
 @given(clusters())
-def test_each_resource_is_something(cluster: Cluster) -> None:
+def test_every_resource_is_classified(cluster: Cluster) -> None:
     """Every resource is free, or in a conflict or an undecided pair, and never both."""
     analysis = find_conflicts(cluster)
     pairs = (*analysis.conflicts, *analysis.undecided)

@@ -29,30 +29,30 @@ def test_case_is_kept_and_not_compared() -> None:
     assert (one.text, other.text) == (r"Software\Example", r"SOFTWARE\eXAMPLE")
 
 
-def test_32bit_view() -> None:
+def test_32bit_key_maps_to_wow6432node() -> None:
     r"""A key of the 32-bit view is the key below `Wow6432Node` in the native view."""
     assert root_of(r"Software\X", "32").root == root_of(r"Software\Wow6432Node\X").root
     assert root_of(r"Software\X", "64").root == root_of(r"Software\X").root
     assert root_of(r"System\X", "32").root == root_of(r"System\X").root
 
 
-def test_control_sets() -> None:
-    """The control set in use is the one that CurrentControlSet leads to; others are others."""
+def test_controlset001_is_an_alias_of_currentcontrolset() -> None:
+    """ControlSet002 is a different key."""
     current = root_of(r"System\CurrentControlSet\Services\X").root
 
     assert root_of(r"SYSTEM\ControlSet001\Services\X", "32").root == current
     assert root_of(r"SYSTEM\ControlSet002\Services\X").root != current
 
 
-def test_x86() -> None:
-    """On x86 there is one view, so a key is what its name says in any view."""
+def test_view_is_ignored_on_x86() -> None:
+    """x86 has one registry view, so the name alone identifies a key."""
     entry = RegistryCheckpoint(r"Software\X", "32")
     (root,) = roots_of(Resource("R", "G", registry_checkpoints=(entry,)), "x86")
 
     assert root.root == root_of(r"Software\X").root
 
 
-def test_default_provider() -> None:
+def test_omitted_provider_equals_default_provider() -> None:
     """A container is the same with the default provider named and left out."""
     named = container_of(rf"1\{DEFAULT_PROVIDERS[1]}\K")
 
@@ -60,13 +60,13 @@ def test_default_provider() -> None:
     assert named.text == rf"1\{DEFAULT_PROVIDERS[1]}\K"
 
 
-def test_containers_are_flat() -> None:
-    """A container lies under no other, and its name is compared without case."""
+def test_containers_do_not_nest_and_ignore_case() -> None:
+    """No container is below another, and names are compared case-insensitively."""
     assert container_of(r"1\P\K").root == container_of(r"1\p\k").root
     assert not container_of(r"1\P\K").root.covers(container_of(r"1\P\K\L").root)
 
 
-def test_kinds_never_meet() -> None:
+def test_key_and_container_with_same_name_differ() -> None:
     """A key and a container of the same name are different things."""
     key = Root(CheckpointKind.REGISTRY, container_of(r"1\P\K").root.folded)
 
@@ -74,7 +74,7 @@ def test_kinds_never_meet() -> None:
     assert not container_of(r"1\P\K").root.covers(key)
 
 
-def test_each_root_once() -> None:
+def test_duplicate_roots_of_a_resource_count_once() -> None:
     """Two checkpoints of one resource with the same root count once, under the first name."""
     entries = (
         RegistryCheckpoint(r"Software\X", "32"),
@@ -95,6 +95,6 @@ def test_each_root_once() -> None:
         (r"Software\X", r"Software\XY", False),
     ],
 )
-def test_covers(upper: str, lower: str, covers: bool) -> None:  # noqa: FBT001 - the expectation
+def test_root_covers_itself_and_its_subkeys(upper: str, lower: str, covers: bool) -> None:  # noqa: FBT001 - the expectation
     """A root covers itself and what lies below it, by whole components."""
     assert root_of(upper).root.covers(root_of(lower).root) is covers

@@ -64,8 +64,8 @@ def calls(witness: Witness) -> list[str]:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_across_nodes() -> None:
-    """Both store their data, one group moves, and its restore replaces and is captured."""
+def test_witness_loses_data_across_nodes() -> None:
+    """One group moves, its restore overwrites the other's data, and that is captured."""
     (witness,) = witnesses(design(resource("A", KEY), resource("B", KEY)))
 
     assert calls(witness) == [
@@ -90,7 +90,7 @@ def test_across_nodes() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_owners_of_today() -> None:
+def test_witness_starts_from_current_owners() -> None:
     """The groups start where they are now, if the design says where that is."""
     cluster = design(resource("A", KEY), resource("B", KEY), owners={"GA": "N2", "GB": "N1"})
     (witness,) = witnesses(cluster)
@@ -103,8 +103,8 @@ def test_owners_of_today() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_the_one_that_can_move() -> None:
-    """If only one of the two has another host, that one moves and replaces."""
+def test_witness_moves_the_group_that_has_another_host() -> None:
+    """The resource that can move is the one that overwrites the data."""
     (witness,) = witnesses(design(resource("A", KEY), resource("B", KEY, owners=("N2",))))
 
     assert (witness.replaced, witness.replacing, witness.node) == ("B", "A", "N2")
@@ -113,7 +113,7 @@ def test_the_one_that_can_move() -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("group", ["", "G"])
-def test_on_one_node(group: str) -> None:
+def test_witness_loses_data_on_a_single_node(group: str) -> None:
     """In one group, or with one common host and no other, the two take turns on one node."""
     one = resource("A", KEY, owners=("N2",), group=group)
     (witness,) = witnesses(design(one, resource("B", KEY, owners=("N2",), group=group)))
@@ -135,8 +135,8 @@ def test_on_one_node(group: str) -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize(("dependent", "needed"), [("A", "B"), ("B", "A")])
-def test_dependencies(dependent: str, needed: str) -> None:
-    """The replacing one is never needed by the other, and comes online after what it needs."""
+def test_witness_respects_dependencies(dependent: str, needed: str) -> None:
+    """The overwriting resource is no dependency of the other, and starts after its own."""
     middle = resource("M", group="G", needs=(needed,))
     ends = {
         dependent: resource(dependent, KEY, group="G", needs=("M",)),
@@ -152,7 +152,7 @@ def test_dependencies(dependent: str, needed: str) -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_others_do_not_disturb() -> None:
+def test_witness_is_unaffected_by_other_resources() -> None:
     """Other resources in the groups, with roots around the key and unknown owners elsewhere."""
     cluster = design(
         resource("A", KEY, group="GA", needs=("Disk",)),
@@ -168,8 +168,8 @@ def test_others_do_not_disturb() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_group_that_cannot_move_back() -> None:
-    """A group that is where it could not move to plays its part without moving there."""
+def test_witness_does_not_move_group_to_impossible_owner() -> None:
+    """A group on a node that it could not move to takes part without moving there."""
     bound = resource("Disk", owners=("N1",), group="GA")
     here = resource("A", KEY, group="GA")
     for name in ("0", "B"):
@@ -182,7 +182,7 @@ def test_group_that_cannot_move_back() -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
-def test_containers_across_nodes() -> None:
+def test_container_witness_replaces_keys_across_nodes() -> None:
     """Keys that differ from node to node are replaced, and the stored copy is not."""
     one, other = r"1\P\K", r"1\P\k"
     (witness,) = witnesses(design(resource("A", crypto=(one,)), resource("B", crypto=(other,))))
@@ -202,8 +202,8 @@ def test_containers_across_nodes() -> None:
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.parametrize("needs", [(), ("A",)])
-def test_containers_on_one_node(needs: tuple[str, ...]) -> None:
-    """On one node a second add gives the replaced resource a copy of keys of its own."""
+def test_container_witness_adds_checkpoint_again_on_one_node(needs: tuple[str, ...]) -> None:
+    """The second add gives the overwritten resource a stored copy of its own keys."""
     one = resource("A", crypto=(r"1\P\K",), group="G")
     (witness,) = witnesses(design(one, resource("B", crypto=(r"1\P\K",), group="G", needs=needs)))
 
@@ -218,7 +218,7 @@ def test_containers_on_one_node(needs: tuple[str, ...]) -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_many_nested_roots() -> None:
+def test_witness_runs_quickly_with_many_nested_roots() -> None:
     """However many roots of a resource are nested around the key, the witness is soon executed."""
     nested = ["\\".join(["Software", *"abcdefghijklmnopqrstuvwxyz"[:depth]]) for depth in range(27)]
     cluster = design(resource("A", *nested), resource("B", nested[-1]))
@@ -229,8 +229,8 @@ def test_many_nested_roots() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_deepest_possible_key() -> None:
-    """A key of as many levels as are reviewed is no hindrance."""
+def test_witness_handles_maximum_key_depth() -> None:
+    """A key at the depth limit of a review still gets a witness."""
     deep = "\\".join(["Software", *("x" * (MAX_LEVELS - 1))])
     (witness,) = witnesses(design(resource("A", deep), resource("B", deep)))
 
@@ -268,8 +268,8 @@ DESIGNS = {
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("rules", READINGS, ids=lambda rules: rules.reading.name)
 @pytest.mark.parametrize("name", DESIGNS)
-def test_trace_conforms(name: str, rules: Rulebook, tmp_path: Path) -> None:
-    """The witness as a trace is read again as it was written, and the oracle explains each line."""
+def test_witness_trace_round_trips_and_conforms(name: str, rules: Rulebook, tmp_path: Path) -> None:
+    """The trace is read back unchanged, and the oracle accepts every line."""
     (witness,) = witnesses(DESIGNS[name], rules)
     path = tmp_path / "witness.jsonl"
     path.write_text(dump_trace(witness.trace()), encoding="utf-8")
@@ -283,8 +283,8 @@ def test_trace_conforms(name: str, rules: Rulebook, tmp_path: Path) -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("name", DESIGNS)
-def test_trace_says_enough(name: str) -> None:
-    """The observations of a witness suffice to accuse a cluster that does not lose the data."""
+def test_witness_trace_detects_cluster_that_keeps_the_data(name: str) -> None:
+    """The observations cause a violation if the cluster does not lose the data."""
     (witness,) = witnesses(DESIGNS[name])
     trace = witness.trace()
     unmoved = trace.lines[-1].observed, trace.lines[-2].observed
@@ -296,7 +296,7 @@ def test_trace_says_enough(name: str) -> None:
     assert report.kind is VerdictKind.VIOLATES
 
 
-def test_a_timer_is_waited_for() -> None:
+def test_witness_waits_for_delayed_capture() -> None:
     """Where changes are captured later, the witness waits, and keeps the copy if it may (A24)."""
     cluster = design(resource("A", KEY), resource("B", KEY))
     (witness,) = witnesses(cluster, rulebook(WINDOWS_OBSERVED))
@@ -313,7 +313,7 @@ def test_a_timer_is_waited_for() -> None:
     assert "; the stored copy of A still holds its own data. " in witness.story
 
 
-def test_no_loss_is_a_bug() -> None:
+def test_no_witness_is_claimed_without_data_loss() -> None:
     """On a model that restores nothing, no witness is claimed."""
     cluster = design(resource("A", KEY), resource("B", KEY))
 

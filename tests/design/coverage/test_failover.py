@@ -154,7 +154,7 @@ def test_an_export_of_a_subkey_is_compared_as_far_as_it_goes(files):
     assert move.unknown == (f"{ACME} on N2: no export contains it",)
 
 
-def test_a_key_that_nobody_needs_is_mentioned(files):
+def test_exported_key_that_is_not_required_is_mentioned(files):
     """The review says how to have such a key compared."""
     review = clusckpt.review(
         files(cluster(resource("App", "G")), N1={ACME: {"A": 1}}, N2={ACME: {}})
@@ -186,7 +186,7 @@ def test_a_file_without_a_node_name_is_reported(files):
         ("NODE1/NODE1 vs NODE10.reg", None),
     ],
 )
-def test_node_of_file(path, node):
+def test_node_is_inferred_from_file_path(path, node):
     """Names match as whole words, the file name before the folder."""
     assert node_of_file(path, ["NODE1", "NODE10", "DR-NODE1.corp.example"]) == node
 

@@ -37,7 +37,7 @@ A = instance("SQL Server (A)", r"MSSQL15.A\MSSQLServer", r"MSSQL15.A\Replication
         (cases.OTHER_GROUP, ["checkpoint-in-other-group"]),
     ],
 )
-def test_collector_exports(path, expected, tmp_path):
+def test_collector_exports_give_expected_warnings(path, expected, tmp_path):
     """The result is the same after an export, and with pseudonyms."""
     exported, names = tmp_path / "cluster.json", tmp_path / "names.json"
     run("export", path, "--to", "cluster", "--stand-ins", names, "--output", exported)
@@ -135,7 +135,7 @@ def test_a_partial_list_in_another_group_hides_nothing():
 
 
 @pytest.mark.parametrize("version", ["13", "15"])
-def test_key_that_a_sibling_has(version):
+def test_key_checkpointed_only_by_a_sibling_is_reported(version):
     """Replication is compared within a version and across versions."""
     design = cluster(A, instance("SQL Server (B)", rf"MSSQL{version}.B\MSSQLServer"))
 
@@ -158,7 +158,7 @@ def test_one_key_gets_one_warning():
     }
 
 
-def test_declared_keys():
+def test_declared_key_needs_a_covering_checkpoint():
     """A checkpoint of a subkey does not cover the declared key."""
     app = resource("App", "G", rf"{ACME}\A\Part", needs=[rf"HKLM\{ACME}\A", rf"{ACME}\B"])
 
@@ -168,7 +168,7 @@ def test_declared_keys():
     }
 
 
-def test_a_declared_key_has_a_view():
+def test_declared_key_must_be_covered_in_its_view():
     """A native checkpoint does not cover the 32-bit key of the same name."""
     app = Resource(
         "App",
@@ -201,7 +201,7 @@ def test_an_invalid_declared_key_is_refused():
         clusckpt.review(cluster(resource("App", "G", needs=[rf"\{ACME}"])))
 
 
-def test_declared_keys_beside_an_export(tmp_path):
+def test_declared_keys_merge_with_an_export(tmp_path):
     """A small design adds required keys to a resource of the collector's export."""
     design = tmp_path / "required.json"
     agent = resource("SQL Server Agent (A)", "SQL Server (A)", needs=[ACME])

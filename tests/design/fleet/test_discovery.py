@@ -39,12 +39,14 @@ def folder(tmp_path: Path) -> Path:
         ("**/*", ["a.json", "b.json", "site"]),
     ],
 )
-def test_every_entry_is_a_cluster(folder: Path, pattern: str, places: list[str]) -> None:
-    """Files and folders that a pattern names are clusters, with all that lies in them."""
+def test_each_matching_file_or_folder_is_a_cluster(
+    folder: Path, pattern: str, places: list[str]
+) -> None:
+    """A matching folder includes everything below it."""
     assert [relative_name(folder, path) for path in clusters_in(folder, pattern)] == places
 
 
-def test_the_files_of_a_folder_belong_together(folder: Path) -> None:
+def test_files_in_a_subfolder_form_one_cluster(folder: Path) -> None:
     """All files below a sub-folder are those of one cluster, in the order of their names."""
     read = read_cluster(folder, folder / "site", Task())
 
@@ -55,8 +57,8 @@ def test_the_files_of_a_folder_belong_together(folder: Path) -> None:
 
 
 @pytest.mark.parametrize("pattern", ["*.xml", "../*", "/etc/*", ""])
-def test_a_pattern_names_something_below(folder: Path, pattern: str) -> None:
-    """A pattern that names nothing, or leads out of the folder, is refused."""
+def test_unmatched_or_escaping_pattern_is_rejected(folder: Path, pattern: str) -> None:
+    """A pattern must match something inside the fleet folder."""
     with pytest.raises(UnusableInput) as refusal:
         clusters_in(folder, pattern)
 
@@ -66,8 +68,8 @@ def test_a_pattern_names_something_below(folder: Path, pattern: str) -> None:
     )
 
 
-def test_a_fleet_is_a_folder(folder: Path) -> None:
-    """A file, or what is not there, is no fleet."""
+def test_fleet_path_must_be_an_existing_folder(folder: Path) -> None:
+    """A file or a missing path is rejected."""
     with pytest.raises(UnusableInput) as refusal:
         clusters_in(folder / "a.json")
 
@@ -77,15 +79,15 @@ def test_a_fleet_is_a_folder(folder: Path) -> None:
     )
 
 
-def test_results_are_no_cluster(folder: Path) -> None:
-    """The folder for the results may lie in that of the fleet, and is left out alone."""
+def test_results_folder_is_excluded_from_the_fleet(folder: Path) -> None:
+    """The results folder may be inside the fleet folder; nothing else is excluded."""
     found = clusters_in(folder, results=folder / "site" / "." / ".." / "site")
 
     assert [relative_name(folder, path) for path in found] == ["a.json", "b.json"]
 
 
-def test_links_are_told_and_not_followed(folder: Path) -> None:
-    """Neither a link to a file or folder is followed, nor is anything read that lies behind one."""
+def test_symlinks_are_reported_and_not_followed(folder: Path) -> None:
+    """Nothing behind a link to a file or folder is read."""
     (folder / "link").symlink_to(folder / "site")
     (folder / "site" / "back").symlink_to(folder)
     (folder / "site" / "two.txt").unlink()
@@ -103,16 +105,16 @@ def test_links_are_told_and_not_followed(folder: Path) -> None:
     assert [str(one) for one in read.refused] == [f"site/back: {LINK}", f"site/two.txt: {LINK}"]
 
 
-def test_the_folder_itself_may_be_a_link(folder: Path, tmp_path: Path) -> None:
-    """A link that the user names is what the user means."""
+def test_fleet_folder_may_be_a_symlink(folder: Path, tmp_path: Path) -> None:
+    """A link that the user passes explicitly is followed."""
     link = tmp_path / "link"
     link.symlink_to(folder)
 
     assert [relative_name(link, path) for path in clusters_in(link)] == ["a.json", "b.json", "site"]
 
 
-def test_what_is_no_file_is_not_opened(folder: Path) -> None:
-    """A pipe, which would be waited for forever, is told and not read."""
+def test_named_pipe_is_reported_and_not_opened(folder: Path) -> None:
+    """Reading the pipe would block forever."""
     os.mkfifo(folder / "pipe")
     read = read_cluster(folder, folder / "pipe", Task())
 
@@ -121,8 +123,10 @@ def test_what_is_no_file_is_not_opened(folder: Path) -> None:
     ]
 
 
-def test_too_much_is_not_read(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A cluster has so many bytes in all; a file beyond that is told, and smaller ones are read."""
+def test_file_over_the_size_limit_is_reported_and_skipped(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The limit applies to the cluster's total size, and smaller files are still read."""
     monkeypatch.setattr(discovery, "FILE_LIMIT", 30)
     read = read_cluster(folder, folder / "site", Task())
 
@@ -131,8 +135,10 @@ def test_too_much_is_not_read(folder: Path, monkeypatch: pytest.MonkeyPatch) -> 
     assert read.refused[0].came == "a file that is too large for a fleet review"
 
 
-def test_too_many_files_are_not_read(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A cluster has so many files; that there are more is told once."""
+def test_files_over_the_count_limit_are_not_read(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Exceeding the limit of files per cluster is reported once."""
     monkeypatch.setattr(discovery, "MAX_FILES", 1)
     read = read_cluster(folder, folder / "site", Task())
 
@@ -140,15 +146,15 @@ def test_too_many_files_are_not_read(folder: Path, monkeypatch: pytest.MonkeyPat
     assert [one.came for one in read.refused] == ["too many files"]
 
 
-def test_a_file_that_has_gone_is_told(folder: Path) -> None:
+def test_file_deleted_during_the_run_is_reported(folder: Path) -> None:
     """A file that is deleted while others are reviewed is a cluster that cannot be read."""
     read = read_cluster(folder, folder / "gone.json", Task())
 
     assert [one.came for one in read.refused] == ["no such file"]
 
 
-def test_a_fingerprint_tells_of_every_change(folder: Path) -> None:
-    """The fingerprint changes with contents, names, options and version, and not by itself."""
+def test_fingerprint_changes_only_if_the_input_changes(folder: Path) -> None:
+    """The fingerprint depends on contents, names, options and version."""
     tasks = Task(), Task(fail_on=FailOn.NOW), Task(version="0")
     seen = [read_cluster(folder, folder / "site", task).fingerprint for task in tasks]
     again = read_cluster(folder, folder / "site", Task()).fingerprint
@@ -161,8 +167,8 @@ def test_a_fingerprint_tells_of_every_change(folder: Path) -> None:
     assert len(set(seen)) == 5
 
 
-def test_a_name_that_is_no_text(folder: Path) -> None:
-    """A name that no text can hold is shown with its bytes written out."""
+def test_undecodable_file_name_is_escaped(folder: Path) -> None:
+    """Bytes that are not valid text are shown as escapes."""
     (folder / os.fsdecode(b"\xff.json")).write_text("")
     places = [relative_name(folder, path) for path in clusters_in(folder, "*.json")]
 

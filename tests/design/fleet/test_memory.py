@@ -22,8 +22,8 @@ except OSError as error:
     ("before", "told"),
     [("", str(MIN_ADDRESS_SPACE)), ("bound_memory(jobs=1_000_000)", "Cannot allocate memory")],
 )
-def test_a_process_has_its_share(before: str, told: str) -> None:
-    """A process that may have its share cannot take more, which it could otherwise."""
+def test_process_cannot_exceed_its_memory_limit(before: str, told: str) -> None:
+    """The same allocation succeeds without the limit."""
     command = [sys.executable, "-c", TAKES.format(before)]
     done = subprocess.run(command, capture_output=True, text=True, check=True)  # noqa: S603 - ours
 

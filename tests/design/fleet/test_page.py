@@ -42,8 +42,8 @@ def fleet(folder: Path) -> str:
     return html(folder, a=colliding("B"), b=colliding("b"), c=hostile, d=b"", e=sound())
 
 
-def test_all_is_there_without_a_script(tmp_path: Path) -> None:
-    """The page has all its parts in order, and every finding with the commands that repair it."""
+def test_report_is_complete_without_javascript(tmp_path: Path) -> None:
+    """The report has all sections in order, and every finding with its repair commands."""
     page = HtmlReader(fleet(tmp_path))
     text = " ".join(page.text)
     places = [text.index(title) for title in TITLES]
@@ -55,16 +55,16 @@ def test_all_is_there_without_a_script(tmp_path: Path) -> None:
     assert "5 clusters: 3 fail, 1 are open (1 could not be read), 1 hold" in page.text
 
 
-def test_whatever_comes_from_a_file_is_text(tmp_path: Path) -> None:
-    """Markup in a name is shown and never read, and what would not print is written out."""
+def test_text_from_input_files_is_escaped(tmp_path: Path) -> None:
+    """Markup in names is shown literally, and unprintable characters are escaped."""
     page = HtmlReader(fleet(tmp_path))
 
     assert "<script>alert(1)</script>\\u202e" in page.text
     assert len(page.all("script")) == 1
 
 
-def test_a_fleet_that_holds_has_nothing_to_repair() -> None:
-    """Where all is well the page says so, and has no empty parts."""
+def test_passing_fleet_has_no_empty_sections() -> None:
+    """The report states that the fleet passes."""
     summary = FleetSummary(FLEET_FORMAT, "all", 0, 3, fail=0, open=0, hold=3, unusable=0)
     page = HtmlReader(fleet_page(summary))
 
@@ -79,8 +79,8 @@ def browser() -> Iterator[webdriver.Chrome]:
         yield driver
 
 
-def test_a_click_sorts_and_unfolds(browser: webdriver.Chrome, tmp_path: Path) -> None:
-    """A click on a column sorts by it, a second one the other way; a link unfolds a repair."""
+def test_clicks_sort_columns_and_expand_repairs(browser: webdriver.Chrome, tmp_path: Path) -> None:
+    """A second click on a column reverses the order, and a link expands a repair."""
     file = tmp_path / "summary.html"
     file.write_text(fleet(tmp_path), encoding="utf-8")
     browser.get(file.as_uri())

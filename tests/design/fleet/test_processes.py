@@ -26,8 +26,8 @@ class Hostile(FileContents):
         return self.does
 
 
-def test_every_cluster_has_one_answer() -> None:
-    """A cluster that ends its process is told, and all others are reviewed as ever.
+def test_worker_crash_affects_only_its_cluster() -> None:
+    """The cluster whose process died is reported, and all others are reviewed.
 
     No more clusters are in memory than there are processes.
     """
@@ -55,8 +55,8 @@ def test_every_cluster_has_one_answer() -> None:
     assert not active_children()
 
 
-def test_no_cluster_takes_for_ever() -> None:
-    """A cluster that takes too long is told as such, and its process is gone."""
+def test_slow_review_times_out_and_its_process_ends() -> None:
+    """The timeout is reported for that cluster."""
     endless = ClusterFiles("endless", (Hostile(time.sleep, 600),), fingerprint="of endless")
     (answer,) = review_in_processes(iter([endless]), Task(), jobs=2, timeout_s=0.1)
 
@@ -65,6 +65,6 @@ def test_no_cluster_takes_for_ever() -> None:
     assert not active_children()
 
 
-def test_without_clusters_no_process_begins() -> None:
+def test_no_process_starts_without_clusters() -> None:
     """A fleet in which nothing is new needs no process."""
     assert list(review_in_processes(iter(()), Task(), jobs=2, timeout_s=1)) == []

@@ -38,8 +38,8 @@ def run(folder: Path, results: Results, task: Task = Task(), most: int = 100) ->
     return reviewed
 
 
-def test_a_run_goes_on_where_one_was_interrupted(tmp_path: Path) -> None:
-    """Only what is new or has changed is reviewed; what has left the fleet leaves the results."""
+def test_resumed_run_reviews_only_new_or_changed_clusters(tmp_path: Path) -> None:
+    """Clusters that left the fleet are removed from the results."""
     folder = written(tmp_path / "fleet", a=colliding(), b=sound(), c=colliding())
     output = tmp_path / "results"
     with pytest.raises(KeyboardInterrupt), open_results(output) as results:
@@ -60,8 +60,8 @@ def test_a_run_goes_on_where_one_was_interrupted(tmp_path: Path) -> None:
         assert [row.cluster for row in results.findings_of("c")] == ["c"]
 
 
-def test_another_version_reviews_again(tmp_path: Path) -> None:
-    """What an earlier version came to is not taken for what this one would say."""
+def test_results_of_another_version_are_not_reused(tmp_path: Path) -> None:
+    """Clusters that an earlier version reviewed are reviewed again."""
     folder = written(tmp_path / "fleet", a=sound())
     with open_results(tmp_path / "results") as results:
         first = run(folder, results, Task(version="0.1.0"))
@@ -70,8 +70,8 @@ def test_another_version_reviews_again(tmp_path: Path) -> None:
         assert run(folder, results) == []
 
 
-def test_what_did_not_end_is_tried_again(tmp_path: Path) -> None:
-    """A cluster whose review did not end is among the results, and new for the next run."""
+def test_unfinished_review_is_retried_in_the_next_run(tmp_path: Path) -> None:
+    """The cluster still appears in the results of the first run."""
     folder = written(tmp_path / "fleet", a=sound())
     with open_results(tmp_path) as results:
         results.add(timed_out(cluster("a", sound())))
@@ -83,10 +83,10 @@ def test_what_did_not_end_is_tried_again(tmp_path: Path) -> None:
         assert [row.error for row in results.clusters()] == [""]
 
 
-def test_results_are_on_the_disk_after_a_second(
+def test_results_are_written_to_disk_within_a_second(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A process that is killed loses what is younger than a second, and never half a cluster."""
+    """A killed process loses at most one second of results, and never half a cluster."""
     monkeypatch.setattr(module, "SAVED_AFTER_S", 0)
     reviewed = review_cluster(cluster("a", colliding()), Task())
     with open_results(tmp_path) as results:
@@ -101,7 +101,7 @@ def test_results_are_on_the_disk_after_a_second(
         assert tuple(results.findings()) == reviewed.findings
 
 
-def test_one_run_at_a_time(tmp_path: Path) -> None:
+def test_concurrent_run_on_same_results_is_rejected(tmp_path: Path) -> None:
     """A second run with the same results is refused, and the first goes on."""
     with open_results(tmp_path) as results:
         results.add(review_cluster(cluster("a", sound()), Task()))
@@ -116,8 +116,8 @@ def test_one_run_at_a_time(tmp_path: Path) -> None:
     )
 
 
-def test_another_file_is_no_result(tmp_path: Path) -> None:
-    """A file of the same name that holds something else is refused, and stays as it is."""
+def test_unrelated_file_is_rejected_and_left_unchanged(tmp_path: Path) -> None:
+    """The file has the name of the results file but other contents."""
     (tmp_path / FILE_NAME).write_text("my letters " * 100)
     with pytest.raises(UnusableInput) as refusal, open_results(tmp_path):
         pass
@@ -129,8 +129,8 @@ def test_another_file_is_no_result(tmp_path: Path) -> None:
     assert (tmp_path / FILE_NAME).read_text().startswith("my letters")
 
 
-def test_a_file_is_no_folder_for_results(tmp_path: Path) -> None:
-    """Results go to a folder; where a file has its name, that is told."""
+def test_file_is_rejected_as_results_folder(tmp_path: Path) -> None:
+    """A file in place of the results folder is reported."""
     (tmp_path / "results").write_text("")
     with pytest.raises(UnusableInput) as refusal, open_results(tmp_path / "results"):
         pass
@@ -141,8 +141,8 @@ def test_a_file_is_no_folder_for_results(tmp_path: Path) -> None:
     )
 
 
-def test_half_a_surrogate_pair_is_replaced(tmp_path: Path) -> None:
-    """The registry allows names that no text can hold: they are among the results all the same."""
+def test_lone_surrogate_in_a_name_is_replaced(tmp_path: Path) -> None:
+    """Registry names that are not valid Unicode still appear in the results."""
     reviewed = review_cluster(cluster("a", sound()), Task())
     odd = msgspec.structs.replace(reviewed.cluster, name="half \ud800")
     with open_results(tmp_path) as results:

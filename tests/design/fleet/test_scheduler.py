@@ -53,8 +53,8 @@ def rows(answers: list[ClusterResult]) -> list[tuple[str, int, tuple[FindingRow,
     return [(one.cluster.cluster, one.cluster.status, one.findings) for one in ordered]
 
 
-def test_a_worker_is_killed_half_way(address: str) -> None:
-    """Nothing is lost, nothing is there twice, and all is as if it were reviewed here."""
+def test_results_are_complete_after_a_worker_is_killed(address: str) -> None:
+    """The results equal those of a local run, without losses or duplicates."""
     clusters = [cluster(f"{at:02}", colliding() if at % 3 else sound()) for at in range(40)]
     answers = review_on_scheduler(iter(clusters), Task(), address, timeout_s=600)
     found = [next(answers) for _ in range(10)]
@@ -67,8 +67,8 @@ def test_a_worker_is_killed_half_way(address: str) -> None:
     assert rows(found) == rows([review_cluster(one, Task()) for one in clusters])
 
 
-def test_an_interrupted_run_waits_for_nobody(address: str) -> None:
-    """Whoever closes the answers is not held up by what is still on its way."""
+def test_interrupted_run_does_not_wait_for_pending_reviews(address: str) -> None:
+    """Closing the result iterator does not block."""
     clusters = (cluster(str(number), colliding()) for number in range(100))
     answers = review_on_scheduler(clusters, Task(), address, timeout_s=600)
     next(answers)
@@ -77,8 +77,8 @@ def test_an_interrupted_run_waits_for_nobody(address: str) -> None:
     assert next(clusters).place != "99"
 
 
-def test_waiting_is_not_reviewing(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A review that takes too long is ended, and those that waited for it have all their time."""
+def test_queue_time_does_not_count_toward_the_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A slow review times out, and the reviews queued behind it get their full time."""
     at_once = worker._reviewed  # noqa: SLF001 - a review without an end, which no input has
 
     def reviewed(files: ClusterFiles, task: Task) -> ClusterResult:
@@ -99,8 +99,8 @@ def test_waiting_is_not_reviewing(monkeypatch: pytest.MonkeyPatch) -> None:
     }
 
 
-def test_workers_with_another_version(address: str) -> None:
-    """Workers that might come to something else review nothing, and the fleet stops."""
+def test_worker_version_mismatch_stops_the_run(address: str) -> None:
+    """Workers with another version review nothing, because their results could differ."""
     answers = review_on_scheduler(iter([cluster("a", sound())]), Task(version="0"), address, 600)
     with pytest.raises(UnusableInput) as refusal:
         next(answers)
@@ -113,8 +113,8 @@ def test_workers_with_another_version(address: str) -> None:
     )
 
 
-def test_no_scheduler(monkeypatch: pytest.MonkeyPatch) -> None:
-    """An address at which nobody answers is refused, with what to do."""
+def test_unreachable_scheduler_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The error suggests what to do next."""
     monkeypatch.setattr(scheduler, "CONNECTED_AFTER_S", 0.1)
     with socket.socket() as reserved:
         reserved.bind(("127.0.0.1", 0))
@@ -128,8 +128,8 @@ def test_no_scheduler(monkeypatch: pytest.MonkeyPatch) -> None:
     )
 
 
-def test_a_scheduler_without_workers(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A scheduler that has no worker is not waited for without an end."""
+def test_scheduler_without_workers_times_out(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The run does not wait forever for a worker."""
     monkeypatch.setattr(scheduler, "CONNECTED_AFTER_S", 2)
     with local(0) as idle, pytest.raises(UnusableInput) as refusal:
         next(review_on_scheduler(iter(()), Task(), idle.scheduler_address, 600))

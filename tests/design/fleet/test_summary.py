@@ -93,15 +93,15 @@ def test_every_cluster_is_counted(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("contents", "status"), [({"a": sound()}, 0), ({"a": sound(), "b": b"\0"}, 3)]
 )
-def test_one_bad_file_makes_the_fleet_open(
+def test_unreadable_file_makes_the_fleet_inconclusive(
     tmp_path: Path, contents: dict[str, bytes], status: int
 ) -> None:
-    """A fleet of sound clusters holds; with one file that cannot be read nobody can say that."""
+    """The same fleet passes without the unreadable file."""
     assert summary(tmp_path, **contents).status == status
 
 
-def test_the_worst_come_first() -> None:
-    """Severity counts before numbers, findings before what is open, and that before advice."""
+def test_clusters_are_sorted_worst_first() -> None:
+    """Severity outranks counts, findings outrank open questions, and those outrank advice."""
     ordered = [
         row("a", status=1, worst="now", now=2),
         row("b", status=1, worst="now", now=1, one_failure=9),
@@ -117,8 +117,8 @@ def test_the_worst_come_first() -> None:
     assert worst_first([*well, *reversed(ordered)]) == tuple(ordered)
 
 
-def test_a_key_counts_once_in_a_cluster() -> None:
-    """A key is shared in as many clusters as have it, in any case, and the first are examples."""
+def test_shared_key_is_counted_once_per_cluster() -> None:
+    """Keys are compared case-insensitively, and the first clusters are listed as examples."""
 
     def findings(places: Iterable[str], *keys: str) -> list[FindingRow]:
         told = "0" * 12, "now", "CKPT-INSTANCES", ""
@@ -132,8 +132,10 @@ def test_a_key_counts_once_in_a_cluster() -> None:
     )
 
 
-def test_what_is_listed_has_an_end(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A summary lists so many clusters and keys, and counts all of them."""
+def test_lists_are_truncated_but_totals_are_complete(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The summary lists a limited number of clusters and keys, and counts all of them."""
     for name in ("MAX_CLUSTERS", "MAX_DETAILED"):
         monkeypatch.setattr(module, name, 1)
     monkeypatch.setattr(module, "MAX_KEYS", 0)
@@ -144,8 +146,8 @@ def test_what_is_listed_has_an_end(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     assert [one.cluster for one in found.findings] == ["a"]
 
 
-def test_text(tmp_path: Path) -> None:
-    """The text says all this in tables that fit a terminal."""
+def test_text_summary_has_tables_that_fit_a_terminal(tmp_path: Path) -> None:
+    """The text format shows the summary as tables."""
     console = Console(width=100, highlight=False)
     with console.capture() as capture:
         console.print(fleet_text(fleet(tmp_path)))

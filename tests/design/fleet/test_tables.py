@@ -15,7 +15,7 @@ from tests.design.fleet.cases import cluster, colliding
 
 
 @pytest.mark.parametrize("kind", [ClusterRow, FindingRow])
-def test_both_kinds_of_files_say_the_same(tmp_path: Path, kind: type[msgspec.Struct]) -> None:
+def test_jsonl_and_parquet_have_the_same_rows(tmp_path: Path, kind: type[msgspec.Struct]) -> None:
     """Every row is in both, in the order of the clusters, with every column."""
     name = "clusters" if kind is ClusterRow else "findings"
     with open_results(tmp_path) as results:

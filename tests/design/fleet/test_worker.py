@@ -52,7 +52,7 @@ def test_a_cluster_has_a_row_and_findings() -> None:
     )
 
 
-def test_a_baseline_is_for_the_whole_fleet() -> None:
+def test_finding_in_the_baseline_does_not_fail_the_cluster() -> None:
     """A finding that the baseline accepts is counted as accepted, and makes no cluster fail."""
     files = cluster("a.json", colliding())
     known = review_cluster(files, Task()).findings[0].fingerprint
@@ -80,22 +80,22 @@ def test_advice_has_rows_too(advice: Advice) -> None:
     assert reviewed.cluster.notes == grades.count("note")
 
 
-def test_a_sound_cluster_holds() -> None:
+def test_cluster_without_collisions_passes() -> None:
     """A design without a collision has status 0 and no findings."""
     reviewed = review_cluster(cluster("a.json", sound()), Task())
 
     assert (reviewed.cluster.status, reviewed.cluster.reasons, reviewed.findings) == (0, (), ())
 
 
-def test_what_is_not_known_is_open() -> None:
+def test_unknown_possible_owners_leave_cluster_undecided() -> None:
     """Possible owners that no file gives leave a cluster undecided, with the reason."""
     row = review_cluster(cluster("a.json", colliding(owners=None)), Task()).cluster
 
     assert (row.status, row.undecided, len(row.reasons)) == (3, 1, 1)
 
 
-def test_one_bad_file_leaves_the_others() -> None:
-    """What the other files of a cluster say is reviewed, and the bad one is told."""
+def test_bad_file_is_reported_and_the_rest_is_reviewed() -> None:
+    """One unreadable file does not stop the review of the cluster's other files."""
     row = review_cluster(cluster("a", b"\xff\xfe\xfd", colliding(), b"notes"), Task()).cluster
 
     assert (row.status, row.one_failure, row.unreadable, row.error) == (1, 1, 2, "")
@@ -105,7 +105,7 @@ def test_one_bad_file_leaves_the_others() -> None:
     ]
 
 
-def test_nothing_usable_is_an_error() -> None:
+def test_cluster_without_usable_files_is_an_error() -> None:
     """A cluster of which no file can be used says why, with what to do next."""
     row = review_cluster(cluster("a.json", b""), Task()).cluster
 
@@ -155,10 +155,10 @@ def test_an_empty_folder_is_an_error() -> None:
         (MemoryError(), "the review ran out of memory (use fewer --jobs", ""),
     ],
 )
-def test_a_review_that_breaks_is_an_answer(
+def test_exception_in_a_review_becomes_a_result(
     monkeypatch: pytest.MonkeyPatch, error: Exception, told: str, fingerprint: str
 ) -> None:
-    """Whatever a review raises is told, and tried again only if more memory would help."""
+    """Any exception is reported, and retried only if more memory would help."""
 
     def broken(contents: FileContents) -> None:
         assert contents.path == "a.json"
@@ -171,8 +171,8 @@ def test_a_review_that_breaks_is_an_answer(
     assert row.error.startswith(f"a.json: {told}")
 
 
-def test_another_version_reviews_nothing() -> None:
-    """A machine with another version refuses, because it might come to something else."""
+def test_worker_with_another_version_refuses_to_review() -> None:
+    """Its results could differ."""
     with pytest.raises(RuntimeError) as refusal:
         review_on_worker(cluster("a.json", sound()), Task(version="0"), timeout_s=600)
 

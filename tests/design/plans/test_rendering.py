@@ -46,7 +46,7 @@ def test_32_bit_view_is_named_by_its_path():
     )
 
 
-def test_what_cannot_run_is_a_comment_or_a_placeholder():
+def test_unrunnable_step_is_a_comment_or_a_placeholder():
     """A manual step, an unsafe key name and an unknown name never run."""
     assert render(PlanStep(None, "", manual="Ask\nthem")).splitlines() == ["# Ask\\u000athem"]
     assert render(PlanStep(events.RegDeleteTree("N1", 'Software\\a"b'), "")).startswith("# ")

@@ -70,7 +70,7 @@ def test_online_edit_fixes_and_offline_edit_does_not():
     assert violated([], states(Start("SQL"))) is Property.FIXES
 
 
-def test_every_start_state_counts():
+def test_plan_must_hold_for_every_start_state():
     """One start state that fails is enough."""
     unlisted = states(Start("SQL"), resources=(Resource("SQL", "G"),))
 
@@ -103,7 +103,7 @@ def test_stopping_the_victim_of_a_shared_key_destroys_its_stored_copy():
     assert violated([ExportKey(KEY), Stop("SQL"), Start("SQL")], starts) is Property.KEEPS_GOOD_COPY
 
 
-def test_checkpoint_must_return_in_its_view():
+def test_checkpoint_must_be_re_added_in_its_view():
     """The native view has no such key."""
     resource = Resource("SQL", "G", registry_checkpoints=(RegistryCheckpoint(KEY, "32"),))
     starts, goal = states(resources=(resource,), key=WOW), Goal("SQL", WOW, GOAL.good)
@@ -124,7 +124,7 @@ def test_dependents_must_be_restarted():
     assert violated([remove_checkpoint("SQL", KEY)], starts) is Property.RUNS
 
 
-def test_import_merges():
+def test_reg_import_keeps_added_values():
     """An added value survives reg import."""
     starts = states(first={**GOOD, "Added": 1}, second=GOOD)
     begin = [ExportKey(KEY), remove_checkpoint("SQL", KEY)]
@@ -134,7 +134,7 @@ def test_import_merges():
     assert violated([*begin, RegDeleteTree("N1", KEY), *end], starts) is None
 
 
-def test_relocation():
+def test_plan_that_moves_data_to_a_new_key_is_accepted():
     """A copy under the old name counts until the new one exists."""
     new, starts = KEY + " (SQL)", states(Start("SQL"), first=GOOD)
     copy = CopyKey(OwnerOf("SQL"), KEY, new)
@@ -145,7 +145,7 @@ def test_relocation():
     )
 
 
-def test_containers_and_owners():
+def test_unprotected_data_is_safe_only_if_group_cannot_move():
     """Data without a checkpoint are safe only if the group cannot move."""
     box = r"1\Provider\Box"
     starts, goal = states(CryptGenKey("N1", box, "k")), Goal("SQL", box, Container("k"))

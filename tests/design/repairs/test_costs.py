@@ -22,8 +22,8 @@ CLUSTER = Cluster(
 )
 
 
-def test_new_name() -> None:
-    """A resource goes offline with all that needs it, and its application has to be changed."""
+def test_rename_costs_downtime_and_an_application_change() -> None:
+    """The resource goes offline with its dependents, and its application must be changed."""
     repair = Repair((RenamedRoot("Service", r"Software\X", r"Software\X (Service)"),))
     alone = replace(CLUSTER, resources=CLUSTER.resources[:2])
 
@@ -37,7 +37,7 @@ def test_new_name() -> None:
     assert next(costs(alone, repair)) == "Offline during the repair: Service."
 
 
-def test_new_container() -> None:
+def test_new_container_requires_re_encryption() -> None:
     """Keys cannot be copied, so that the application has to encrypt with new ones."""
     renamed = RenamedRoot("Web", r"1\P\K", r"1\P\K (Web)", kind=CheckpointKind.CRYPTO)
 
@@ -50,8 +50,8 @@ def test_new_container() -> None:
     ]
 
 
-def test_fewer_owners() -> None:
-    """A group has fewer nodes to fail over to, and moves first if it is on one that it loses."""
+def test_removing_owners_reduces_failover_targets() -> None:
+    """The group moves first if it is on a node that is removed."""
     stays = Repair(narrowed=(NarrowedOwners("Web", "G", NODES, ("N1", "N2")),))
     moves = Repair(narrowed=(NarrowedOwners("Web", "G", NODES, ("N2", "N3")),))
 
@@ -62,8 +62,8 @@ def test_fewer_owners() -> None:
     ]
 
 
-def test_many_resources() -> None:
-    """Of very many resources their number is told, so that the costs stay as short."""
+def test_many_affected_resources_are_summarized_by_count() -> None:
+    """The impact description stays short."""
     names = [f"R{place}" for place in range(20)]
     many = replace(CLUSTER, resources=tuple(Resource(name, "G") for name in names))
     repair = Repair(tuple(RenamedRoot(name, "S\\X", f"S\\{name}") for name in names))

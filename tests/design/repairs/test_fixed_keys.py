@@ -35,14 +35,14 @@ def twice(cluster: Cluster) -> Cluster:
 
 
 @pytest.mark.parametrize("advice", ALL_ADVICE, ids=lambda one: one.id)
-def test_advice_and_repairs_agree(advice: Advice) -> None:
-    """A key that advice is about is one that its product looks for, so nobody is told to rename."""
+def test_keys_with_advice_are_not_renamed(advice: Advice) -> None:
+    """The product looks up such a key by name, so no repair suggests renaming it."""
     assert bool(new_names(twice(advice.example))) is (advice.id in RENAMED)
 
 
 @pytest.mark.parametrize("fixed", FIXED_KEYS, ids=lambda one: one.key)
-def test_nothing_in_the_table_is_renamed(fixed: FixedKey) -> None:
-    """Neither a key of the table nor one below it gets another name; one beside it does."""
+def test_fixed_keys_and_their_subkeys_are_not_renamed(fixed: FixedKey) -> None:
+    """A sibling of a fixed key can be renamed."""
     beside = example_design(r"SOFTWARE\Contoso", instances=("A", "B"))
 
     for key in (fixed.key, rf"{fixed.key}\Settings"):
@@ -52,7 +52,7 @@ def test_nothing_in_the_table_is_renamed(fixed: FixedKey) -> None:
     ]
 
 
-def test_key_providers_of_the_bundled_design() -> None:
+def test_bundled_key_provider_key_is_not_renamed() -> None:
     """The key that Microsoft's guide has every instance checkpoint keeps its name."""
     path = resources.files("clusckpt").joinpath("data", "clusters", "sql-key-management.yaml")
 

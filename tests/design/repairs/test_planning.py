@@ -42,7 +42,7 @@ def texts(cluster, strategy=RepairStrategy.NAMES):
     return [render(step) for step in repair_of(cluster, strategy).plan]
 
 
-def test_new_name():
+def test_rename_plan_copies_data_offline_and_restarts():
     """The data are copied offline and checkpointed, and what went offline is started again."""
     assert texts(design(*PAIR, WEB)) == [
         "Stop-ClusterResource -Name 'B'",
@@ -59,8 +59,8 @@ def test_new_name():
 
 
 @pytest.mark.parametrize("owners", [TOGETHER, (None, None), ("N1", None)])
-def test_on_one_node(owners):
-    """The key may hold either's data: a backup comes first, and a person checks both keys."""
+def test_plan_for_shared_node_starts_with_a_backup(owners):
+    """The key may hold either resource's data, so the user must check both keys."""
     found = texts(design(*PAIR, owners=owners))
 
     assert found[0].startswith("# Back up the cluster database")
@@ -73,7 +73,7 @@ def test_on_one_node(owners):
     )
 
 
-def test_one_stop_for_all_names_of_a_resource():
+def test_resource_with_two_renames_is_stopped_once():
     """A resource with two new names is taken offline once."""
     nested = [(KEY, rf"{KEY}\Y")] * 2
     found = texts(design(resource("A", *nested[0]), resource("B", *nested[1])))
@@ -81,7 +81,7 @@ def test_one_stop_for_all_names_of_a_resource():
     assert [sum(text.startswith(verb) for text in found) for verb in ("Stop-", "Add-")] == [1, 2]
 
 
-def test_many_dependents():
+def test_plan_restarts_all_of_many_dependents():
     """All are started again, although only the nearest are replayed."""
     many = [replace(WEB, name=f"Web {number}") for number in range(200)]
 
@@ -90,8 +90,8 @@ def test_many_dependents():
     ]
 
 
-def test_32bit_view():
-    """A key of the 32-bit view is copied and added where it lies, which a cmdlet can do."""
+def test_plan_uses_native_path_of_32bit_key():
+    """The key is copied and added under its native path, which a cmdlet accepts."""
     found = texts(design(resource("A", (KEY, "32")), resource("B", (KEY, "32"))))
 
     assert r"'HKLM\Software\Wow6432Node\X' 'HKLM\Software\Wow6432Node\X (B)'" in found[1]
@@ -99,8 +99,8 @@ def test_32bit_view():
     assert r"-CheckpointName 'Software\X'" in found[4]
 
 
-def test_container():
-    """A key container is named by type, provider and key; its keys an application has to make."""
+def test_plan_names_container_by_type_provider_and_key():
+    """The application must create the keys of the new container."""
     found = texts(design(resource("A", crypto=(BOX,)), resource("B", crypto=(BOX,))))
 
     assert found[0].startswith("# Back up the cluster database")
@@ -114,7 +114,7 @@ def test_container():
     )
 
 
-def test_container_on_one_node():
+def test_container_plan_on_shared_node_needs_the_old_keys():
     """The application needs its own old keys before it can encrypt its data again."""
     found = texts(design(*(resource(name, crypto=(BOX,)) for name in "AB"), owners=TOGETHER))
 
@@ -122,14 +122,14 @@ def test_container_on_one_node():
     assert found[3].startswith("# Configure the application of 'B' to create")
 
 
-def test_other_container_of_the_provider():
+def test_removal_is_omitted_if_it_affects_another_container():
     """Remove-ClusterCheckpoint would remove it too, so that command is not printed."""
     found = texts(design(resource("A", crypto=(BOX,)), resource("B", crypto=(BOX, r"1\P\Other"))))
 
     assert found[3].startswith(r"# Remove the checkpoint '1\P\K' of 'B' with the control code")
 
 
-def test_owners():
+def test_group_is_moved_before_its_owner_is_removed():
     """Only a group on a node that it loses is moved, and before the node leaves the list."""
     assert [text.split()[0] for text in texts(design(*PAIR), RepairStrategy.OWNERS)] == [
         "Set-ClusterOwnerNode"
@@ -210,7 +210,7 @@ def test_a_rejected_plan_is_not_printed(monkeypatch):
 
 @pytest.mark.parametrize("strategy", RepairStrategy)
 @pytest.mark.parametrize("name", ["B", "Bob's", "B [1]", "$B"])
-def test_cmdlets_take_them(name, strategy):
+def test_plan_commands_match_the_cmdlet_reference(name, strategy):
     """Each command is one that the published reference allows, whatever the resource is called."""
     members = (resource(called, KEY, crypto=(BOX,)) for called in ("#", name))
     cluster = design(*members, owners=TOGETHER)
@@ -221,7 +221,7 @@ def test_cmdlets_take_them(name, strategy):
     assert faults(script) == []
 
 
-def test_quoting() -> None:
+def test_only_single_quote_characters_are_doubled() -> None:
     """Every character that ends a text in single quotes in PowerShell is doubled, and no other."""
     assert quoted_for_powershell("a'; Remove-Item C:\\ #") == "'a''; Remove-Item C:\\ #'"
     for quote in "\u2018\u2019\u201a\u201b":

@@ -65,7 +65,7 @@ def names(*resources: Resource) -> list[tuple[str, str, str]]:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_last_component_gets_the_name() -> None:
+def test_rename_appends_resource_name_to_last_component() -> None:
     """The first keeps its key; each other one gets its own name appended to the last component."""
     found = repaired(resource("B", KEY), resource("A", KEY), resource("C", r"software\x"))
 
@@ -79,21 +79,21 @@ def test_last_component_gets_the_name() -> None:
     ]
 
 
-def test_below_another_root() -> None:
+def test_rename_below_another_root_changes_that_component() -> None:
     """Below another resource's root, the component of that root is the one that changes."""
     assert names(resource("A", KEY), resource("B", r"software\X\Y\Z")) == [
         ("B", r"software\X\Y\Z", r"software\X (B)\Y\Z")
     ]
 
 
-def test_above_another_root() -> None:
+def test_rename_above_another_root_changes_last_component() -> None:
     """Above another resource's root, the last component changes."""
     assert names(resource("A", r"Software\X\Y"), resource("B", KEY)) == [
         ("B", KEY, r"Software\X (B)")
     ]
 
 
-def test_fewest() -> None:
+def test_repair_renames_the_fewest_checkpoints() -> None:
     """One checkpoint gets another name rather than two."""
     assert names(resource("A", KEY), resource("B", KEY, r"Software\X\Y")) == [
         ("A", KEY, r"Software\X (A)")
@@ -118,7 +118,7 @@ def test_nested_roots_of_one_resource_stay_together() -> None:
     ]
 
 
-def test_32bit_view() -> None:
+def test_renamed_32bit_key_stays_in_its_view() -> None:
     """A key of the 32-bit view is renamed as it is written, and stays in that view."""
     (repair,) = repaired(
         resource("A", r"Software\Wow6432Node\X"), resource("B", (r"Software\X\Y", "32"))
@@ -127,14 +127,14 @@ def test_32bit_view() -> None:
     assert repair.renamed == (RenamedRoot("B", r"Software\X\Y", r"Software\X (B)\Y", "32"),)
 
 
-def test_containers() -> None:
+def test_container_rename_appends_the_resource_name() -> None:
     """A container gets the name appended to its key."""
     assert names(resource("A", crypto=(r"1\P\K",)), resource("B", crypto=(r"1\P\k",))) == [
         ("B", r"1\P\k", r"1\P\k (B)")
     ]
 
 
-def test_container_without_a_provider() -> None:
+def test_new_container_name_is_unused_by_all_providers() -> None:
     """A new container name is one that exists under no provider of the type (A20)."""
     found = names(
         resource("A", crypto=(r"1\\K",)),
@@ -145,36 +145,36 @@ def test_container_without_a_provider() -> None:
     assert found == [("B", r"1\\K", r"1\\K (B 2)")]
 
 
-def test_backslash_in_a_resource_name() -> None:
+def test_backslash_in_resource_name_becomes_a_hyphen() -> None:
     """A backslash, which no key name can have, becomes a hyphen."""
     assert names(resource("A", KEY), resource("SQL\\B", KEY)) == [
         ("SQL\\B", KEY, r"Software\X (SQL-B)")
     ]
 
 
-def test_name_that_is_taken() -> None:
-    """A name at or under which something lies already is not given again."""
+def test_rename_avoids_names_in_use() -> None:
+    """A name is in use if a checkpoint exists at or below it."""
     assert names(
         resource("A", KEY), resource("B", KEY), resource("C", r"Software\X (b)\Y", r"Other\C")
     ) == [("B", KEY, r"Software\X (B 2)")]
 
 
-def test_name_that_the_resource_has() -> None:
+def test_rename_avoids_other_checkpoints_of_the_resource() -> None:
     """A resource does not get a name that another checkpoint of it has, in any view (A10)."""
     assert names(resource("A", KEY), resource("B", KEY, (r"Software\X (B)", "32"))) == [
         ("B", KEY, r"Software\X (B 2)")
     ]
 
 
-def test_resources_with_alike_names() -> None:
+def test_similar_resource_names_get_distinct_keys() -> None:
     """Two resources whose names are the same once cleaned get different keys."""
     found = names(resource("A", KEY), resource("B-C", KEY), resource("B\\C", KEY))
 
     assert [after for _, _, after in found] == [r"Software\X (B-C)", r"Software\X (B-C 2)"]
 
 
-def test_long_names() -> None:
-    """A new component is never longer than a key name can be, and still nobody else's."""
+def test_long_new_names_are_truncated_and_unique() -> None:
+    """A new component stays within the length limit for key names."""
     long = "L" * 250
     found = names(resource("A", rf"S\{long}"), resource("B" * 200, rf"S\{long}"))
     component = found[0][2].split("\\")[1]
@@ -183,8 +183,8 @@ def test_long_names() -> None:
     assert component.startswith("L" * 200)
 
 
-def test_only_what_is_in_the_way() -> None:
-    """A root that is in no conflict keeps its name, and of each shared key the first keeps it."""
+def test_only_conflicting_roots_are_renamed() -> None:
+    """The first resource of each shared key also keeps its name."""
     found = names(
         resource("A", KEY),
         resource("B", KEY, r"Software\Shared", r"Software\Own"),
@@ -219,8 +219,8 @@ def test_only_what_is_in_the_way() -> None:
         ),
     ],
 )
-def test_key_with_a_fixed_name(key: str, reason: str) -> None:
-    """A key that is looked for under its name gets no other, and what else can be done is told."""
+def test_fixed_key_is_not_renamed_and_gets_alternatives(key: str, reason: str) -> None:
+    """The product looks up the key by name, so the repair lists other options."""
     (repair,) = repaired(resource("A", key), resource("B", key))
 
     assert repair.refusal == f"{key} of B cannot be renamed: {reason}; {NO_OWNERS}"
@@ -232,8 +232,8 @@ def test_key_with_a_fixed_name(key: str, reason: str) -> None:
     ]
 
 
-def test_above_a_fixed_name() -> None:
-    """Nor does a key below one that would have to be called otherwise as well."""
+def test_rename_is_refused_if_it_changes_a_fixed_ancestor() -> None:
+    """A subkey is not renamed if its fixed parent key would have to be renamed too."""
     (repair,) = repaired(
         resource("A", r"Software\Microsoft"), resource("B", r"Software\Microsoft\X")
     )
@@ -242,8 +242,8 @@ def test_above_a_fixed_name() -> None:
     assert repair.refusal.startswith(r"Software\Microsoft\X of B cannot be renamed: ")
 
 
-def test_one_checkpoint_for_a_group() -> None:
-    """What is in one group needs no second checkpoint of a key, and no nodes of its own."""
+def test_single_checkpoint_is_suggested_within_a_group() -> None:
+    """Resources of one group need neither two checkpoints of a key nor separate nodes."""
     both = [
         msgspec.structs.replace(resource(name, r"SOFTWARE\Microsoft\MSMQ"), group="G")
         for name in "AB"
@@ -258,8 +258,8 @@ def test_one_checkpoint_for_a_group() -> None:
     ]
 
 
-def test_directly_below_the_machine() -> None:
-    """No key can be created there, so that none can get another name there either."""
+def test_key_directly_below_hklm_is_not_renamed() -> None:
+    """No key can be created directly below HKLM."""
     (repair,) = repaired(resource("A", "Acme"), resource("B", r"Acme\X"))
 
     assert repair.refusal == (
@@ -268,8 +268,8 @@ def test_directly_below_the_machine() -> None:
     )
 
 
-def test_each_repair_stands_alone() -> None:
-    """Making one repair ends its cause, whether or not others are made."""
+def test_repairs_are_independent() -> None:
+    """Each repair removes its cause, whether or not the others are applied."""
     resources = [resource(name, rf"Software\{name[0]}") for name in ("A1", "A2", "B1", "B2")]
     cluster = design(*resources)
     first, second = repair_design(cluster, find_conflicts(cluster))
@@ -299,7 +299,7 @@ def by_owners(*resources: Resource, **owners: str) -> tuple[Repair, ...]:
     return found
 
 
-def test_owners() -> None:
+def test_owner_repair_splits_nodes_between_groups() -> None:
     """Two groups that can run on four nodes get two each, and stay where they are."""
     (repair,) = by_owners(on("1234", "A"), on("1234", "B"), GA="N1", GB="N3")
     left = {one.resource: one.after for one in repair.narrowed}
@@ -309,15 +309,15 @@ def test_owners() -> None:
     assert ("N1" in left["A"], "N3" in left["B"]) == (True, True)
 
 
-def test_names_where_owners_do_not_help() -> None:
-    """With too few nodes to part the groups, the keys get other names."""
+def test_keys_are_renamed_if_there_are_too_few_nodes() -> None:
+    """There are too few nodes to separate the groups."""
     (repair,) = by_owners(on("12", "A"), on("12", "B"))
 
     assert [one.after for one in repair.renamed] == [r"Software\X (B)"]
 
 
-def test_owners_never_part_one_group() -> None:
-    """Two resources of one group are always on one node, so only a name can help."""
+def test_owner_repair_cannot_separate_one_group() -> None:
+    """Resources of one group always share a node, so only a rename helps."""
     (repair,) = by_owners(on("1234", "A", "G"), on("1234", "B", "G"))
 
     assert repair.narrowed == ()
@@ -328,8 +328,10 @@ def test_owners_never_part_one_group() -> None:
 @pytest.mark.parametrize("strategy", RepairStrategy)
 @given(cluster=colliding_clusters())
 @settings(max_examples=30)
-def test_every_repair_holds(strategy: RepairStrategy, cluster: Cluster) -> None:
-    """Each repair, made alone or with the others, ends its cause, and its witness loses nothing."""
+def test_every_repair_removes_its_cause_and_the_data_loss(
+    strategy: RepairStrategy, cluster: Cluster
+) -> None:
+    """Applied alone or with the others, each repair makes its witness lose no data."""
     analysis = find_conflicts(cluster)
     repairs = repair_design(cluster, analysis, strategy)
 
@@ -348,8 +350,8 @@ def _meeting(conflict: Conflict) -> tuple[tuple[str, str], Root, Root]:
     return conflict.resources, conflict.first.root, conflict.second.root
 
 
-def test_witness_without_a_repair() -> None:
-    """The same run on a design that was not repaired loses data, and says so."""
+def test_witness_loses_data_without_the_repair() -> None:
+    """The same run reports data loss on the unrepaired design."""
     cluster = design(resource("A", KEY), resource("B", KEY))
     (cause,) = find_conflicts(cluster).causes
     with pytest.raises(ModelBug) as lost:
@@ -360,8 +362,8 @@ def test_witness_without_a_repair() -> None:
     )
 
 
-def test_owners_where_the_name_is_fixed() -> None:
-    """With nodes enough, possible owners part the groups; what else can be done is told as well."""
+def test_fixed_key_is_repaired_by_restricting_owners() -> None:
+    """With enough nodes, possible owners separate the groups. Alternatives are listed too."""
     shared = r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider"
     both = [
         msgspec.structs.replace(resource(name, shared), possible_owners=("N1", "N2", "N3", "N4"))
@@ -379,8 +381,8 @@ def test_owners_where_the_name_is_fixed() -> None:
     ]
 
 
-def test_one_cause_that_owners_cannot_end() -> None:
-    """It does not keep the others from being ended by shorter lists of possible owners."""
+def test_one_unfixable_cause_does_not_block_owner_repairs() -> None:
+    """The other causes are still repaired by restricting possible owners."""
     together, alone = [on("1234", name, "G") for name in "AB"], [on("1234", name) for name in "CD"]
     other = (RegistryCheckpoint(r"Software\Y"),)
     alone = [msgspec.structs.replace(one, registry_checkpoints=other) for one in alone]
@@ -390,8 +392,8 @@ def test_one_cause_that_owners_cannot_end() -> None:
     assert {one.resource for one in second.narrowed} == {"C", "D"}
 
 
-def test_owners_that_are_not_known() -> None:
-    """Where a group can go that is not known, no shorter list of another one keeps them apart."""
+def test_owner_repair_requires_known_possible_owners() -> None:
+    """Restricting one group cannot separate it from a group whose owners are unknown."""
     one, other = resource("A", KEY), resource("B", KEY)
     partly = msgspec.structs.replace(other, possible_owners=("N1",), not_known=("possible_owners",))
     cluster = msgspec.structs.replace(design(one, partly), nodes=NODES)
@@ -402,7 +404,7 @@ def test_owners_that_are_not_known() -> None:
     assert (repair.narrowed, len(repair.renamed)) == ((), 1)
 
 
-def test_container_of_a_type_that_is_not_shown() -> None:
+def test_container_of_unknown_provider_type_is_not_renamed() -> None:
     """A container cannot get another name if no file shows the type of its provider."""
     pair = (resource(name, crypto=(r"0\Acme\K",)) for name in "AB")
     (repair,) = repaired(*pair)
@@ -412,8 +414,8 @@ def test_container_of_a_type_that_is_not_shown() -> None:
     )
 
 
-def test_refusal_without_owners() -> None:
-    """Of lists that nobody knows nothing is claimed."""
+def test_refusal_says_that_possible_owners_are_unknown() -> None:
+    """The refusal makes no claim about owner lists that the input lacks."""
     seen = [
         msgspec.structs.replace(
             resource(name, r"SOFTWARE\Microsoft\MSMQ"),

@@ -33,7 +33,7 @@ def baseline_of(review: Review, reason: str, until: date) -> Baseline:
     return Baseline(BASELINE_FORMAT, tuple(entries))
 
 
-def test_last_day() -> None:
+def test_finding_is_accepted_through_its_expiry_date() -> None:
     """A finding is accepted on the last day, and counts again on the day after."""
     baseline = Baseline(BASELINE_FORMAT, (ENTRY,))
 
@@ -41,8 +41,8 @@ def test_last_day() -> None:
     assert accepted_on(baseline, date(2027, 7, 1)) == {}
 
 
-def test_notes() -> None:
-    """An entry that ended is told with its reason, and so is one for a finding that is gone."""
+def test_expired_and_unused_entries_are_reported() -> None:
+    """An expired entry is reported with its reason, as is one whose finding is gone."""
     baseline = Baseline(BASELINE_FORMAT, (ENTRY, Accepted("0" * 12, "old", "2027-06-30")))
 
     assert list(notes_on(baseline, reviewed())) == [
@@ -53,7 +53,7 @@ def test_notes() -> None:
     assert len(list(notes_on(baseline, reviewed(accepted)))) == 1
 
 
-def test_baseline_of_a_review() -> None:
+def test_generated_baseline_accepts_all_findings() -> None:
     """A baseline made from a review accepts all that it found."""
     baseline = baseline_of(reviewed(), "known since the migration", LAST)
     again = reviewed(ReviewOptions(accepted=accepted_on(baseline, LAST)))
@@ -86,13 +86,15 @@ HEAD = "format: clusckpt-baseline/1\naccepted:\n"
         ),
     ],
 )
-def test_refused(tmp_path: Path, entry: str, message: str) -> None:
-    """An entry without a reason or without a real day is refused where it stands."""
+def test_entry_without_reason_or_valid_date_is_rejected(
+    tmp_path: Path, entry: str, message: str
+) -> None:
+    """The error gives the location of the entry."""
     assert refusal(tmp_path, f"- {{fingerprint: c2e76f07c10f, {entry}}}") == message
 
 
-def test_twice(tmp_path: Path) -> None:
-    """A finding is accepted once."""
+def test_duplicate_fingerprint_is_rejected(tmp_path: Path) -> None:
+    """A baseline may list each finding only once."""
     entry = '- {fingerprint: c2e76f07c10f, reason: x, until: "2027-06-30"}\n'
 
     assert refusal(tmp_path, entry * 2).startswith(

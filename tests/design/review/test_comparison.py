@@ -66,15 +66,15 @@ Resolved since old.json
   364241408a40  C and D share Software\Other"""
 
 
-def test_what_became_of_each() -> None:
-    """One ended, one is new, one is there as it was."""
+def test_findings_are_classified_as_resolved_new_or_unchanged() -> None:
+    """One finding is resolved, one is new and one is unchanged."""
     new = design(A=SHARED, B="Software\\B", C=OTHER, D=OTHER, E="Software\\E", F="Software\\E")
 
     assert comparison_output(new) == TOLD
 
 
-def test_one_more_resource() -> None:
-    """If others share the key as well, the finding has another fingerprint, and did not end."""
+def test_finding_with_an_added_resource_is_not_resolved() -> None:
+    """Another resource on the key changes the fingerprint, but resolves nothing."""
     new = design(A=SHARED, B=SHARED, C=OTHER, E=SHARED)
 
     assert ENDED in comparison_output(new)
@@ -105,8 +105,8 @@ def without(what: str) -> Cluster:
         ("owners", 'it is now undecided, because the possible owners of "B" are unknown'),
     ],
 )
-def test_what_is_missing_has_not_ended(what: str, reason: str) -> None:
-    """What the new files do not suffice to tell is called not known; what they do has ended."""
+def test_missing_input_does_not_resolve_a_finding(what: str, reason: str) -> None:
+    """A finding is resolved only if the new files show it; otherwise it is unknown."""
     text = " ".join(comparison_output(without(what)).split())
 
     assert (
@@ -116,7 +116,7 @@ def test_what_is_missing_has_not_ended(what: str, reason: str) -> None:
     assert r"Resolved since old.json 364241408a40 C and D share Software\Other" in text
 
 
-def test_a_stored_review_is_as_good() -> None:
+def test_saved_json_review_compares_like_its_export() -> None:
     """A review that was kept as JSON says the same as the export that it was made from."""
     arguments = ["review", "old.json", "--format", "json", "--output", "review.json"]
     CliRunner().invoke(app, arguments)
@@ -125,8 +125,8 @@ def test_a_stored_review_is_as_good() -> None:
     assert comparison_output(new, since="review.json") == TOLD.replace("old.json", "review.json")
 
 
-def test_json_and_markdown() -> None:
-    """Programs find it in a field of its own, and people below the findings."""
+def test_comparison_appears_in_json_and_markdown() -> None:
+    """JSON has a separate field, and Markdown shows the comparison below the findings."""
     new = design(A=SHARED, B="Software\\B", C=OTHER, D=OTHER)
     since = json.loads(comparison_output(new, "--format", "json"))["since"]
 
@@ -139,8 +139,8 @@ def test_json_and_markdown() -> None:
     ) in comparison_output(new, "--format", "markdown")
 
 
-def test_another_cluster() -> None:
-    """Findings of another cluster have not ended in this one: that is refused."""
+def test_comparison_with_another_cluster_is_rejected() -> None:
+    """Otherwise, the other cluster's findings would count as resolved."""
     Path("other.json").write_text(
         dump_cluster(BEFORE).replace('"N1"', '"M1"').replace('"N2"', '"M2"'), encoding="utf-8"
     )
@@ -156,7 +156,7 @@ def test_another_cluster() -> None:
 
 
 @pytest.mark.parametrize("unknown", ["possible_owners", "registry_checkpoints"])
-def test_older_files_that_say_too_little(unknown: str) -> None:
+def test_finding_is_not_new_if_older_input_is_incomplete(unknown: str) -> None:
     """A finding is not called new if the older files do not show that it was not there."""
     new, before = design(A=SHARED, B=SHARED), design(A=SHARED, B=SHARED)
     less = tuple(
@@ -169,7 +169,7 @@ def test_older_files_that_say_too_little(unknown: str) -> None:
     assert "New since none.json" in invoke(new, since="none.json")
 
 
-def test_older_folder() -> None:
+def test_older_export_may_be_a_folder() -> None:
     """The older export may be a folder, as the new one may."""
     Path("may").mkdir()
     Path("old.json").rename("may/old.json")

@@ -82,7 +82,7 @@ def repaired(cluster: Cluster) -> Cluster:
     return repaired_cluster(cluster, repair_design(cluster, find_conflicts(cluster)))
 
 
-def test_owner_change_beside_a_collision(tmp_path):
+def test_owner_change_pair_is_shown_beside_a_collision(tmp_path):
     """The pair is shown, and has the same fingerprint after the repair."""
     before = reviewed(HIDDEN)
     live, latent = before.findings
@@ -167,7 +167,7 @@ def test_witness_starts_from_the_placement_or_says_why(seed):
 
 
 @pytest.mark.parametrize("strategy", ["names", "owners"])
-def test_owners_cannot_help(strategy):
+def test_owner_repair_is_not_advised_if_it_cannot_help(strategy):
     """The report gives the reason, and does not advise the option."""
     text = " ".join(run("review", NOW, "--repair", strategy).stdout.split())
 
@@ -295,7 +295,7 @@ def test_graph_is_writable_and_keeps_its_objects(derive, write, read):
     ] == ["Payroll", "Billing", "Backup"]
 
 
-def test_review_html_is_the_page_of_the_command(monkeypatch):
+def test_library_html_matches_command_html(monkeypatch):
     """The library renders the same page."""
     monkeypatch.setenv("SOURCE_DATE_EPOCH", "0")
     page = clusckpt.review_html(clusckpt.review(NOW, witness=True), NOW)
@@ -303,7 +303,7 @@ def test_review_html_is_the_page_of_the_command(monkeypatch):
     assert page.strip() == run("review", NOW, "--format", "html").stdout.strip()
 
 
-def test_unusable_arguments():
+def test_invalid_arguments_are_rejected():
     """An unknown strategy and the review of another design are rejected."""
     with pytest.raises(UnusableInput):
         clusckpt.review(NOW, repair="nodes")

@@ -26,7 +26,7 @@ def last(witness: Witness) -> dict[str, tuple[str | None, str | None]]:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_example_of_the_page() -> None:
+def test_checkpointing_page_example_loses_data() -> None:
     """A[1] moves to node 0, where its data replace those of A[0] in the registry and the copy."""
     (finding,) = reviewed("page-example.yaml").findings
     witness = finding.witness
@@ -42,7 +42,7 @@ def test_example_of_the_page() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_key_management_of_two_instances() -> None:
+def test_shared_key_management_key_loses_data() -> None:
     """RC17: B moves to N1 and replaces what A left in the shared key; nothing else is flagged."""
     review = reviewed("sql-key-management.yaml")
     (finding,) = review.findings

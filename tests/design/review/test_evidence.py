@@ -69,7 +69,7 @@ def test_sarif_doubles_literal_braces(tmp_path):
     assert r"SOFTWARE\{0}" in "".join(texts).format()
 
 
-def test_fleet_headline(tmp_path):
+def test_fleet_headline_counts_failed_restores(tmp_path):
     """The fleet summary counts the clusters with a failed restore."""
     for name, paths in (("failed", FAILED), ("healthy", [cases.HEALTHY])):
         (tmp_path / name).mkdir()
@@ -81,7 +81,7 @@ def test_fleet_headline(tmp_path):
     assert "2 clusters: 2 hold; in 1, a restore failed" in " ".join(done.stdout.split())
 
 
-def test_pending_overwrite(tmp_path):
+def test_pending_overwrite_is_a_warning(tmp_path):
     """An export that differs from the saved checkpoint is a warning."""
     files = SQL / "CLUSDB", COPY, reg_file(tmp_path / "live.reg", {SHARED: {"Token": "hunter2"}})
     hidden = review_json(*files, "--stand-ins", tmp_path / "names.json")

@@ -30,8 +30,8 @@ def reviewed(*paths: Path) -> Review:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("name", ["CLUSDB", "cluster.reg"])
-def test_hive_to_a_repaired_design(name: str) -> None:
-    """The collision is found in a hive or .reg file; with nodes enough it is repaired, and gone."""
+def test_collision_in_a_hive_is_found_and_repaired(name: str) -> None:
+    """The collision is found in a hive or .reg file, and repaired given enough nodes."""
     (found,) = reviewed(SQL / name).findings
     design = on_four_nodes(reviewed(SQL / name).given.cluster)
     (finding,) = review_design(ReviewInput(design, (name,))).findings
@@ -56,8 +56,8 @@ def on_four_nodes(cluster: Cluster) -> Cluster:
     return replace(cluster, nodes=nodes, resources=resources)
 
 
-def test_every_form_says_the_same() -> None:
-    """Whatever form an export has, the review of one cluster comes to the same."""
+def test_every_export_format_gives_the_same_review() -> None:
+    """The review of a cluster does not depend on the format of its export."""
     powershell = EXPORTS / "powershell"
     folders = [path for path in sorted(powershell.iterdir()) if path.is_dir()]
     found = [reviewed(*sorted(folder.iterdir())) for folder in folders]
@@ -70,7 +70,7 @@ def test_every_form_says_the_same() -> None:
     assert told == {(("5decdab214d7", "one-failure", ("SQL Server (A)", "SQL Server (B)")),)}
 
 
-def test_files_that_belong_together() -> None:
+def test_combined_exports_predict_the_next_restore() -> None:
     """A saved checkpoint, a live export and the database say together what the next online does."""
     document = document_of(reviewed(SQL / "CLUSDB", SQL / "N1.reg", COPY))
     (restore,) = document.restores
@@ -81,8 +81,8 @@ def test_files_that_belong_together() -> None:
     ]
 
 
-def test_logs_are_told() -> None:
-    """What a log says of checkpoints is told with its source, beside the review of the design."""
+def test_log_events_are_reported_with_their_source() -> None:
+    """Checkpoint events from a log appear beside the review of the design."""
     logs = EXPORTS / "logs"
     document = document_of(reviewed(logs / "exchange.yaml", logs / "clusterlog-2003-kb897666.txt"))
 
@@ -101,8 +101,8 @@ def console(without: str = "(?!)") -> Review:
     )
 
 
-def test_console_to_page_and_script() -> None:
-    """From what a console printed to a page, and to a script for the one that can be repaired."""
+def test_console_output_gives_html_report_and_repair_script() -> None:
+    """The script covers the one finding that can be repaired."""
     review = console()
     document = document_of(review, with_witnesses=True)
     script = powershell(document, review.given.cluster)
@@ -117,8 +117,8 @@ def test_console_to_page_and_script() -> None:
     assert "SQL Server (O&#39;BRIEN$)" in page(document, review.given.cluster, review.options.rules)
 
 
-def test_sound_console() -> None:
-    """Without the keys that are shared, all of it is proved; without the list of keys, nothing."""
+def test_console_output_without_shared_keys_passes() -> None:
+    """Without the checkpoint list, no resource is proved collision-free."""
     sound = console(without=r"Cryptographic Provider   |\\Archive")
     nothing = console(without=r"(SOFTWARE|v1\.0|^Resource .* Key|Get-ClusterCheckpoint)")
 

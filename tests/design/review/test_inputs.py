@@ -83,8 +83,8 @@ def test_table_adds_to_a_cluster(tmp_path: Path, order: int) -> None:
     assert list(cluster_faults(given.cluster)) == []
 
 
-def test_published_output() -> None:
-    """Of the published tables the whole row is read once; each cut one is listed with its line."""
+def test_truncated_rows_in_published_tables_are_reported() -> None:
+    """The complete row is read once, and each truncated row is listed with its line."""
     given = read_design([PUBLISHED])
 
     assert [(one.name, one.possible_owners) for one in given.cluster.resources] == [
@@ -101,7 +101,7 @@ def test_published_output() -> None:
     ]
 
 
-def test_rows_that_are_no_checkpoints(tmp_path: Path) -> None:
+def test_invalid_checkpoint_rows_are_listed_as_unreadable(tmp_path: Path) -> None:
     """A whole row that no control code would accept is listed as unreadable, in its place."""
     deep = "\\".join(["x"] * (MAX_LEVELS + 1))
     path = write(
@@ -143,7 +143,7 @@ def test_rows_that_are_no_checkpoints(tmp_path: Path) -> None:
     ]
 
 
-def test_group_name_that_is_taken(tmp_path: Path) -> None:
+def test_table_resource_does_not_join_an_existing_group(tmp_path: Path) -> None:
     """A resource that only a table names never slips into a group of the cluster."""
     cluster = CLUSTER.replace("{name: G}", "{name: G}, {name: Unknown group of OTHER}")
     given = read_design([write(tmp_path, "a.yaml", cluster), write(tmp_path, "b.txt", TABLE)])
@@ -158,7 +158,7 @@ def test_table_alone_has_no_nodes() -> None:
     assert (given.cluster.nodes, given.cluster.name) == ((), "")
 
 
-def test_trace(tmp_path: Path) -> None:
+def test_trace_is_rejected_with_a_command_hint(tmp_path: Path) -> None:
     """A trace is not reviewed; the message names the command that reads it."""
     path = write(tmp_path, "a.jsonl", '{"format": "clusckpt-trace/1"}\n')
 
@@ -168,7 +168,7 @@ def test_trace(tmp_path: Path) -> None:
     )
 
 
-def test_another_cluster(tmp_path: Path) -> None:
+def test_files_of_different_clusters_are_not_merged(tmp_path: Path) -> None:
     """Two clusters are not mixed up into one."""
     one = write(tmp_path, "a.yaml", CLUSTER)
     other = write(tmp_path, "b.yaml", CLUSTER.replace("N1", "N3").replace("N2", "N4"))
@@ -180,8 +180,8 @@ def test_another_cluster(tmp_path: Path) -> None:
     )
 
 
-def test_two_files_of_one_cluster(tmp_path: Path) -> None:
-    """Two files about the same nodes are one design; where they disagree, the second is told."""
+def test_files_of_one_cluster_merge_and_report_conflicts(tmp_path: Path) -> None:
+    """Where two files disagree, the first takes precedence and the second is reported."""
     one = write(tmp_path, "a.yaml", CLUSTER.replace("{name: G}", "{name: G, owner: N1}"))
     other = write(tmp_path, "b.yaml", CLUSTER.replace("{name: G}", "{name: g, owner: n2}"))
     given = read_design([one, other])
@@ -197,7 +197,7 @@ def test_two_files_of_one_cluster(tmp_path: Path) -> None:
     )
 
 
-def test_same_file_twice(tmp_path: Path) -> None:
+def test_repeated_file_is_read_once(tmp_path: Path) -> None:
     """A file that is named twice is read once."""
     path = write(tmp_path, "a.txt", TABLE)
 
@@ -205,8 +205,8 @@ def test_same_file_twice(tmp_path: Path) -> None:
     assert read_design([path, path]).unreadable == ()
 
 
-def test_too_deep(tmp_path: Path) -> None:
-    """A key of more levels than can be followed is refused where it stands."""
+def test_key_over_the_depth_limit_is_rejected(tmp_path: Path) -> None:
+    """The error gives the location of the key."""
     deep = "\\".join(["x"] * (MAX_LEVELS + 1))
     path = write(tmp_path, "a.yaml", CLUSTER.replace(r"Software\X", deep))
 
@@ -214,18 +214,18 @@ def test_too_deep(tmp_path: Path) -> None:
     assert f"with at most {MAX_LEVELS} levels; next: remove the key" in refused(path)
 
 
-def test_missing_file() -> None:
-    """A file that is not there is refused as such."""
+def test_missing_file_is_rejected() -> None:
+    """The error says that the file does not exist."""
     assert refused("nowhere.yaml") == "nowhere.yaml: file not found"
 
 
-def test_no_file() -> None:
-    """A review of nothing is refused."""
+def test_empty_file_list_is_rejected() -> None:
+    """A review needs at least one file."""
     with pytest.raises(ValueError, match="no files to review"):
         read_design([])
 
 
-def test_many_rows(tmp_path: Path) -> None:
+def test_table_with_10000_rows_is_read(tmp_path: Path) -> None:
     """Ten thousand rows of one resource are read in one go."""
     rows = "\n".join(rf"A         Software\{place}" for place in range(10_000))
     path = write(tmp_path, "a.txt", f"Resource  Name\n--------  ----\n{rows}\n")
@@ -234,8 +234,8 @@ def test_many_rows(tmp_path: Path) -> None:
     assert len(given.cluster.resources[0].registry_checkpoints) == 10_000
 
 
-def test_unknown_dependency(tmp_path: Path) -> None:
-    """A dependency of which no file says anything is reported, and not made up."""
+def test_unknown_dependency_is_reported(tmp_path: Path) -> None:
+    """A dependency that no file describes is reported, and no resource is invented for it."""
     path = write(tmp_path, "a.csv", '"Resource","DependencyExpression"\n"SQL","([Disk])"\n')
     given = read_design([path])
 
@@ -245,8 +245,8 @@ def test_unknown_dependency(tmp_path: Path) -> None:
     )
 
 
-def test_list_that_another_file_has(tmp_path: Path) -> None:
-    """Checkpoints that one file does not write out are no gap if another lists them all."""
+def test_second_file_completes_a_partial_checkpoint_list(tmp_path: Path) -> None:
+    """Checkpoints that one file omits leave no gap if another file lists them all."""
     names = "System.Collections.Specialized.StringCollection"
     resources = "Name,OwnerGroup,RegistryCheckpoints,CryptoCheckpoints\n"
     resources += "".join(f"{name},G,{names},{names}\n" for name in ("Server", "Other"))
@@ -257,8 +257,8 @@ def test_list_that_another_file_has(tmp_path: Path) -> None:
     assert read_design([given, table]).unreadable == ()
 
 
-def test_folder(tmp_path: Path) -> None:
-    """A folder stands for the files below it; one that says nothing is told."""
+def test_folder_is_read_recursively(tmp_path: Path) -> None:
+    """All files below the folder are read, and an unusable one is reported."""
     folder = tmp_path / "exports"
     (folder / "N1").mkdir(parents=True)
     files = [write(folder, "a.yaml", CLUSTER), write(folder / "N1", "b.txt", TABLE)]
@@ -269,7 +269,7 @@ def test_folder(tmp_path: Path) -> None:
     assert [one.path for one in read_design([folder]).unreadable] == [note]
 
 
-def test_folder_without_any_use(tmp_path: Path) -> None:
+def test_folder_without_usable_files_is_rejected(tmp_path: Path) -> None:
     """An empty folder, and one of which no file can be used, are refused."""
     assert refused(str(tmp_path)).startswith(f"{tmp_path}: got an empty folder; ")
     note = write(tmp_path, "note.txt", "Exported on Monday")
@@ -289,8 +289,10 @@ CHECKPOINTS = "Resource,Name,Type,Key\nA,software\\x,,\nB,software\\y,,\n"
     ],
     ids=["checkpoints", "resources"],
 )
-def test_lists_of_two_clusters(tmp_path: Path, other: str, what: str) -> None:
-    """The whole list of one cluster proves nothing of what another one has."""
+def test_complete_list_does_not_apply_to_another_cluster(
+    tmp_path: Path, other: str, what: str
+) -> None:
+    """A complete list for one cluster proves nothing about another cluster."""
     resources = write(tmp_path, "a.csv", RESOURCES.format("PROD", "P"))
     path = write(tmp_path, "b.csv", other)
 

@@ -141,7 +141,7 @@ def test_sample_collides(name: str) -> None:
     ("name", "cause"),
     [("key-forward-slashes", "forward slash"), ("key-misspelt-software", "Sofware")],
 )
-def test_doubtful_sample_is_not_known(name: str, cause: str) -> None:
+def test_doubtful_sample_is_inconclusive(name: str, cause: str) -> None:
     """The warning names the cause, and the open question names the correction."""
     path = DESIGNS / f"{name}.yaml"
     document = clusckpt.review(path)
@@ -204,7 +204,7 @@ def test_real_key_is_not_doubtful(key: str) -> None:
         (r"Wow6432Node\Classes\Typelib", r"Classes\TypeLib"),
     ],
 )
-def test_wow64_links(link: str, target: str) -> None:
+def test_wow64_link_and_target_are_one_key(link: str, target: str) -> None:
     """A link and its target are one key on x64, in a review and in a diagnosis."""
     link, target = rf"Software\{link}\X", rf"Software\{target}\X"
 

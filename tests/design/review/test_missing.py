@@ -44,8 +44,8 @@ def reviewed(**files: Facts) -> Review:
     return review_design(design_of(files))
 
 
-def test_resources_alone() -> None:
-    """Of resources without any list of checkpoints nothing is proved, whatever lists them all."""
+def test_resources_without_checkpoint_lists_prove_nothing() -> None:
+    """Even a complete resource list proves nothing without the checkpoint lists."""
     names = Facts(platform="x64", resources=(listed("A"), listed("B")), every_resource=True)
     review = reviewed(a=names)
 
@@ -55,8 +55,8 @@ def test_resources_alone() -> None:
     )
 
 
-def test_files_that_complete_each_other() -> None:
-    """One file has the resources and another every checkpoint: together they prove all free."""
+def test_complementary_files_prove_no_collision() -> None:
+    """One file lists the resources and another lists every checkpoint."""
     names = Facts(platform="x64", resources=(listed("A"), listed("B")))
     keys = Facts(resources=(listed("a", "Software\\X"),), whole=ALL_KINDS)
     review = reviewed(a=names, b=keys)
@@ -64,8 +64,8 @@ def test_files_that_complete_each_other() -> None:
     assert (review.free, review.status, review.not_known) == (("A", "B"), 0, ())
 
 
-def test_one_resource_of_a_cluster() -> None:
-    """A resource whose list is whole is still not free: others may have its key."""
+def test_single_resource_export_proves_nothing() -> None:
+    """Its checkpoint list is complete, but other resources may have the same key."""
     review = reviewed(a=Facts(resources=(listed("A", "Software\\X", owners=OWNERS),)))
 
     assert (review.free, review.status) == ((), 3)
@@ -78,14 +78,14 @@ def test_one_resource_of_a_cluster() -> None:
     )
 
 
-def test_resource_without_checkpoints() -> None:
-    """A resource that is known to have none is free, though others are not known."""
+def test_resource_without_checkpoints_is_collision_free() -> None:
+    """This holds even if other resources are unknown."""
     review = reviewed(a=Facts(resources=(listed("A", owners=OWNERS),)))
 
     assert (review.free, review.status) == (("A",), 0)
 
 
-def test_no_resource() -> None:
+def test_file_without_resources_proves_nothing() -> None:
     """A file that names no resource proves nothing."""
     review = reviewed(a=Facts(platform="x64", owner_lists=(OwnerList("G", OWNERS),)))
 
@@ -93,7 +93,7 @@ def test_no_resource() -> None:
     assert [one.resources for one in review.not_known] == [()]
 
 
-def test_another_file_names_one_more_resource() -> None:
+def test_extra_resource_makes_a_resource_list_incomplete() -> None:
     """A file that seems to list every resource does not, if another one names one more."""
     one = Facts(
         resources=(listed("A", "Software\\X", owners=OWNERS), listed("B", owners=OWNERS)),
@@ -104,8 +104,8 @@ def test_another_file_names_one_more_resource() -> None:
     assert reviewed(a=one, b=Facts(resources=(listed("C", owners=OWNERS),))).status == 3
 
 
-def test_owners_of_nobody_knows_what() -> None:
-    """Owners that may be a resource's or a group's are told where they would decide, never used."""
+def test_ambiguous_owner_list_is_reported_and_not_used() -> None:
+    """A list that may belong to a resource or a group is reported where it would matter."""
     facts = Facts(
         platform="x64",
         resources=(listed("A", "Software\\X"), listed("B", "Software\\X")),
@@ -119,7 +119,7 @@ def test_owners_of_nobody_knows_what() -> None:
     assert review.status == 3
 
 
-def test_online_on_one_node() -> None:
+def test_resources_online_on_one_node_share_a_host() -> None:
     """Two resources that are online on one node can both be hosted by it, whatever is missing."""
     resources = tuple(replace(listed(name, "Software\\X"), online=True) for name in "AB")
     facts = Facts(
@@ -141,7 +141,7 @@ def test_online_on_one_node() -> None:
     assert len(reviewed(a=elsewhere).undecided) == 1
 
 
-def test_owners_of_what_is_no_group() -> None:
+def test_owner_list_of_a_non_group_belongs_to_a_resource() -> None:
     """If every group is known, owners of another name are those of a resource."""
     facts = Facts(
         resources=(listed("A", "Software\\X"),),
@@ -152,8 +152,8 @@ def test_owners_of_what_is_no_group() -> None:
     assert reviewed(a=facts).given.cluster.resources[0].possible_owners == ("N1",)
 
 
-def test_owners_that_are_cut_off() -> None:
-    """Owners that could not be read are told where they would decide, and else do not matter."""
+def test_truncated_owners_are_reported_only_if_relevant() -> None:
+    """Unreadable owners are reported only where they would decide the result."""
     owners = tuple(OwnerList(name, (), 1, "cut off") for name in "AB")
     same = (listed("A", "Software\\X"), listed("B", "Software\\X"))
     undecided = reviewed(a=Facts(resources=same, whole=ALL_KINDS, owner_lists=owners))
@@ -169,16 +169,18 @@ def test_owners_that_are_cut_off() -> None:
     ("decides", "whole", "status"),
     [(False, ALL_KINDS, 0), (True, ALL_KINDS, 3), (False, NO_KINDS, 3)],
 )
-def test_what_could_not_be_read(*, decides: bool, whole: Kinds, status: int) -> None:
-    """A row that is no checkpoint leaves nothing open if every checkpoint is known."""
+def test_invalid_row_is_harmless_if_checkpoints_are_known(
+    *, decides: bool, whole: Kinds, status: int
+) -> None:
+    """The review stays conclusive if every checkpoint is known."""
     unread = Unread(1, "SQL Ser...", "cut off", decides)
     facts = Facts(resources=(listed("A", owners=OWNERS),), whole=whole, unread=(unread,))
 
     assert reviewed(a=facts).status == status
 
 
-def test_owner_that_is_no_node() -> None:
-    """An owner that the whole list of nodes lacks leaves open what the owners are."""
+def test_owner_missing_from_node_list_is_inconclusive() -> None:
+    """A possible owner that is not in the node list is reported, with exit status 3."""
     facts = Facts(resources=(listed("A", owners=("n1.example", "M1")),), nodes=("N1",))
 
     assert [(one.text, one.reason) for one in reviewed(a=facts).given.unreadable] == [
@@ -195,8 +197,8 @@ def possible_owners(table: int, said: Facts) -> list[tuple[str, ...] | None]:
     return [one.possible_owners for one in reviewed(a=facts).given.cluster.resources]
 
 
-def test_owners_in_one_table() -> None:
-    """One name that is clear tells whose owners a whole table lists."""
+def test_one_unambiguous_name_disambiguates_an_owner_table() -> None:
+    """One unambiguous name shows whether a table lists owners of groups or of resources."""
     assert possible_owners(7, Facts(every_group=True)) == [("N1",), ("N1",)]
     assert possible_owners(0, Facts(every_group=True)) == [("N1",), None]
     assert possible_owners(7, Facts(every_resource=True)) == [("N1",), ("N1",)]
@@ -208,8 +210,8 @@ def test_owners_in_one_table() -> None:
     [[path] for path in sorted(EXPORTS.rglob("*")) if path.suffix in {".yaml", ".csv", ".txt"}],
     ids=lambda files: "-".join(path.name for path in files),
 )
-def test_export_proves_no_more(files: list[Path], tmp_path: Path) -> None:
-    """A design that went through `export` is as much proved as what it came from."""
+def test_export_proves_no_more_than_its_source(files: list[Path], tmp_path: Path) -> None:
+    """A design written by `export` proves exactly as much as its source files."""
     review = review_design(read_design(files))
     exported = tmp_path / "exported.json"
     exported.write_text(dump_cluster(review.given.cluster), encoding="utf-8")

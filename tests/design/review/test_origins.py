@@ -26,8 +26,8 @@ resources:
 """
 
 
-def test_lines_of_yaml(tmp_path: Path) -> None:
-    """Each key and container has its line, wherever the name of the resource stands."""
+def test_checkpoint_lines_are_found_in_yaml(tmp_path: Path) -> None:
+    """Each key and container gets its line, wherever the resource name appears."""
     file = tmp_path / "a.yaml"
     file.write_text(YAML, encoding="utf-8")
 
@@ -38,8 +38,8 @@ def test_lines_of_yaml(tmp_path: Path) -> None:
     }
 
 
-def test_lines_of_json(tmp_path: Path) -> None:
-    """JSON has lines as well; of two files the first that has a checkpoint counts."""
+def test_checkpoint_lines_are_found_in_json(tmp_path: Path) -> None:
+    """If two files have a checkpoint, the first one is used."""
     owned = Resource("A", "G", registry_checkpoints=(RegistryCheckpoint(r"Software\A"),))
     cluster = Cluster("clusckpt-cluster/1", ("N1",), (Group("G"),), (owned,))
     paths = [tmp_path / name for name in ("a.json", "b.json")]
@@ -65,7 +65,7 @@ def test_lines_of_json(tmp_path: Path) -> None:
         "sql-key-management/cluster.reg",
     ],
 )
-def test_lines_of_exports(file: str) -> None:
+def test_checkpoint_lines_are_found_in_exports(file: str) -> None:
     """In tables, lists, CSV, JSON, XML and .reg files each resource has the line of its own key."""
     path = str(EXPORTS / file)
     lines = read_source_text(path).split("\n")
@@ -77,8 +77,8 @@ def test_lines_of_exports(file: str) -> None:
     assert found == sorted(found, reverse=file.endswith(".reg"))
 
 
-def test_lines_of_containers() -> None:
-    """A container is found by its key: its provider and type stand in columns of their own."""
+def test_container_line_is_found_by_key_name() -> None:
+    """The provider and type of a container are in separate columns."""
     origins = find_origins(read_design([EXPORTS / "powershell/csv/checkpoints.csv"]))
     lines = {given: at.line for (name, given), at in origins.items() if name == "CLUSTER NAME"}
 

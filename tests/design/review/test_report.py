@@ -45,7 +45,7 @@ def reviewed(*resources: Resource, unreadable: tuple[Unreadable, ...] = ()) -> R
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_finding() -> None:
+def test_key_shared_by_three_instances_is_one_finding() -> None:
     """One key on three instances is one finding, with all that is needed to repair it."""
     review = reviewed(resource("C", KEY), resource("B", r"software\x"), resource("A", KEY, "S"))
     (finding,) = review.findings
@@ -57,7 +57,7 @@ def test_finding() -> None:
     assert (review.status, review.name) == (1, "a.yaml")
 
 
-def test_fingerprint_stays() -> None:
+def test_fingerprint_depends_on_roots_not_spelling_or_order() -> None:
     """A fingerprint does not change with spelling, order or nodes, and does with the roots."""
     (one,) = reviewed(resource("A", KEY), resource("B", KEY)).findings
     (same,) = reviewed(resource("b", r"SOFTWARE\X", owners=("N2",)), resource("a", KEY)).findings
@@ -67,15 +67,15 @@ def test_fingerprint_stays() -> None:
     assert other.fingerprint != one.fingerprint
 
 
-def test_status_of_a_design_without_conflicts() -> None:
-    """Nothing found, nothing open: the review holds."""
+def test_design_without_conflicts_passes() -> None:
+    """The review has no findings and no open questions."""
     review = reviewed(resource("A", KEY), resource("B", r"Software\Y"))
 
     assert (review.status, review.free, review.findings) == (0, ("A", "B"), ())
 
 
-def test_status_of_the_unknown() -> None:
-    """What is undecided or unreadable is never a pass, and a finding outweighs both."""
+def test_undecided_or_unreadable_input_never_passes() -> None:
+    """A finding takes precedence over both in the exit status."""
     unreadable = (Unreadable("a.txt", 1, "cut...", "cut off"),)
 
     assert reviewed(resource("A", KEY), resource("B", KEY, owners=None)).status == 3
@@ -83,8 +83,8 @@ def test_status_of_the_unknown() -> None:
     assert reviewed(resource("A", KEY), resource("B", KEY), unreadable=unreadable).status == 1
 
 
-def test_published_output() -> None:
-    """The published tables alone decide nothing: cut names are open."""
+def test_published_tables_alone_are_inconclusive() -> None:
+    """Truncated names leave the review undecided."""
     review = review_design(read_design([PUBLISHED]))
 
     assert review.status == 3
@@ -98,7 +98,7 @@ def listed(*resources: Resource) -> Review:
     return review_design(ReviewInput(design(*resources), ("a.txt",), (), frozenset(keys)))
 
 
-def test_keys_of_unknown_view() -> None:
+def test_overlap_only_in_32bit_view_is_undecided() -> None:
     """Keys of tables that would overlap in the 32-bit view only are left undecided (A12)."""
     native = resource("B", r"Software\Wow6432Node\X")
     review = listed(resource("A", KEY), native, resource("C", r"System\X"))
@@ -110,7 +110,7 @@ def test_keys_of_unknown_view() -> None:
     assert reviewed(resource("A", KEY), native).status == 0
 
 
-def test_keys_of_unknown_view_in_conflict() -> None:
+def test_native_conflict_is_not_also_undecided() -> None:
     """A pair that is in conflict in the native view is not listed as undecided beside it."""
     review = listed(resource("A", KEY), resource("B", KEY))
 
@@ -127,15 +127,15 @@ def test_keys_of_unknown_view_in_conflict() -> None:
     )
 
 
-def test_keys_of_unknown_view_on_different_nodes() -> None:
+def test_unknown_view_is_irrelevant_without_common_node() -> None:
     """The view does not matter for resources that no node can both host."""
     one = resource("A", KEY, owners=("N1",))
 
     assert listed(one, resource("B", r"Software\Wow6432Node\X", owners=("N2",))).status == 0
 
 
-def test_too_many_overlaps(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A design with more overlaps than are judged is refused, not half reviewed."""
+def test_design_with_too_many_overlaps_is_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A design over the overlap limit gets an error instead of a partial review."""
     monkeypatch.setattr(conflicts, "MAX_OVERLAPS", 2)
     with pytest.raises(UnusableInput) as refusal:
         reviewed(*(resource(name, KEY) for name in "ABC"))
@@ -154,14 +154,14 @@ def severities(**owners: str | None) -> list[str]:
     return [one.severity for one in review_design(ReviewInput(cluster, ("a",))).findings]
 
 
-def test_severity() -> None:
-    """It counts how many nodes have to fail until both can be online on one node."""
+def test_severity_depends_on_number_of_node_failures() -> None:
+    """Severity counts the node failures needed to put both resources on one node."""
     assert severities(A="N2", B="N2") == ["now"]
     assert severities(A="N1", B="N2") == ["one-failure"]
     assert severities(A=None, B="N2") == ["now"]
 
 
-def test_two_failures() -> None:
+def test_conflict_on_a_third_node_needs_two_failures() -> None:
     """Groups that share only a node where neither is meet after two failures."""
     resources = resource("A", KEY, owners=("N1", "N3")), resource("B", KEY, owners=("N2", "N3"))
     groups = Group("GA", "N1"), Group("GB", "N2")
@@ -171,15 +171,15 @@ def test_two_failures() -> None:
     assert finding.severity == "two-failures"
 
 
-def test_owner_change() -> None:
-    """A key that only possible owners keep apart is told, and does not make the review fail."""
+def test_owner_change_finding_does_not_fail_the_review() -> None:
+    """A shared key is reported even if possible owners keep its resources apart."""
     review = reviewed(resource("A", KEY, owners=("N1",)), resource("B", KEY, owners=("N2",)))
 
     assert [one.severity for one in review.findings] == ["owner-change"]
     assert (review.status, review.free) == (0, ("A", "B"))
 
 
-def test_fail_on() -> None:
+def test_findings_below_fail_on_do_not_fail_the_review() -> None:
     """Findings less severe than asked for do not make the review fail."""
     given = ReviewInput(design(resource("A", KEY), resource("B", KEY)), ("a",))
     apart = msgspec.structs.replace(given.cluster, groups=(Group("GA", "N1"), Group("GB", "N2")))
@@ -197,7 +197,7 @@ def test_fail_on() -> None:
         (r"Software\Microsoft\ServerManagementGateway", "note", 0),
     ],
 )
-def test_fail_on_advice(key: str, level: str, status: int) -> None:
+def test_advice_fails_the_review_only_on_request(key: str, level: str, status: int) -> None:
     """Advice makes a review fail only if that is asked for, and notes never do."""
     given = ReviewInput(design(resource("A", key)), ("a",))
     review = review_design(given, ReviewOptions(fail_on=FailOn.ADVICE))
@@ -206,8 +206,8 @@ def test_fail_on_advice(key: str, level: str, status: int) -> None:
     assert (review.status, review_design(given).status) == (status, 0)
 
 
-def test_accepted() -> None:
-    """An accepted finding is told with its reason, and does not make the review fail."""
+def test_accepted_finding_does_not_fail_the_review() -> None:
+    """The finding is still reported, with the reason for accepting it."""
     given = ReviewInput(design(resource("A", KEY), resource("B", KEY)), ("a",))
     acceptance = Acceptance("the key is never written", "2027-06-30")
     review = review_design(given, ReviewOptions(accepted={"c2e76f07c10f": acceptance}))
@@ -216,8 +216,8 @@ def test_accepted() -> None:
     assert review.status == 0
 
 
-def test_unknown_node() -> None:
-    """A node that the cluster does not have cannot be asked about."""
+def test_unknown_failed_node_is_rejected() -> None:
+    """The error lists the nodes of the cluster."""
     given = ReviewInput(design(resource("A", KEY)), ("a.yaml",))
     with pytest.raises(UnusableInput) as refusal:
         review_design(given, ReviewOptions(failed=("n1", "N9")))

@@ -38,7 +38,7 @@ def conclusions(review: Review) -> tuple[object, ...]:
     ],
     ids=lambda files: files[0].name,
 )
-def test_round_trip(files: list[Path], tmp_path: Path) -> None:
+def test_exported_design_gives_the_same_review(files: list[Path], tmp_path: Path) -> None:
     """A design that was exported is reviewed as its files were."""
     given = read_design(files)
     exported = tmp_path / "cluster.json"
@@ -47,15 +47,15 @@ def test_round_trip(files: list[Path], tmp_path: Path) -> None:
     assert conclusions(review_design(read_design([exported]))) == conclusions(review_design(given))
 
 
-def test_owners_online_only() -> None:
+def test_current_node_does_not_limit_possible_owners() -> None:
     """That a resource is online on one node does not say that it can be on no other."""
     review = review_design(read_design(WITHOUT_OWNERS))
 
     assert (review.status, len(review.undecided)) == (3, 1)
 
 
-def test_disputed_owners(tmp_path: Path) -> None:
-    """Where two files disagree on possible owners, nothing is proved by either, then and later."""
+def test_conflicting_owner_lists_prove_nothing(tmp_path: Path) -> None:
+    """If two files disagree on possible owners, neither counts, before or after an export."""
     files = [tmp_path / "a.yaml", tmp_path / "b.yaml"]
     files[0].write_text(OWNERS, encoding="utf-8")
     files[1].write_text(OWNERS.replace("[N2]", "[N1, N2]"), encoding="utf-8")
@@ -67,7 +67,7 @@ def test_disputed_owners(tmp_path: Path) -> None:
     assert review_design(read_design([exported])).status == 3
 
 
-def test_lists_of_two_clusters(tmp_path: Path) -> None:
+def test_complete_list_does_not_apply_to_another_cluster(tmp_path: Path) -> None:
     """All checkpoints of one cluster prove nothing of another with resources of the same names."""
     names = "ABC"
     resources = [{"Cluster": "PROD", "Name": one, "OwnerGroup": f"G{one}"} for one in names]

@@ -140,7 +140,7 @@ def unfilled(text: str) -> str:
     return "\n".join(line.rstrip() for line in text.rstrip("\n").split("\n"))
 
 
-def test_whole_text() -> None:
+def test_text_has_every_part_of_a_finding() -> None:
     """The text has severity, resources, keys, nodes, what makes it live, repair, rule."""
     review = reviewed(resource("A", KEY), resource("B", r"Software\X\Y"), resource("C"))
 
@@ -150,14 +150,14 @@ def test_whole_text() -> None:
     assert 'CKPT-INSTANCES: "Multiple resource instances on different nodes' in text
 
 
-def test_witness_text() -> None:
-    """A witness is a table of steps with event, status and what changed, and its story."""
+def test_witness_is_printed_as_a_table_of_steps() -> None:
+    """The table shows each event, status and change, with a description of the loss."""
     text = shown(reviewed(resource("A", KEY), resource("B", KEY)), witness=True)
 
     assert WITNESS in unfilled(text)
 
 
-def test_what_is_open() -> None:
+def test_undecided_and_unreadable_items_have_next_steps() -> None:
     """Undecided pairs, unreadable lines and free resources are listed with what to do next."""
     unreadable = (Unreadable("t.txt", 7, "A    Cut...", "the Name is cut off"),)
     text = shown(
@@ -167,8 +167,8 @@ def test_what_is_open() -> None:
     assert unfilled(text) == OPEN
 
 
-def test_long_lists_are_counted() -> None:
-    """Of a list that nobody reads some are told, with their number and the command for the rest."""
+def test_long_lists_are_truncated_with_a_count() -> None:
+    """A long list shows some entries, the total and the command that prints the rest."""
     resources = [resource(f"R{place}") for place in range(21)]
 
     assert "R19" in shown(reviewed(*resources[:20]))
@@ -176,8 +176,8 @@ def test_long_lists_are_counted() -> None:
     assert unfilled(shown(reviewed(*resources))) == MANY_FREE
 
 
-def test_many_findings() -> None:
-    """Of many findings the first are told whole, each other on a line, and the rest is counted."""
+def test_only_the_first_findings_are_printed_in_full() -> None:
+    """Further findings get one line each, and the rest are counted."""
     pairs = [resource(f"{name}{place}", rf"S\{place}") for place in range(30) for name in "AB"]
     few, many = (shown(reviewed(*some)) for some in (pairs[:20], pairs))
 
@@ -188,8 +188,8 @@ def test_many_findings() -> None:
     assert "and 7 more; use --format json to list all" in many
 
 
-def test_one_key_on_many_instances() -> None:
-    """One finding about many resources tells where they are, in the order in which people count."""
+def test_many_resources_are_listed_in_natural_order() -> None:
+    """A finding about many resources shows their nodes, in natural sort order."""
     nodes = ("N1", "N2", "N3", "N4")
     resources = tuple(
         Resource(f"I{at}", f"G{at}", "", "", nodes, (), (RegistryCheckpoint(KEY),))
@@ -204,7 +204,7 @@ def test_one_key_on_many_instances() -> None:
     assert len(shown(review, witness=True).splitlines()) < 70
 
 
-def test_few_resources_that_all_meet() -> None:
+def test_trigger_is_one_sentence_if_all_resources_meet() -> None:
     """What makes conflicts live is one sentence where all meet, and one for each pair elsewhere."""
     meeting = reviewed(*(resource(name, KEY) for name in "ABCD"))
     apart = reviewed(*(resource(name, *keys) for name, keys in zip("ABC", CHAIN, strict=True)))
@@ -218,8 +218,8 @@ def test_few_resources_that_all_meet() -> None:
 @pytest.mark.parametrize(
     "name", ["[red]A[/red]", "[/]", ":smile:", "A\u202eB", "A\x1b[31mB", "[link=http://x]A", "\\["]
 )
-def test_hostile_names(name: str) -> None:
-    """Markup in names is printed as it is, and what does not print is written out."""
+def test_markup_is_literal_and_unprintables_are_escaped(name: str) -> None:
+    """Markup in names is printed literally, and unprintable characters are escaped."""
     below = "\\".join([KEY, name.replace("\\", "")])
     review = reviewed(resource(name, KEY), resource(f"{name}2", below))
     text = shown(review, witness=True)
@@ -230,8 +230,8 @@ def test_hostile_names(name: str) -> None:
     assert "\u202e" not in text
 
 
-def test_nothing_is_cut() -> None:
-    """On a narrow console a long name folds and keeps every letter."""
+def test_long_names_wrap_on_a_narrow_console() -> None:
+    """No character of the name is lost."""
     long = "L" * 200
     text = shown(reviewed(resource("A", rf"S\{long}"), resource("B", rf"S\{long}")), width=60)
 
@@ -239,7 +239,7 @@ def test_nothing_is_cut() -> None:
     assert text.count("L") >= 3 * 200
 
 
-def test_rename_that_is_refused() -> None:
+def test_refused_rename_gets_reason_and_alternatives() -> None:
     """Where nothing repairs a finding, the text says why, and what to do instead."""
     text = shown(reviewed(resource("A", "Software"), resource("B", KEY)), width=200)
 

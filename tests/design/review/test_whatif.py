@@ -23,21 +23,21 @@ def failed(cluster: Cluster, *nodes: str) -> list[tuple[str, ...]]:
     return [one.failed for one in find_failures(cluster, find_conflicts(cluster), nodes)]
 
 
-def test_each_node() -> None:
-    """Each node is told from which a group in conflict moves; a pair that adds nothing is not."""
+def test_single_node_failures_that_matter_are_listed() -> None:
+    """A node is listed if its failure moves a conflicting group. Redundant pairs are not."""
     assert failed(design(NODES, NODES)) == [("N1",), ("N2",)]
 
 
-def test_pair_of_nodes() -> None:
-    """Two nodes are told if their failure brings about what neither does by itself."""
+def test_node_pair_is_listed_only_if_it_adds_an_effect() -> None:
+    """Two nodes are listed if their joint failure causes what neither causes alone."""
     assert failed(design(("N1", "N3"), ("N2", "N3"))) == [("N1",), ("N2",), ("N1", "N2")]
 
 
-def test_asked_for() -> None:
-    """Nodes that are asked about fail at once, and nothing else is told."""
+def test_requested_nodes_fail_together() -> None:
+    """Only the requested failure is reported."""
     assert failed(design(NODES, NODES), "n3", "N1") == [("N1", "N3")]
 
 
-def test_without_conflicts() -> None:
-    """Without a conflict there is nothing to tell."""
+def test_no_failures_are_listed_without_conflicts() -> None:
+    """No node failure matters in a design without conflicts."""
     assert failed(design(("N1",), ("N2",))) == []

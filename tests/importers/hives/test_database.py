@@ -63,7 +63,7 @@ def strings(name: str, *entries: str) -> Value:
     return Value(name, 7, encode_list(entries))
 
 
-def test_everything_is_read() -> None:
+def test_database_facts_match_the_design() -> None:
     """Nodes, groups, and resources with their owners and checkpoints are those of the design."""
     assert database_facts(TREE, whole=True) == Facts(
         nodes=("N1", "N2"),
@@ -75,15 +75,15 @@ def test_everything_is_read() -> None:
     )
 
 
-def test_owners_by_name() -> None:
+def test_possible_owners_resolve_by_node_id_or_name() -> None:
     """Possible owners count by the number or by the name of a node."""
     facts = database_facts(with_value(WEB, strings("PossibleOwners", "n2")), whole=True)
 
     assert facts.resources[0].possible_owners == ("N2",)
 
 
-def test_part_of_a_database() -> None:
-    """Of an export that has the resources only, the rest is not said."""
+def test_partial_export_leaves_other_facts_unknown() -> None:
+    """An export with only the resources gives no nodes, groups or complete lists."""
     part = delete_key(delete_key(TREE, ("Nodes",)), ("Groups",))
     facts = database_facts(delete_key(part, (*WEB, "PossibleOwners")), whole=False)
 
@@ -143,8 +143,10 @@ def test_part_of_a_database() -> None:
         ),
     ],
 )
-def test_unclear_values(path: tuple[str, ...], value: Value, place: str, reason: str) -> None:
-    """A value that does not say what such a value should is reported with its place."""
+def test_invalid_values_are_reported_with_location(
+    path: tuple[str, ...], value: Value, place: str, reason: str
+) -> None:
+    """A value with unexpected content is reported with its location."""
     facts = database_facts(with_value(path, value), whole=True)
 
     assert Unread(None, place, reason) in facts.unread

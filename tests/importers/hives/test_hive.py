@@ -133,15 +133,15 @@ DAMAGED = {
 
 
 @pytest.mark.parametrize(("hive", "came"), DAMAGED.values(), ids=DAMAGED)
-def test_damaged_hives(hive: bytes, came: str) -> None:
-    """A hive that is cut, unfinished or at odds with itself is refused, with what is wrong."""
+def test_damaged_hives_are_rejected(hive: bytes, came: str) -> None:
+    """A truncated, unfinished or inconsistent hive is rejected with the reason."""
     with pytest.raises(UnusableInput) as refused:
         read_hive(hive, "CLUSDB")
 
     assert str(refused.value) == f"CLUSDB: got {came}{ALLOWED}"
 
 
-def test_a_list_of_lists_of_lists() -> None:
+def test_cyclic_or_overnested_subkey_list_is_rejected() -> None:
     """A list of lists that names itself is refused, and so is any that is more than two deep."""
     tree = EMPTY_KEY
     for number in range(501):
@@ -158,13 +158,13 @@ def test_a_list_of_lists_of_lists() -> None:
 
 @settings(max_examples=30)
 @given(tree=trees(), minor=st.integers(3, 6))
-def test_every_version(tree: RegistryKey, minor: int) -> None:
+def test_every_hive_version_round_trips(tree: RegistryKey, minor: int) -> None:
     """In every version, with every kind of list, a hive is read as it was written."""
     assert read_hive(hive_file(tree, minor=minor), "hive") == tree
 
 
 @pytest.mark.parametrize("minor", [3, 5])
-def test_many_subkeys(minor: int) -> None:
+def test_subkeys_in_several_lists_are_all_read(minor: int) -> None:
     """A key with more subkeys than fit in one list has them all."""
     tree = EMPTY_KEY
     for number in range(1201):
@@ -173,15 +173,15 @@ def test_many_subkeys(minor: int) -> None:
     assert read_hive(hive_file(tree, minor=minor), "hive") == tree
 
 
-def test_deepest_tree() -> None:
+def test_tree_at_maximum_depth_is_read() -> None:
     """As many levels as the model follows are read; Python itself cannot compare such trees."""
     found = compare_trees(read_hive(hive_file(DEEP), "hive"), DEEP)
 
     assert found == Differences(created=(), deleted=(), values=())
 
 
-def test_predefined_key() -> None:
-    """A key that stands for another has a handle where others count their values, and none."""
+def test_predefined_key_has_no_values() -> None:
+    """A predefined key stores a handle in place of its value count."""
     stands_for_another = changed(ACME + 2, 0x0060, size="H")
     expected = put_key(EMPTY_KEY, ("Software", "Acme"), EMPTY_KEY)
 
@@ -190,8 +190,8 @@ def test_predefined_key() -> None:
 
 @settings(max_examples=60)
 @given(tree=trees(), data=st.data())
-def test_hostile_hives(tree: RegistryKey, data: st.DataObject) -> None:
-    """Whatever numbers stand anywhere in a hive, it is read or refused."""
+def test_corrupted_hives_never_crash_the_reader(tree: RegistryKey, data: st.DataObject) -> None:
+    """A hive with arbitrary numbers at any offset is either read or rejected."""
     hive = hive_file(tree)
     offsets = st.integers(0, len(hive) // 8).map(lambda units: units * 8)
     for _ in range(data.draw(st.integers(1, 5))):

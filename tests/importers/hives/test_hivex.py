@@ -19,7 +19,7 @@ HIVES = (FOLDER / "CLUSDB", next(FOLDER.rglob("*.CPT")))
 
 @settings(max_examples=10)
 @given(tree=trees())
-def test_what_hivex_writes_is_read(tree: RegistryKey) -> None:
+def test_hive_written_by_hivex_is_read(tree: RegistryKey) -> None:
     """Every type, byte and name in a hive that hivex wrote is read as it was given to hivex."""
     with TemporaryDirectory() as folder:
         hive = written_by_hivex(tree, Path(folder))
@@ -29,8 +29,8 @@ def test_what_hivex_writes_is_read(tree: RegistryKey) -> None:
 
 @settings(max_examples=10)
 @given(tree=trees(), minor=st.sampled_from([3, 5]))
-def test_hivex_reads_what_tests_write(tree: RegistryKey, minor: int) -> None:
-    """The hives that other tests are made of are hives to hivex, too."""
+def test_hivex_reads_generated_test_hives(tree: RegistryKey, minor: int) -> None:
+    """The hives that other tests generate are valid for hivex."""
     with TemporaryDirectory() as folder:
         hive = Path(folder) / "hive"
         hive.write_bytes(hive_file(tree, minor=minor))
@@ -39,6 +39,6 @@ def test_hivex_reads_what_tests_write(tree: RegistryKey, minor: int) -> None:
 
 
 @pytest.mark.parametrize("path", HIVES, ids=lambda path: path.name)
-def test_committed_hives(path: Path) -> None:
+def test_reader_matches_hivex_on_committed_hives(path: Path) -> None:
     """In every committed hive the reader finds what hivex finds."""
     assert read_hive(path.read_bytes(), str(path)) == read_by_hivex(path)

@@ -43,7 +43,7 @@ def read(path: Path) -> Facts:
     return reader.read(contents)
 
 
-def test_committed_files() -> None:
+def test_committed_files_match_their_generator() -> None:
     """The committed hives and exports are those that their generator writes."""
     found = {path.relative_to(FOLDER).as_posix() for path in FOLDER.rglob("*") if path.is_file()}
 
@@ -57,7 +57,7 @@ def test_hive_and_export_agree() -> None:
     assert read(FOLDER / "CLUSDB") == read(FOLDER / "cluster.reg")
 
 
-def test_the_collision_of_two_instances() -> None:
+def test_restore_overwrites_other_instance_in_shared_key() -> None:
     """When B comes online on N1, it replaces what A has in the key that both checkpoint."""
     found = predict_restores(read(path) for path in sorted(FOLDER.rglob("*")) if path.is_file())
     [restore] = found.compared
@@ -75,8 +75,8 @@ def test_the_collision_of_two_instances() -> None:
     ]
 
 
-def test_keys_come_and_go() -> None:
-    """A key that comes or goes is told once, with all that is below it, and each of its values."""
+def test_created_and_deleted_keys_are_reported_once() -> None:
+    """A created or deleted subtree is reported once, along with each of its values."""
     found = compare_trees(LIVE, SAVED)
 
     assert (found.created, found.deleted) == ((("New",),), (("Old",),))
@@ -86,7 +86,7 @@ def test_keys_come_and_go() -> None:
     ]
 
 
-def test_same_trees() -> None:
+def test_case_only_differences_are_not_overwrites() -> None:
     """Nothing is overwritten where the names of keys and values differ in case only."""
     other = put_key(EMPTY_KEY, ("NEW",), EMPTY_KEY.with_value(value_of("PORT", 80)))
 
@@ -94,8 +94,8 @@ def test_same_trees() -> None:
 
 
 @pytest.mark.parametrize("root", [("Software", "Acme"), ("SOFTWARE",), ()])
-def test_larger_exports(root: tuple[str, ...]) -> None:
-    """An export of the key, or of one above it, says what is there."""
+def test_export_of_key_or_ancestor_supplies_live_values(root: tuple[str, ...]) -> None:
+    """An export of the key or of an ancestor gives the live contents."""
     tree = put_key(EMPTY_KEY, ("Software", "Acme")[len(root) :], LIVE)
     found = predict_restores(
         [DATABASE, Facts(keys=(CHECKPOINT, ExportedKey(tree, root, file="N1.reg")))]
@@ -105,8 +105,8 @@ def test_larger_exports(root: tuple[str, ...]) -> None:
     assert found == Restores((expected,), ())
 
 
-def test_every_node() -> None:
-    """A checkpoint is held against what each node has."""
+def test_checkpoint_is_compared_with_every_node() -> None:
+    """A checkpoint is compared with the live key of each node."""
     other = replace(THERE, tree=SAVED, file="N2.reg")
     found = predict_restores([DATABASE, Facts(keys=(CHECKPOINT, THERE, other))])
 
@@ -116,7 +116,7 @@ def test_every_node() -> None:
     ]
 
 
-def test_missing_key() -> None:
+def test_restore_creates_missing_key() -> None:
     """If an export of a key above shows that the node has no such key, the restore creates it."""
     above = ExportedKey(EMPTY_KEY, key=("Software",), whole=False)
     [restore] = predict_restores([DATABASE, Facts(keys=(CHECKPOINT, above))]).compared
@@ -133,8 +133,10 @@ def test_missing_key() -> None:
         ([DATABASE, Facts(keys=(CHECKPOINT, replace(THERE, key=None)))], "Web", r"SOFTWARE\Acme"),
     ],
 )
-def test_one_of_each(files: list[Facts], resource: str, key: str) -> None:
-    """A single checkpoint and a single live key are taken to be of one key, and that is said."""
+def test_single_checkpoint_and_key_are_assumed_to_match(
+    files: list[Facts], resource: str, key: str
+) -> None:
+    """One checkpoint and one live key are paired, and the assumption is reported."""
     expected = Restore(resource, key, "N1.reg", compare_trees(LIVE, SAVED), assumed=True)
 
     assert predict_restores(files) == Restores((expected,), ())
@@ -159,8 +161,8 @@ def test_one_of_each(files: list[Facts], resource: str, key: str) -> None:
         ),
     ],
 )
-def test_what_cannot_be_compared(files: list[Facts], reason: str) -> None:
-    """A checkpoint is never held against a key that may be another; both files are reported."""
+def test_unmatched_checkpoint_and_key_are_not_compared(files: list[Facts], reason: str) -> None:
+    """A checkpoint is not compared with a possibly different key; both files are reported."""
     unused = Unread(
         None, "N1.reg", "none of the stored copies in the input is for a key in this file"
     )

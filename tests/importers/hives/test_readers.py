@@ -30,15 +30,15 @@ def database() -> RegistryKey:
         (f"{IDENTIFIER}/software.hiv", "", ""),
     ],
 )
-def test_saved_checkpoints(path: str, resource: str, number: str) -> None:
-    """A hive that is no cluster database is a key, and a checkpoint if it lies where one would."""
+def test_stored_copy_is_identified_by_path(path: str, resource: str, number: str) -> None:
+    """A hive that is not a cluster database is a key, or a checkpoint if its path matches."""
     facts = HIVE_READER.read(FileContents(path, hive_file(ACME)))
 
     assert facts.keys == (ExportedKey(ACME, resource=resource, number=number, file=path),)
     assert facts.resources == ()
 
 
-def test_a_database_is_no_checkpoint() -> None:
+def test_database_is_recognized_under_any_file_name() -> None:
     """A cluster database is one whatever its file is called."""
     facts = HIVE_READER.read(FileContents("00000001.CPT", hive_file(database())))
 
@@ -46,7 +46,7 @@ def test_a_database_is_no_checkpoint() -> None:
 
 
 @pytest.mark.parametrize("path", [("Cluster",), ("0.Cluster",)])
-def test_databases_in_exports(path: tuple[str, ...]) -> None:
+def test_database_is_found_in_reg_export(path: tuple[str, ...]) -> None:
     """A `.reg` file may hold the database under its own name, or from where its hive was loaded."""
     facts = REG_READER.read(
         FileContents("a.reg", format_reg_file(database(), ("HKEY_LOCAL_MACHINE", *path)))
@@ -55,7 +55,7 @@ def test_databases_in_exports(path: tuple[str, ...]) -> None:
     assert (facts.nodes, facts.keys, facts.unread) == (("N1",), (), ())
 
 
-def test_whole_databases() -> None:
+def test_only_complete_database_lists_all_resources() -> None:
     """A whole cluster database says which resources there are; a part or a damaged one does not."""
     top = ("HKEY_LOCAL_MACHINE", "Cluster")
     whole = format_reg_file(database(), top)
@@ -70,7 +70,7 @@ def test_whole_databases() -> None:
         assert (facts.whole, facts.every_resource, facts.nodes) == (NO_KINDS, False, None)
 
 
-def test_keys_in_exports() -> None:
+def test_only_machine_keys_are_taken_from_exports() -> None:
     """A `.reg` file says where its keys are; only those of the machine matter."""
     export = format_reg_file(ACME, ("HKEY_LOCAL_MACHINE", "Software", "Acme"))
     rest = "[HKEY_USERS\\S-1]\r\n".encode("utf-16-le")
@@ -82,8 +82,8 @@ def test_keys_in_exports() -> None:
     )
 
 
-def test_incomplete_exports() -> None:
-    """A key is not whole if something in its file could not be read."""
+def test_unreadable_content_marks_key_incomplete() -> None:
+    """A key is incomplete if part of its file could not be read."""
     export = format_reg_file(ACME, ("HKEY_LOCAL_MACHINE", "Software", "Acme"))
     facts = REG_READER.read(FileContents("a.reg", export + "Port\r\n".encode("utf-16-le")))
 
@@ -101,7 +101,7 @@ def test_incomplete_exports() -> None:
         (b"Resource  Name\n--------  ----\n", []),
     ],
 )
-def test_recognition(raw: bytes, names: list[str]) -> None:
+def test_files_are_recognized_by_signature(raw: bytes, names: list[str]) -> None:
     """Either reader knows its own files by how they begin."""
     contents = FileContents("file", raw)
 

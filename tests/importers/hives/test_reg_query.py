@@ -72,7 +72,7 @@ HKEY_LOCAL_MACHINE\\Cluster\\Resources\\r\\RegSync
         (COMMAND.replace("/s", "/s /f a") + PRINTED + "End of search: 6 match(es) found.\n", False),
     ],
 )
-def test_application_key(tmp_path, text, whole):
+def test_query_gives_the_same_tree_as_export(tmp_path, text, whole):
     """The tree is that of the export, and complete only with /s and no filter."""
     (exported,) = read_facts(saved(tmp_path, EXPORTED)).keys
 
@@ -95,12 +95,12 @@ def test_application_key(tmp_path, text, whole):
         ("Acme\n", "Acme\n\nERROR: Access is denied.\n", 3),
     ],
 )
-def test_cluster_database(tmp_path, old, new, status):
+def test_only_full_undamaged_database_query_is_complete(tmp_path, old, new, status):
     """Only a complete, undamaged query of the database proves anything."""
     assert review(saved(tmp_path, DATABASE.replace(old, new)))[0] == status
 
 
-def test_two_queries_that_differ(tmp_path):
+def test_conflicting_queries_are_not_merged_silently(tmp_path):
     """The output of two nodes in one file is not merged silently."""
     text = COMMAND + PRINTED + COMMAND + PRINTED.replace("00FF", "00")
 
@@ -110,7 +110,7 @@ def test_two_queries_that_differ(tmp_path):
     assert [key.whole for key in facts.keys] == [False]
 
 
-def test_big_endian_answer_of_the_console():
+def test_conformance_console_parses_big_endian_value():
     """The conformance console reads values with the same parser."""
     (key,) = printed_keys("Big    REG_DWORD_BIG_ENDIAN    0x50", "Software\\A").values()
 
@@ -118,7 +118,7 @@ def test_big_endian_answer_of_the_console():
 
 
 @pytest.mark.parametrize("text", ["a\r\nb", "a\nb", "\r", "a\x1ab"])
-def test_line_break_in_written_text(text):
+def test_string_with_line_break_is_written_as_bytes(text):
     """`reg import` drops a quoted text with a line break, so it is written as bytes."""
     value = Value("Banner", 1, f"{text}\0".encode("utf-16-le"))
     top = KeyBuilder("")

@@ -48,13 +48,13 @@ def only_value(found: RegExport) -> Value:
         ('"Odd"=hex(ffffffff):01', Value("Odd", 0xFFFFFFFF, b"\1")),
     ],
 )
-def test_values(line: str, value: Value) -> None:
+def test_every_value_syntax_gives_exact_type_and_bytes(line: str, value: Value) -> None:
     """Every way to write a value gives its exact type and bytes."""
     assert only_value(read(line)) == value
 
 
-def test_later_values_win() -> None:
-    """A value that stands twice has its later contents, as it has after an import."""
+def test_last_duplicate_value_wins() -> None:
+    """A duplicate value has its last contents, as after `reg import`."""
     assert only_value(read('"Port"=dword:1', '"PORT"=dword:2')).content == b"\2\0\0\0"
 
 
@@ -82,15 +82,15 @@ def test_later_values_win() -> None:
         ("[HKEY_LOCAL_MACHINE\\A] B", "the line is not a bracketed key of at most 400 levels"),
     ],
 )
-def test_unclear_lines(line: str, reason: str) -> None:
-    """A line that says nothing certain is reported with its number, and the rest is read."""
+def test_unparsable_line_is_reported_and_skipped(line: str, reason: str) -> None:
+    """An unparsable line is reported with its number, and the rest is read."""
     found = read('"First"="1"', "; a comment", line)
 
     assert found.unread == (Unread(6, line, reason),)
     assert found.exported == (ROOT,)
 
 
-def test_values_of_unclear_keys() -> None:
+def test_values_of_unparsable_key_are_dropped() -> None:
     """Values under a key that could not be read belong to no other key."""
     found = read(
         "[-HKEY_LOCAL_MACHINE\\B]", '"Port"=dword:1', "", "[HKEY_LOCAL_MACHINE\\C]", "@=hex:"
@@ -103,7 +103,7 @@ def test_values_of_unclear_keys() -> None:
     assert find(found.tree, ROOT) == RegistryKey()
 
 
-def test_values_after_a_missing_quote() -> None:
+def test_values_after_missing_quote_are_not_misattributed() -> None:
     """Where a missing quote may have hidden a key, no value is given to the key before it."""
     found = read('"Path"="C:\\', "[HKEY_LOCAL_MACHINE\\Other]", '"Port"=dword:1', '"Size"=dword:1')
 
@@ -114,7 +114,7 @@ def test_values_after_a_missing_quote() -> None:
     ]
 
 
-def test_exported_keys() -> None:
+def test_export_roots_are_keys_without_listed_ancestor() -> None:
     """An export begins with a key that is listed while none above it is."""
     found = read(
         "[HKEY_LOCAL_MACHINE\\Software\\Acme\\Web]", "[HKEY_USERS\\S-1]", "[HKEY_USERS\\S-2]"
@@ -123,7 +123,7 @@ def test_exported_keys() -> None:
     assert set(found.exported) == {ROOT, ("HKEY_USERS", "S-1"), ("HKEY_USERS", "S-2")}
 
 
-def test_version_4() -> None:
+def test_regedit4_strings_use_one_byte_per_character() -> None:
     """REGEDIT4 has one byte a letter, also in the types that hold text."""
     found = read('"Path"=hex(2):41,00', version="REGEDIT4\r\n", encoding="cp1252")
 
@@ -131,7 +131,7 @@ def test_version_4() -> None:
 
 
 @pytest.mark.parametrize("line", ['"Name"="Müller"', '"Name"=hex(2):fc,00', "[HKEY_USERS\\ü]"])
-def test_letters_of_an_unknown_code_page(line: str) -> None:
+def test_non_ascii_text_in_regedit4_is_reported(line: str) -> None:
     """What is not ASCII in a file of version 4 could be any letter, and is reported."""
     found = read(line, version="REGEDIT4\r\n", encoding="cp1252")
 
@@ -140,7 +140,7 @@ def test_letters_of_an_unknown_code_page(line: str) -> None:
     ]
 
 
-def test_version_5_in_utf_8() -> None:
+def test_export_resaved_as_utf_8_is_read() -> None:
     """An export that somebody saved again as UTF-8 is read, and as anything else is reported."""
     assert only_value(read('"Name"="Müller"', encoding="utf-8")).content[2:4] == b"\xfc\0"
     assert read('"Name"="Müller"', encoding="cp1252").unread[0].line == 4
@@ -155,7 +155,7 @@ def test_version_5_in_utf_8() -> None:
         (b"REGEDIT4\n" + b"x\n" * 10_001, 10_003, "more than 10000 unreadable lines"),
     ],
 )
-def test_unusable_files(raw: bytes, line: int | None, came: str) -> None:
+def test_invalid_or_empty_export_is_rejected(raw: bytes, line: int | None, came: str) -> None:
     """A file that is no export, or holds none, is refused."""
     with pytest.raises(UnusableInput) as refused:
         read_reg(raw, "acme.reg")
@@ -163,7 +163,7 @@ def test_unusable_files(raw: bytes, line: int | None, came: str) -> None:
     assert (refused.value.line, refused.value.came) == (line, came)
 
 
-def test_too_many_lines(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_line_count_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
     """A file of more lines than memory is sure to hold is refused where it gets too long."""
     monkeypatch.setattr(reg_text, "MAX_LINES", 5)
 
@@ -174,7 +174,7 @@ def test_too_many_lines(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @settings(max_examples=30)
 @given(tree=trees())
-def test_what_was_written_is_read(tree: RegistryKey) -> None:
+def test_export_round_trips(tree: RegistryKey) -> None:
     """Every type, byte and name comes back from an export."""
     found = read_reg(format_reg_file(tree, ROOT), "acme.reg")
 
@@ -205,7 +205,7 @@ PIECES = (
     pieces=st.lists(st.sampled_from(PIECES) | st.text(max_size=3)),
     encoding=st.sampled_from(["utf-8", "utf-16"]),
 )
-def test_hostile_texts(pieces: list[str], encoding: str) -> None:
+def test_random_text_never_crashes_the_parser(pieces: list[str], encoding: str) -> None:
     """Whatever follows the first line, it is read or refused."""
     text = "".join([VERSION_5, *pieces])
 

@@ -30,7 +30,7 @@ def converted(export: bytes, *options: str) -> RegistryKey | None:
 
 @settings(max_examples=10)
 @given(tree=trees(usual_values()))
-def test_version_5(tree: RegistryKey) -> None:
+def test_version_5_export_round_trips_through_samba(tree: RegistryKey) -> None:
     """Samba understands an export as the reader does, and the reader what Samba writes of it."""
     export = format_reg_file(tree, ROOT)
 
@@ -40,6 +40,6 @@ def test_version_5(tree: RegistryKey) -> None:
 
 @settings(max_examples=10)
 @given(tree=trees(usual_values(ascii_only=True), names(ascii_only=True)))
-def test_version_4(tree: RegistryKey) -> None:
+def test_ascii_regedit4_written_by_samba_is_read(tree: RegistryKey) -> None:
     """REGEDIT4 as Samba writes it holds the same, if all its letters are ASCII."""
     assert converted(format_reg_file(tree, ROOT), "regedit4,enc=ASCII") == tree

@@ -32,8 +32,8 @@ def _read(*lines: str) -> Facts:
     return read_log(BytesIO("\n".join(lines).encode()), "cluster.log")
 
 
-def test_the_published_failing_save() -> None:
-    """KB897666: the save of checkpoint 3 fails with 1018, which event 1080 tells as well."""
+def test_failed_save_in_kb897666_is_read() -> None:
+    """KB897666: the save of checkpoint 3 fails with 1018, which event 1080 also reports."""
     facts = CLUSTER_LOG.read(
         FileContents("a.log", (DATA / "clusterlog-2003-kb897666.txt").read_bytes())
     )
@@ -46,7 +46,7 @@ def test_the_published_failing_save() -> None:
     )
 
 
-def test_the_published_names() -> None:
+def test_names_are_read_from_resource_kit_log() -> None:
     """The lines of the Resource Kit give the cluster, a group, and what the group contains."""
     with (DATA / "clusterlog-2000-format.txt").open("rb") as stream:
         facts = read_log(stream, "cluster.log")
@@ -70,14 +70,16 @@ def test_the_published_names() -> None:
         ((BEGUN, WRITTEN.replace("status 0", "status 5")), SightingKind.NOT_SAVED),
     ],
 )
-def test_what_became_of_a_save(lines: tuple[str, ...], kind: SightingKind) -> None:
+def test_save_outcome_is_inferred_from_later_lines(
+    lines: tuple[str, ...], kind: SightingKind
+) -> None:
     """A save succeeded if its key was written and nothing failed after that."""
     (sighting,) = _read(*lines).sightings
 
     assert (sighting.kind, sighting.about, sighting.id) == (kind, r"Software\Acme", 3)
 
 
-def test_threads_are_told_apart() -> None:
+def test_other_threads_do_not_affect_save_outcome() -> None:
     """What another thread writes says nothing about a save."""
     other = WRITTEN.replace("00000fa0", "00000fb0")
 
@@ -85,15 +87,15 @@ def test_threads_are_told_apart() -> None:
     assert _read(BEGUN, other).sightings == ()
 
 
-def test_a_save_without_an_end_is_told() -> None:
-    """Where the log ends before it says what became of a save, that is said."""
+def test_unfinished_save_is_reported() -> None:
+    """A save whose outcome is missing at the end of the log is reported."""
     assert _read(BEGUN).unread == (
         Unread(1, BEGUN.split("[CP] ")[1], "the log does not show whether this save succeeded"),
     )
 
 
-def test_repeated_saves_are_one_sighting() -> None:
-    """What repeats every three seconds is counted, until something else is seen of the key."""
+def test_repeated_saves_are_merged_and_counted() -> None:
+    """Repeats are counted until the log has a different entry for the key."""
     facts = _read(*[BEGUN, FAILED] * 50, BEGUN, WRITTEN, BEGUN, FAILED)
     told = [(sighting.kind.value, sighting.times, sighting.line) for sighting in facts.sightings]
 
@@ -107,7 +109,7 @@ def test_wrapped_lines_continue_their_entry() -> None:
     assert _read(wrapped, WRITTEN).sightings[0].about == r"Software\Acme"
 
 
-def test_the_key_that_sql_server_does_not_find() -> None:
+def test_missing_key_is_read_from_sql_server_error() -> None:
     """After a bad checkpoint the resource of SQL Server names the key that is missing."""
     key = r"Software\Microsoft\Microsoft SQL Server\MSSQL10.I03\Replication"
     text = (
@@ -119,7 +121,7 @@ def test_the_key_that_sql_server_does_not_find() -> None:
     assert (sighting.kind, sighting.about) == (SightingKind.NOT_FOUND, key)
 
 
-def test_lines_in_no_grammar_are_counted() -> None:
+def test_unrecognized_lines_are_counted() -> None:
     """The first line that belongs to no entry is shown, and how many more there are."""
     facts = _read("a", "", "b", "c", WRITTEN)
 
@@ -129,7 +131,7 @@ def test_lines_in_no_grammar_are_counted() -> None:
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
-def test_encodings(encoding: str) -> None:
+def test_service_and_powershell_encodings_are_read(encoding: str) -> None:
     """Logs are read as the cluster service and as Windows PowerShell write them."""
     raw = f"{BEGUN}\r\n{FAILED}\r\n".encode(encoding)
 
@@ -137,8 +139,8 @@ def test_encodings(encoding: str) -> None:
     assert len(CLUSTER_LOG.read(FileContents("a.log", raw)).sightings) == 1
 
 
-def test_letters_of_another_code_page_make_a_name_uncertain() -> None:
-    """A name is left out, not misspelled, if its letters are in an encoding that nobody names."""
+def test_name_in_unknown_code_page_is_omitted() -> None:
+    """A name in an undeclared encoding is omitted rather than misspelled."""
     name = "Name for Group 254ef0e7-1937-11d3-b3fe-00a0c986aa14 is 'Büro'."
     raw = f"{STAMP} INFO [FM] {name}".encode("cp1252")
     facts = read_log(BytesIO(raw), "cluster.log")
@@ -149,8 +151,8 @@ def test_letters_of_another_code_page_make_a_name_uncertain() -> None:
     ]
 
 
-def test_a_line_of_megabytes_is_told() -> None:
-    """What is too long to be an entry is not read, and what follows is."""
+def test_oversized_line_is_reported_and_skipped() -> None:
+    """An oversized line is not parsed, and the following lines are."""
     facts = _read(f"{STAMP} INFO [CP] {'x' * 3_000_000}", BEGUN, FAILED)
 
     assert [(one.line, one.reason) for one in facts.unread] == [
@@ -160,7 +162,7 @@ def test_a_line_of_megabytes_is_told() -> None:
 
 
 @pytest.mark.parametrize("raw", [b"", b"\n\n", b"\x00\xff" * 500, b"just text"])
-def test_what_is_no_log_is_refused(raw: bytes) -> None:
+def test_file_without_log_entries_is_rejected(raw: bytes) -> None:
     """A file without a single entry is not taken for a log."""
     assert not CLUSTER_LOG.recognises(FileContents("a.log", raw))
     with pytest.raises(UnusableInput) as refused:

@@ -34,8 +34,8 @@ def _summary(facts: Facts) -> list[tuple[str, str, str, str]]:
     return [(one.kind.value, one.node, one.resource, one.about) for one in facts.sightings]
 
 
-def test_events_as_xml() -> None:
-    """Names come from the data of an event, and an equal number of another source is none."""
+def test_xml_events_are_read() -> None:
+    """Names come from the event data; the same ID from another source is ignored."""
     facts = _read("events.xml")
     when = datetime(2005, 4, 27, 9, 54, 13, tzinfo=UTC)
     saved = Sighting(SightingKind.NOT_SAVED, 5, when, when, node="NODE1", status=1018, event=1080)
@@ -49,7 +49,7 @@ def test_events_as_xml() -> None:
     assert [one.name for one in facts.resources] == ["MSMQ-Dienst für G&W"]
 
 
-def test_events_as_csv() -> None:
+def test_csv_events_are_read() -> None:
     """In the published English texts the names are certain."""
     assert _summary(_read("events-printed.csv")) == [
         ("not restored", "NODE1", "SQL Server", r"Software\Acme"),
@@ -80,7 +80,7 @@ def test_a_localised_text_is_not_guessed() -> None:
         f"<Event><EventID>1024</EventID><broken></Event>{KEY_EVENT}",
     ],
 )
-def test_one_root_or_many(written: str) -> None:
+def test_events_are_read_with_or_without_root_element(written: str) -> None:
     """Events are found with and without a root around them, and beside damaged ones."""
     assert _summary(read_event_xml(BytesIO(written.encode()), "a.xml")) == [
         ("not restored", "N1", "SQL", r"Software\Acme")
@@ -98,7 +98,7 @@ def test_entities_are_not_expanded() -> None:
     assert [one.reason for one in facts.unread] == ["invalid XML in an event (undefined entity)"]
 
 
-def test_question_marks_of_an_ascii_export_are_no_letters() -> None:
+def test_question_marks_in_ascii_export_make_name_uncertain() -> None:
     """Windows PowerShell writes "?" for every letter beyond ASCII, so the name is not certain."""
     raw = (DATA / "events-printed.csv").read_bytes().replace(b"'SQL Server'", b"'B?ro'")
     facts = read_event_csv(BytesIO(raw), "a.csv")

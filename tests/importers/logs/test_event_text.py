@@ -63,7 +63,7 @@ FORMS = {
 
 @pytest.mark.parametrize("form", FORMS)
 @pytest.mark.parametrize(("line_end", "encoding"), [("\n", "utf-8"), ("\r\n", "utf-16")])
-def test_failed_restore(tmp_path, form, line_end, encoding):
+def test_failed_restore_gives_resource_and_key(tmp_path, form, line_end, encoding):
     """The resource and the key are read, and nothing blocks the verdict."""
     path = saved(tmp_path, f"{FORMS[form]}\n".replace("\n", line_end), encoding)
 
@@ -75,7 +75,7 @@ def test_failed_restore(tmp_path, form, line_end, encoding):
 
 @pytest.mark.parametrize("width", range(40, 130, 3))
 @pytest.mark.parametrize("wrap", [wrapped, broken])
-def test_long_key_over_several_lines(tmp_path, wrap, width):
+def test_wrapped_key_is_rejoined(tmp_path, wrap, width):
     """A key with blanks and dots is put together as it was."""
     key = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.INST1\MSSQLServer"
     path = saved(tmp_path, wrap(MESSAGE.replace("SOFTWARE\\Acme", key), width))
@@ -86,7 +86,7 @@ def test_long_key_over_several_lines(tmp_path, wrap, width):
 
 
 @pytest.mark.parametrize("length", range(12, 127, 3))
-def test_table_that_cuts_the_message(tmp_path, length):
+def test_truncated_message_is_reported_without_names(tmp_path, length):
     """The failure is reported without the names that are cut, with a command that shows them."""
     path = saved(tmp_path, f"{TABLE}{ROW}{MESSAGE[:length]}...\n")
 
@@ -133,14 +133,14 @@ def test_several_events_keep_their_own_labels(tmp_path):
         "  812 Jan 24 11:33  Error  Microsoft-Windows...  1024 The registry checkpoint for...\n",
     ],
 )
-def test_message_that_is_localised_or_left_out(tmp_path, text):
+def test_localized_or_missing_message_is_identified_by_id(tmp_path, text):
     """The number identifies the event, with its source or the first words."""
     (sighting,) = read_facts(saved(tmp_path, text)).sightings
 
     assert (sighting.kind, sighting.resource) == (SightingKind.NOT_RESTORED, "")
 
 
-def test_same_number_of_another_source(tmp_path):
+def test_same_event_id_from_another_source_is_ignored(tmp_path):
     """The Windows Installer also has an event 1024."""
     table = TABLE.replace(PROVIDER, "MsiInstaller")
 

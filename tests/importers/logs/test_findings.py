@@ -15,7 +15,7 @@ NOON = datetime(2005, 4, 27, 12, tzinfo=UTC)
 NOT_RESTORED = Sighting(SightingKind.NOT_RESTORED, 5, NOON, NOON, event=1024)
 
 
-def test_the_published_log() -> None:
+def test_kb897666_finding_takes_key_from_the_log() -> None:
     """KB897666: the deleted key is named by the log, and not by the event."""
     with (DATA / "clusterlog-2003-kb897666.txt").open("rb") as stream:
         findings = log_findings(read_log(stream, "cluster.log").sightings)
@@ -55,8 +55,8 @@ def test_the_published_log() -> None:
         ),
     ],
 )
-def test_each_kind_has_a_meaning(sighting: Sighting, begins: str) -> None:
-    """The sentence names what the log names, says what to do, and where that is published."""
+def test_each_finding_kind_has_advice_and_source(sighting: Sighting, begins: str) -> None:
+    """The text gives the names from the log, the next step and the published source."""
     (finding,) = log_findings([sighting])
 
     assert finding.meaning.sentence.startswith(begins)
@@ -64,13 +64,13 @@ def test_each_kind_has_a_meaning(sighting: Sighting, begins: str) -> None:
     assert "KB" in finding.meaning.source
 
 
-def test_a_save_that_succeeded_is_no_finding() -> None:
-    """What is as it should be is not reported."""
+def test_successful_save_is_not_reported() -> None:
+    """A successful save produces no finding."""
     assert log_findings([Sighting(SightingKind.SAVED, about="Software\\A", status=0)]) == ()
 
 
-def test_the_same_on_another_day_is_one_finding() -> None:
-    """Sightings that were interrupted are counted together, from the first to the last."""
+def test_recurring_problem_is_merged_into_one_finding() -> None:
+    """Separate occurrences are counted together, from the first to the last."""
     later = NOON + timedelta(days=1)
     (finding,) = log_findings([replace(NOT_RESTORED, at=later, last=later, times=2), NOT_RESTORED])
 
@@ -78,8 +78,8 @@ def test_the_same_on_another_day_is_one_finding() -> None:
     assert finding.line == 5
 
 
-def test_an_unknown_time_is_not_left_out_of_the_count() -> None:
-    """If one of the times is not known, none is told."""
+def test_occurrence_without_timestamp_is_counted() -> None:
+    """If one timestamp is unknown, only the count is printed."""
     (finding,) = log_findings([NOT_RESTORED, replace(NOT_RESTORED, at=None, last=None)])
 
     assert finding.when == "2 times"

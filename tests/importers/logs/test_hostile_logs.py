@@ -79,15 +79,15 @@ FULL = {
 
 
 @pytest.mark.parametrize("name", FULL)
-def test_text_made_to_be_slow_is_read_like_any_other(name: str) -> None:
-    """A pattern that would try every place of such a text again and again would take hours."""
+def test_pathological_text_causes_no_regex_backtracking(name: str) -> None:
+    """A backtracking pattern would take hours on this text."""
     reader, raw = FULL[name]
 
     assert reader.read(FileContents("a", raw)).sightings == ()
 
 
-def test_what_is_kept_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A log with ever new names fills no memory, and what is not kept is told."""
+def test_number_of_stored_names_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Memory stays bounded with many distinct names, and the omission is reported."""
     monkeypatch.setattr("clusckpt.importers.logs.collector.MAX_KEPT", 2)
     failed = STAMP + b"[CP] CppCheckpoint failed to get registry\n"
     names = [b"A", b"B", b"C", b"D", b"E" * 1000]

@@ -24,7 +24,9 @@ W2008 = "00000df4.00000c04::2009/10/17-19:20:47.093"
         (W2000, "", "", ""),
     ],
 )
-def test_each_generation(line: str, level: str, component: str, text: str) -> None:
+def test_lines_of_each_windows_generation_are_parsed(
+    line: str, level: str, component: str, text: str
+) -> None:
     """KB286052 for Windows 2000; a blog of 2009 (pugazhnetwork) for Windows 2008 R2."""
     thread, _, stamp = line.split(" ", maxsplit=1)[0].partition("::")
 
@@ -41,13 +43,13 @@ def test_each_generation(line: str, level: str, component: str, text: str) -> No
         " [NM] indented",
     ],
 )
-def test_what_begins_no_entry(line: str) -> None:
+def test_line_without_date_or_time_is_not_an_entry(line: str) -> None:
     """Lines of Windows NT 4 have no date, and what is cut has no time: neither is an entry."""
     assert parse_log_line(1, line) is None
 
 
-def test_a_time_that_is_none() -> None:
-    """A clock that shows a month 13 is no reason to lose the entry."""
+def test_entry_with_invalid_timestamp_is_kept() -> None:
+    """An entry with month 13 is kept without a timestamp."""
     entry = parse_log_line(1, "388.4e8::1999/13/09-20:20:57.281 [NM] A")
 
     assert entry is not None

@@ -77,8 +77,8 @@ def test_the_published_log_conforms() -> None:
     ]
 
 
-def test_a_save_that_is_tried_every_three_seconds() -> None:
-    """What repeats supports a delayed capture: where captures are part of the change, it cannot."""
+def test_retried_save_is_consistent_only_with_delayed_capture() -> None:
+    """Repeated failing saves rule out readings that capture as part of the change."""
     again = replace(NOT_SAVED, times=200, last=NOON + timedelta(seconds=597))
     trace = _trace([again])
 
@@ -91,7 +91,7 @@ def test_a_save_that_is_tried_every_three_seconds() -> None:
     )
 
 
-def test_a_container_is_known_by_its_key() -> None:
+def test_container_is_matched_without_its_provider() -> None:
     """Event 1121 names the container without its provider."""
     seen = replace(NOT_RESTORED, resource="", about="box", event=1121)
     trace = _trace([seen])
@@ -102,8 +102,8 @@ def test_a_container_is_known_by_its_key() -> None:
     assert replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES).kind is VerdictKind.CONFORMS
 
 
-def test_logs_of_several_nodes_are_merged_by_their_clocks() -> None:
-    """Lines stand in the order of time, each with its clock; the header has their skew."""
+def test_logs_of_several_nodes_are_merged_by_timestamp() -> None:
+    """Lines are sorted by time and name their clock; the header has the clock skew."""
     later = replace(NOT_RESTORED, at=NOON + timedelta(seconds=60))
     trace = _trace([later], [replace(NOT_SAVED, node="NODE1")])
 
@@ -112,8 +112,8 @@ def test_logs_of_several_nodes_are_merged_by_their_clocks() -> None:
     assert replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES).kind is VerdictKind.CONFORMS
 
 
-def test_a_save_that_succeeded_is_a_capture(tmp_path: Path) -> None:
-    """What was saved had changed; the trace is one that can be read again."""
+def test_successful_save_gives_a_conforming_trace(tmp_path: Path) -> None:
+    """The trace survives a round trip through a file and conforms."""
     trace = _trace([replace(NOT_SAVED, kind=SightingKind.SAVED, status=0, node="NODE1")])
     (tmp_path / "trace.jsonl").write_text(dump_trace(trace))
 
@@ -121,7 +121,7 @@ def test_a_save_that_succeeded_is_a_capture(tmp_path: Path) -> None:
     assert replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES).kind is VerdictKind.CONFORMS
 
 
-def test_what_a_log_cannot_mean_is_a_violation() -> None:
+def test_resource_on_impossible_owner_is_a_violation() -> None:
     """The positive control: a resource on a node that cannot host it breaks a rule."""
     bound = Resource(
         EXCHANGE.name,
@@ -135,8 +135,8 @@ def test_what_a_log_cannot_mean_is_a_violation() -> None:
     assert replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES).kind is VerdictKind.VIOLATES
 
 
-def test_what_is_left_out_has_a_reason() -> None:
-    """A sighting that belongs to no checkpoint of the cluster for certain is not told as one."""
+def test_omitted_log_entries_have_a_reason() -> None:
+    """An entry that matches no checkpoint with certainty is omitted from the trace."""
     twice = Cluster(
         CLUSTER_FORMAT, CLUSTER.nodes, CLUSTER.groups, (EXCHANGE, _renamed(EXCHANGE, "Other"))
     )

@@ -14,13 +14,13 @@ def listed(name: str, provider_type: object = "", key: str = "") -> CmdletObject
     return CmdletObject({"resource": "R", "name": name, "type": provider_type, "key": key})
 
 
-def test_registry_checkpoint() -> None:
+def test_object_without_type_and_key_is_registry_checkpoint() -> None:
     """Without Type and Key the Name is a key, even one without a backslash."""
     assert checkpoint_of(listed(r"software\x")) == RegistryCheckpoint(r"software\x")
     assert checkpoint_of(listed("software")) == RegistryCheckpoint("software")
 
 
-def test_crypto_checkpoint() -> None:
+def test_object_with_type_and_key_is_crypto_checkpoint() -> None:
     """With Type and Key it is a container, written as the control codes take it."""
     assert checkpoint_of(listed("Provider", 1, "Crypto")) == r"1\Provider\Crypto"
     assert checkpoint_of(listed("", "24", "Crypto")) == r"24\\Crypto"
@@ -34,7 +34,7 @@ def test_crypto_checkpoint() -> None:
         ("Provider of somebody else", 0),
     ],
 )
-def test_blank_type(provider: str, number: int) -> None:
+def test_blank_type_is_inferred_from_provider(provider: str, number: int) -> None:
     """The name of a provider tells its type, or stands alone for it."""
     assert checkpoint_of(listed(provider, "", "Crypto")) == rf"{number}\{provider}\Crypto"
 
@@ -60,8 +60,8 @@ def test_blank_type(provider: str, number: int) -> None:
         ),
     ],
 )
-def test_no_checkpoint(given: CmdletObject, reason: str) -> None:
-    """Whatever is missing or written wrongly is said."""
+def test_incomplete_or_malformed_checkpoint_is_reported(given: CmdletObject, reason: str) -> None:
+    """Each missing or malformed property is reported."""
     with pytest.raises(UnclearInput) as refused:
         checkpoint_of(given)
 
@@ -77,16 +77,16 @@ def test_no_checkpoint(given: CmdletObject, reason: str) -> None:
         (r"{software\x software\y}", [r"software\x software\y"]),
     ],
 )
-def test_lists_made_one_text(written: str, keys: list[str]) -> None:
-    """A list that people joined for a table is taken apart where the next key begins."""
+def test_joined_key_list_is_split(written: str, keys: list[str]) -> None:
+    """A joined list is split where the next key begins."""
     given = CmdletObject({"registrycheckpoints": written})
 
     assert checkpoints_in(given, CheckpointKind.REGISTRY) == tuple(map(RegistryCheckpoint, keys))
 
 
 @pytest.mark.parametrize("written", [r"software\x software\y", r"software\x; y\z"])
-def test_lists_that_cannot_be_taken_apart(written: str) -> None:
-    """What may be several keys is never taken for one."""
+def test_ambiguous_key_list_is_not_read_as_one_key(written: str) -> None:
+    """Text that may contain several keys is never read as a single key."""
     with pytest.raises(UnclearInput, match=r"may be(?:long)?"):
         checkpoints_in(CmdletObject({"registrycheckpoints": written}), CheckpointKind.REGISTRY)
     with pytest.raises(UnclearInput, match="may be several keys"):

@@ -36,7 +36,7 @@ def as_read(value: object) -> object:
 
 
 @given(st.lists(VALUES, max_size=3))
-def test_other_implementation(values: list[object]) -> None:
+def test_psrpcore_output_is_read(values: list[object]) -> None:
     """Whatever psrpcore writes is read back, with every character and the objects it repeats."""
     objects = [written(value) for value in values]
     text = serialize_clixml([*objects, *objects], PSCryptoProvider())
@@ -50,7 +50,7 @@ def objs(inside: str) -> FileContents:
     return FileContents("a.xml", f"{start}\n{inside}</Objs>".encode())
 
 
-def test_enumerations_and_lines() -> None:
+def test_enums_are_read_as_text_and_errors_have_lines() -> None:
     """An enumeration is taken as it prints, and what cannot be read is reported with its line."""
     state = "<Obj N='{}'><TN><T>System.Enum</T></TN><ToString>Up</ToString><I32>0</I32></Obj>"
     named = "<S N='Name'>{}</S>"
@@ -74,7 +74,7 @@ def test_enumerations_and_lines() -> None:
     )
 
 
-def test_collections_and_dictionaries() -> None:
+def test_collections_and_dictionaries_give_their_entries() -> None:
     """Of a collection its entries count, not its properties; a dictionary is like an object."""
     nodes = "<IE><S>N1</S><S>N2</S></IE><Props><I32 N='Count'>2</I32></Props>"
     named = "<En><S N='Key'>{}</S><S N='Value'>{}</S></En>"
@@ -86,7 +86,7 @@ def test_collections_and_dictionaries() -> None:
     )
 
 
-def test_half_a_surrogate_pair() -> None:
+def test_lone_surrogate_is_not_passed_on() -> None:
     """Text that no file in UTF-8 can hold is not passed on."""
     named = "<Obj><Props><S N='Name'>R</S><S N='OwnerGroup'>{}</S></Props></Obj>"
     facts = CLIXML.read(objs(named.format("_xD83D_") + named.format("_xD83D__xDE00_")))
@@ -95,7 +95,7 @@ def test_half_a_surrogate_pair() -> None:
     assert [one.reason for one in facts.unread] == ["the OwnerGroup contains an unpaired surrogate"]
 
 
-def test_references() -> None:
+def test_cyclic_and_shared_references_are_read_once() -> None:
     """An object that refers to itself is cut there; lists of lists of lists are read once."""
     itself = "<Obj RefId='0'><Props><S N='Name'>R</S><Ref N='OwnerGroup' RefId='0'/></Props></Obj>"
     lists = "<Obj RefId='a0'><LST><S>x</S></LST></Obj>" + "".join(
@@ -120,7 +120,7 @@ def test_references() -> None:
         ("_x41_ _", "_x41_ _"),
     ],
 )
-def test_escapes(text: str, reason: str) -> None:
+def test_escapes_are_decoded_as_utf_16(text: str, reason: str) -> None:
     """Escapes are code units of UTF-16, and everything else stays."""
     assert unescape(text) == reason
 
@@ -138,7 +138,7 @@ LAUGHS = '<!DOCTYPE a [<!ENTITY a "ha"><!ENTITY b "&a;&a;">]>\n<Objs><S>&b;</S><
         ("<a>" * 10_000, f"a.xml:1: got XML nested deeper than {DEPTH_LIMIT} elements"),
     ],
 )
-def test_hostile(text: str, came: str) -> None:
+def test_malicious_or_truncated_xml_is_rejected(text: str, came: str) -> None:
     """Entities, unfinished text and deep nesting are refused with the line."""
     with pytest.raises(UnusableInput) as refused:
         CLIXML.read(FileContents("a.xml", text.encode()))
@@ -149,7 +149,7 @@ def test_hostile(text: str, came: str) -> None:
     )
 
 
-def test_number_of_elements(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_number_of_elements_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
     """A file with more elements than the limit is refused, since each takes memory."""
     monkeypatch.setattr(clixml_tree, "ELEMENT_LIMIT", 3)
 
@@ -159,6 +159,6 @@ def test_number_of_elements(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize("text", ["<Events/>", "Objs", "{}", LAUGHS])
-def test_other_text(text: str) -> None:
+def test_other_xml_is_not_recognized(text: str) -> None:
     """Other XML is left to other readers."""
     assert not CLIXML.recognises(FileContents("a.xml", text.encode()))

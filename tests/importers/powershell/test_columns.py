@@ -27,18 +27,18 @@ def refusal(line: str, columns: Columns = COLUMNS) -> str:
 
 
 @pytest.mark.parametrize("line", [DASHED, "--  --", "  ----  ---  "])
-def test_dashed(line: str) -> None:
+def test_dashed_line_is_recognized(line: str) -> None:
     """Two or more groups of dashes make a dashed line."""
     assert is_dashed(line)
 
 
 @pytest.mark.parametrize("line", ["", "---", "- -", "---- x", "-" * 10_000_000, "-- " * 999 + "x"])
-def test_not_dashed(line: str) -> None:
-    """One group, single dashes and anything else beside the dashes do not."""
+def test_other_lines_are_not_dashed_lines(line: str) -> None:
+    """One group, single dashes or dashes with other text are not a dashed line."""
     assert not is_dashed(line)
 
 
-def test_columns() -> None:
+def test_columns_come_from_header_and_dashes() -> None:
     """Names are taken from the header, places from the dashes."""
     assert Columns(("resource", "name", "type", "key"), (0, 14, 28, 34), (8, 18, 32, 37)) == COLUMNS
 
@@ -56,7 +56,7 @@ def test_columns() -> None:
         ("", ("", "", "", "")),
     ],
 )
-def test_cells(line: str, cells: tuple[str, ...]) -> None:
+def test_aligned_row_is_split_into_cells(line: str, cells: tuple[str, ...]) -> None:
     """A line that lines up has a cell for each column, and missing cells are empty."""
     assert COLUMNS.cells(line) == dict(zip(COLUMNS.names, cells, strict=True))
 
@@ -70,7 +70,7 @@ def test_cells(line: str, cells: tuple[str, ...]) -> None:
         "R              software\\x",
     ],
 )
-def test_out_of_line(line: str) -> None:
+def test_misaligned_row_is_rejected(line: str) -> None:
     """Text across the start of a column, or away from it, is not cut into cells."""
     assert refusal(line) == "the columns do not line up with the dashed line"
 
@@ -88,13 +88,13 @@ def test_indented_table() -> None:
 
 
 @pytest.mark.parametrize("line", ["R\tsoftware\\x", "R             a\x1b[0m", "R  \u202e"])
-def test_characters_that_do_not_print(line: str) -> None:
+def test_control_characters_make_columns_uncertain(line: str) -> None:
     """Tabs and control characters make columns uncertain."""
     assert refusal(line) == "the row contains a tab or another non-printing character"
 
 
 @pytest.mark.parametrize("name", ["クラスター", "e\N{COMBINING ACUTE ACCENT}"])
-def test_characters_of_another_width(name: str) -> None:
+def test_wide_and_zero_width_characters_only_in_last_column(name: str) -> None:
     """Characters that take no or two columns are refused, except in the last column."""
     assert refusal(f"{name:14}software\\x") == (
         "the row contains double-width or zero-width characters, so its columns are ambiguous"
@@ -102,7 +102,7 @@ def test_characters_of_another_width(name: str) -> None:
     assert isinstance(COLUMNS.cells(f"R             P             1     {name}"), dict)
 
 
-def test_cells_on_the_right() -> None:
+def test_right_aligned_cells_are_read() -> None:
     """Numbers and states may be aligned to the right, where they may be longer than their names."""
     columns = Columns.of("Name         ID   State OwnerGroup", "----         --   ----- ----------")
 
@@ -118,21 +118,21 @@ def test_cells_on_the_right() -> None:
         assert refusal(line, columns) == "the columns do not line up with the dashed line"
 
 
-def test_empty_cells_at_the_end() -> None:
+def test_trailing_empty_cells_may_be_omitted() -> None:
     """Between pipes or tabs, cells that are empty at the end of a row may be left out."""
     columns = Columns.of("Resource | Name | Type | Key", "---|---|---|---")
 
     assert columns.cells("R | P") == {"resource": "R", "name": "P", "type": "", "key": ""}
 
 
-def test_columns_of_one_name() -> None:
+def test_duplicate_columns_are_ignored() -> None:
     """Of two columns with the same name neither is taken."""
     assert refusal("R     a", Columns.of("Name  NAME", "----  ----")) == (
         "two columns have the same name"
     )
 
 
-def test_number_of_columns() -> None:
+def test_number_of_columns_is_limited() -> None:
     """A table with more columns than any cmdlet prints would take long for each of its rows."""
     names = " ".join(f"N{at:03}" for at in range(COLUMN_LIMIT + 1))
     columns = Columns.of(names, "---- " * (COLUMN_LIMIT + 1))
@@ -144,7 +144,7 @@ def test_number_of_columns() -> None:
 @pytest.mark.parametrize(
     "cell", ["Cluste...", "...clusname", "Microsoft Enh…", "{N1, N2...}", "{N1, N2…}", "a…b"]
 )
-def test_cut_off(cell: str) -> None:
+def test_ellipsis_marks_a_truncated_cell(cell: str) -> None:
     """A cell with an ellipsis at one of its ends is cut off, and so is a list."""
     again = "after setting $FormatEnumerationLimit = -1" if "}" in cell else f"with {PRINT_WHOLE}"
 
@@ -152,12 +152,12 @@ def test_cut_off(cell: str) -> None:
 
 
 @pytest.mark.parametrize("cell", ["", r"software\a...b", "{N1, N2}", "a.."])
-def test_complete(cell: str) -> None:
+def test_dots_inside_a_key_are_not_truncation(cell: str) -> None:
     """Dots in the middle of a key are a part of it."""
     assert cell_value(f"{cell}  ") == cell
 
 
-def test_lacking() -> None:
+def test_empty_required_column_is_detected() -> None:
     """Some columns are never empty in a complete row, and others may be."""
     assert empty_required_column({"resource": "R", "name": "", "type": ""}) == "Name"
     assert empty_required_column({"clusterobject": "", "ownernodes": "{}"}) == "ClusterObject"
@@ -165,8 +165,8 @@ def test_lacking() -> None:
     assert empty_required_column({"resource": "R", "dependencyexpression": ""}) is None
 
 
-def test_markdown() -> None:
-    """A table of Markdown has its cells between pipes, wherever they stand."""
+def test_markdown_row_is_split_at_pipes() -> None:
+    """Cells of a Markdown table are between pipes, in any position."""
     columns = Columns.of("| Resource | Name |", "|:---|---:|")
 
     assert columns.cells(r"| A | `SOFTWARE\X` |") == {"resource": "A", "name": r"SOFTWARE\X"}

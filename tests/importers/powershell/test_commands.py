@@ -25,7 +25,7 @@ REGISTRY = frozenset({CheckpointKind.REGISTRY})
         ("Get-ClusterGroup | Get-ClusterResource | Get-ClusterCheckpoint", ALL_KINDS),
     ],
 )
-def test_everything(command: str, kinds: Kinds) -> None:
+def test_unfiltered_command_lists_everything(command: str, kinds: Kinds) -> None:
     """Formatting, and going through all groups or resources, leaves nothing out."""
     (asked,) = parse_commands(command)
 
@@ -42,8 +42,10 @@ def test_everything(command: str, kinds: Kinds) -> None:
         ("Get-ClusterGroup G | Get-ClusterResource | Get-ClusterCheckpoint", "group", ("G",)),
     ],
 )
-def test_some(command: str, of: str, names: tuple[str, ...]) -> None:
-    """With names it is everything of the resources or groups that are called so."""
+def test_command_with_names_is_complete_for_those_names(
+    command: str, of: str, names: tuple[str, ...]
+) -> None:
+    """A command with names lists everything for those resources or groups."""
     (asked,) = parse_commands(command)
 
     assert (asked.kind, asked.of, asked.names, asked.whole) == ("checkpoint", of, names, True)
@@ -73,13 +75,13 @@ def test_some(command: str, of: str, names: tuple[str, ...]) -> None:
         f"Get-ClusterCheckpoint {' ' * 10_000}",
     ],
 )
-def test_not_everything(command: str) -> None:
+def test_filtered_or_unknown_command_is_incomplete(command: str) -> None:
     """Filters, variables, wildcards and whatever is not understood may leave something out."""
     assert not any(one.whole for one in parse_commands(command))
 
 
-def test_several() -> None:
-    """Commands behind each other are told one by one, also if one of them is not understood."""
+def test_chained_commands_are_parsed_separately() -> None:
+    """Each command in a sequence is parsed, even if another is not understood."""
     kinds = [
         (one.kind, one.whole) for one in parse_commands("Get-ClusterNode; cls; Get-ClusterGroup")
     ]
@@ -88,7 +90,7 @@ def test_several() -> None:
     assert parse_commands("") == parse_commands(" ; ") == ()
 
 
-def test_saved_elsewhere() -> None:
+def test_redirected_output_is_not_expected_in_console() -> None:
     """What goes into a file does not show in the console."""
     assert parse_commands("Get-ClusterNode | Export-Csv a.csv") == (
         ParsedCommand("node", whole=True, prints=False),
@@ -106,8 +108,8 @@ def test_saved_elsewhere() -> None:
         ("Get-CimInstance Win32_Service", None, False),
     ],
 )
-def test_instances_of_wmi(command: str, kind: str | None, *, whole: bool) -> None:
-    """A class of WMI is listed whole, unless something else is asked for."""
+def test_unfiltered_wmi_query_is_complete(command: str, kind: str | None, *, whole: bool) -> None:
+    """A WMI class is listed completely unless the query restricts it."""
     (asked,) = parse_commands(command)
 
     assert (asked.kind, asked.whole) == (kind, whole)
@@ -127,6 +129,6 @@ def test_instances_of_wmi(command: str, kind: str | None, *, whole: bool) -> Non
         ("cluster /list", ParsedCommand()),
     ],
 )
-def test_cluster_exe(command: str, asked: ParsedCommand) -> None:
-    """What cluster.exe lists is told as what the cmdlets list."""
+def test_cluster_exe_listings_map_to_cmdlets(command: str, asked: ParsedCommand) -> None:
+    """A cluster.exe listing is parsed like the equivalent cmdlet."""
     assert parse_commands(command) == (replace(asked, cmdlet=asked.kind is None),)

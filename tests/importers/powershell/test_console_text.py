@@ -52,7 +52,7 @@ def unread(text: str) -> list[tuple[int | None, str]]:
     return [(entry.line, entry.reason) for entry in read(text).unread]
 
 
-def test_published_output() -> None:
+def test_microsoft_example_is_read_except_truncated_rows() -> None:
     """Of Microsoft's own example the registry rows are read and the cut rows are reported."""
     facts = PRINTED.read(FileContents(str(PUBLISHED), PUBLISHED.read_bytes()))
 
@@ -72,7 +72,7 @@ def test_published_output() -> None:
     ]
 
 
-def test_one_character_ellipsis() -> None:
+def test_unicode_ellipsis_marks_truncation() -> None:
     """The output of newer PowerShell, which cuts with one character, is read the same."""
     published = PUBLISHED.read_text(encoding="utf-8")
 
@@ -84,7 +84,7 @@ def test_one_character_ellipsis() -> None:
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
-def test_saved_output(encoding: str) -> None:
+def test_output_is_read_in_every_powershell_encoding(encoding: str) -> None:
     """The output is read in each encoding that PowerShell saves it in, with its line breaks."""
     raw = f"\n{HEAD}{REGISTRY}\n{CRYPTO}\n\n\n".replace("\n", "\r\n").encode(encoding)
     facts = PRINTED.read(FileContents("a.txt", raw))
@@ -113,15 +113,15 @@ def test_saved_output(encoding: str) -> None:
         r"Transcript started, output file is C:\design.txt",
     ],
 )
-def test_lines_without_contents(line: str) -> None:
-    """Blanks, prompts, comments and the words of a transcript are no contents."""
+def test_blank_lines_prompts_and_comments_are_ignored(line: str) -> None:
+    """Blank lines, prompts, comments and transcript boilerplate are not data."""
     facts = read(f"{line}\n{HEAD}{REGISTRY}\n\n{line}\n{line}")
 
     assert facts.resources[0].registry_checkpoints == LISTED.registry_checkpoints
     assert facts.unread == ()
 
 
-def test_colours() -> None:
+def test_color_codes_do_not_shift_columns() -> None:
     """The colours that PowerShell 7 prints a header in take no room."""
     coloured = HEAD.replace("Resource  ", "\x1b[32;1mResource  \x1b[0m\x1b[32;1m", 1)
 
@@ -142,7 +142,7 @@ def test_comment_inside_a_table() -> None:
     assert unread(text) == [(4, "the line may be a comment or a row")]
 
 
-def test_tables_without_a_gap() -> None:
+def test_header_ends_the_previous_table() -> None:
     """A header ends the table above it."""
     facts = read(f"Resource    Name\n--------    ----\nQ           software\\y\n{HEAD}{CRYPTO}\n")
 
@@ -150,7 +150,7 @@ def test_tables_without_a_gap() -> None:
     assert facts.unread == ()
 
 
-def test_localised_table() -> None:
+def test_localized_table_rows_are_reported() -> None:
     """Every row of a table in another language is reported."""
     text = f"Ressource  Name\n---------  ----\nR          software\\x\n\n{HEAD}{REGISTRY}"
 
@@ -158,7 +158,7 @@ def test_localised_table() -> None:
     assert unread(text) == [(3, 'unrecognized object with the properties "ressource", "name"')]
 
 
-def test_wrapped_rows() -> None:
+def test_possibly_wrapped_rows_are_not_used() -> None:
     """If a line may continue the row above it, neither of the two is used."""
     text = (
         f"{HEAD}{REGISTRY}\nR         Microsoft Base      1     Crypto\n          Provider v1.0\n"
@@ -183,16 +183,16 @@ def test_wrapped_rows() -> None:
     ],
     ids=["blanks", "tabs", "cluster.exe"],
 )
-def test_rows_that_a_mail_program_broke(table: str) -> None:
-    """The beginning of a key is no key."""
+def test_row_wrapped_by_email_gives_no_partial_key(table: str) -> None:
+    """The first part of a wrapped key is not read as a key."""
     facts = read(f"{HEAD}Q         software\\y\n\n{table}")
 
     assert [one.name for one in facts.resources if one.registry_checkpoints] == ["Q"]
     assert [entry.line for entry in facts.unread] == [7, 8]
 
 
-def test_cut_cells_leave_the_others() -> None:
-    """What is complete in a row counts, and a node that is cut off leaves the nodes unknown."""
+def test_truncated_cell_does_not_discard_its_row() -> None:
+    """Complete cells are used, and a truncated node leaves the node list unknown."""
     text = (
         "Name  State  OwnerGroup  ResourceType\n----  -----  ----------  ------------\n"
         "A     Up     Cluster...  IP Address\n\n"
@@ -212,8 +212,8 @@ def test_cut_cells_leave_the_others() -> None:
     )
 
 
-def test_owners() -> None:
-    """Owner lists are those of what the command names, and of either if it names nothing."""
+def test_owner_lists_are_attributed_by_command() -> None:
+    """The command determines whether an owner list belongs to a group or a resource."""
     table = "\nClusterObject  OwnerNodes\n-------------  ----------\nSQL            {N1, N2}\n\n"
     facts = read(
         f"PS C:\\>Get-ClusterGroup |\n>> Get-ClusterOwnerNode{table}"
@@ -228,7 +228,7 @@ def test_owners() -> None:
     )
 
 
-def test_dashed_line_without_a_header() -> None:
+def test_dashed_line_without_header_starts_no_table() -> None:
     """Dashes under nothing open no table."""
     assert unread(f"\n--------  ----\n{REGISTRY}\n\n{HEAD}{REGISTRY}") == [
         (2, "the dashed line has no header above it"),
@@ -240,7 +240,7 @@ def test_dashed_line_without_a_header() -> None:
     "text",
     ["Resource  Name\n", "nodes: [N1]\n---\n", "# x\n\n-- -\n", '{"a": "\n-- --\n"}', "<a/>"],
 )
-def test_other_text(text: str) -> None:
+def test_text_without_table_or_list_is_not_recognized(text: str) -> None:
     """Text without a dashed line of two columns, and without a list, is no such output."""
     assert not PRINTED.recognises(FileContents("a.txt", text.encode()))
 
@@ -256,8 +256,8 @@ def test_markdown_table() -> None:
     ]
 
 
-def test_tabs() -> None:
-    """A tab is the end of a cell where it stands between all dashes, and else so many blanks."""
+def test_tabs_are_separators_or_expanded_to_spaces() -> None:
+    """A tab separates cells if tabs separate all dash groups; otherwise it is expanded."""
     table = "Resource\tName\tType\tKey\n--------\t----\t----\t---\nLong name\tsoftware\\x\t\t\n"
     blanks = "Resource   Name\n--------   ----\nLong name  software\\x\n"
     listed = (replace(LISTED, name="Long name"),)
@@ -267,7 +267,7 @@ def test_tabs() -> None:
         assert read_contents(FileContents("a.txt", text.encode())).resources == listed
 
 
-def test_gaps_between_rows() -> None:
+def test_rows_separated_by_blank_lines_are_read() -> None:
     """Rows with gaps between them, as web pages and mails leave them, are rows; prose is not."""
     prose = "Everything above was copied from the console on N1"
 
@@ -279,7 +279,7 @@ def test_gaps_between_rows() -> None:
 @pytest.mark.parametrize(
     ("command", "kind"), [("Get-ClusterResource", "resources"), ("Get-ClusterGroup", "groups")]
 )
-def test_kind_by_command(command: str, kind: str) -> None:
+def test_command_determines_kind_of_ambiguous_table(command: str, kind: str) -> None:
     """Columns that every kind of object has are those of what the command lists."""
     facts = read(f"PS C:\\>{command} | ft State, Name\n\nState   Name\n-----   ----\nOnline  A\n")
 
@@ -296,7 +296,7 @@ def test_kind_by_command(command: str, kind: str) -> None:
         "**{}**",
     ],
 )
-def test_commands_in_other_lines(line: str) -> None:
+def test_command_is_found_in_custom_prompt_or_title(line: str) -> None:
     """A prompt of one's own or a title names the command, which may not ask for everything."""
     table = f"\n{HEAD}{REGISTRY}\nQ         software\\y\n\n"
 
@@ -308,7 +308,7 @@ def test_commands_in_other_lines(line: str) -> None:
         assert read(f"{line.format(command)}\n{table}").whole == whole
 
 
-def test_prose_with_a_cmdlet() -> None:
+def test_prose_around_cmdlet_is_not_parsed_as_command() -> None:
     """Words behind a cmdlet are no arguments, and an error that shows a line is no command."""
     table = f"\n{HEAD}{REGISTRY}\nQ         software\\y\n\n"
 
@@ -317,7 +317,7 @@ def test_prose_with_a_cmdlet() -> None:
 
 
 @pytest.mark.parametrize("header", ["Object    Name   Value", "Resource  Name   Value"])
-def test_settings(header: str) -> None:
+def test_resource_parameter_is_not_a_checkpoint(header: str) -> None:
     """A setting of a resource is no checkpoint, whatever key it names."""
     settings = f"{header}\n--------  ----   -----\nR         Path   SOFTWARE\\y\n"
 
@@ -348,8 +348,8 @@ REMOVE = "PS C:\\> Remove-ClusterCheckpoint -ResourceName R -CheckpointName"
     ],
     ids=["listed again", "removed", "not removed", "added unseen", "added", "added and cut off"],
 )
-def test_changes_in_a_console(console: str, keys: list[str], whole: Kinds) -> None:
-    """What is there after the last command counts, and nothing that was added is forgotten."""
+def test_checkpoint_edits_are_applied_in_order(console: str, keys: list[str], whole: Kinds) -> None:
+    """The state after the last command is used, including every addition."""
     facts = read(f"{console}PS C:\\> ")
     (one,) = facts.resources
 
@@ -359,7 +359,7 @@ def test_changes_in_a_console(console: str, keys: list[str], whole: Kinds) -> No
     assert facts.whole == whole
 
 
-def test_owners_that_change_in_a_console() -> None:
+def test_last_owner_list_wins_after_a_change() -> None:
     """Where something was changed, owners are those that were listed last."""
     table = "\n\nName  OwnerNode  State\n----  ---------  -----\nG     {}         Online\n\n"
     before, after = f"PS C:\\> Get-ClusterGroup{table}", "PS C:\\> Move-ClusterGroup G -Node N2"
@@ -371,7 +371,7 @@ def test_owners_that_change_in_a_console() -> None:
     assert len(read(before.format("N1") + before.format("N2")).groups) == 2
 
 
-def test_file_that_ends_inside_a_row() -> None:
+def test_short_last_row_is_treated_as_truncated() -> None:
     """Rows are as long as each other, so one that is shorter at the end of a file was cut off."""
     rows = f"{REGISTRY:39}\nQ         software\\lon"
 
@@ -379,7 +379,7 @@ def test_file_that_ends_inside_a_row() -> None:
     assert unread(f"{HEAD}{rows}ger\n") == unread(f"{HEAD}{REGISTRY}") == []
 
 
-def test_broken_value_before_a_prompt() -> None:
+def test_wrapped_value_before_prompt_is_not_used() -> None:
     """A value that goes on is not used, and a prompt below a list is no part of it."""
     item = "Resource : R\nName     : software\\x"
 
@@ -387,7 +387,7 @@ def test_broken_value_before_a_prompt() -> None:
     assert unread(f"{item}\ny\n") == [(1, "the Name spans several lines")]
 
 
-def test_gaps_between_narrow_rows() -> None:
+def test_narrow_row_after_blank_line_is_read_or_reported() -> None:
     """A row with one blank between its cells is a row below a gap too, or it is reported."""
     table = "Resource Name        Type Key\n-------- ----        ---- ---\nSQL (A1) software\\a  \n"
     rows = "SQL (A1) software\\xyz\n\nSQL (A2) P           1    K\n"
@@ -398,7 +398,7 @@ def test_gaps_between_narrow_rows() -> None:
     ]
 
 
-def test_two_clusters() -> None:
+def test_output_of_two_clusters_is_not_mixed() -> None:
     """What commands about two clusters list is not mixed."""
     node = "\n\nName  State\n----  -----\n{}    Up\n\n"
     here, there = (f"PS C:\\> Get-ClusterNode{more}{node}" for more in ("", " -Cluster C"))
@@ -427,7 +427,7 @@ def test_two_clusters() -> None:
         read(here.format("N1") + here.format("N2"))
 
 
-def test_nothing_to_use() -> None:
+def test_unusable_output_is_rejected_with_first_reason() -> None:
     """If no line can be used, the first reason is the message."""
     with pytest.raises(UnusableInput) as refused:
         read("Ressource  Name\n---------  ----\nR          software\\x\n")
@@ -445,7 +445,9 @@ CELLS = st.text("ab\\. -#1ä", max_size=8).map(str.strip)
 
 
 @given(st.lists(st.tuples(CELLS, CELLS, CELLS, CELLS), max_size=4), st.integers(8, 12))
-def test_nothing_is_guessed(rows: list[tuple[str, ...]], width: int) -> None:
+def test_format_table_output_is_read_exactly_or_not_at_all(
+    rows: list[tuple[str, ...]], width: int
+) -> None:
     """What Format-Table prints, cut or not, is read back exactly or not at all."""
 
     def printed(cells: tuple[str, ...]) -> str:

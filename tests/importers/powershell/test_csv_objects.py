@@ -28,15 +28,15 @@ def read(text: str) -> Facts:
 
 @pytest.mark.parametrize("delimiter", [",", ";", "\t"])
 @pytest.mark.parametrize("above", ["", "#TYPE Selected.System.Object\n", "\n"])
-def test_delimiters(delimiter: str, above: str) -> None:
+def test_delimiter_is_detected_from_header(delimiter: str, above: str) -> None:
     """Commas, semicolons and tabs are known by the header, with or without a #TYPE line."""
     text = f'{above}Name{delimiter}"OwnerGroup"\n"A,; ""B"""{delimiter}G\n'
 
     assert read(text) == Facts(resources=(ResourceFacts('A,; "B"', group="G"),))
 
 
-def test_lists_are_lost() -> None:
-    """The name of a type that stands for a list is reported, and the row still counts."""
+def test_type_name_in_place_of_list_is_reported() -> None:
+    """A type name in place of a list is reported, and the row is still used."""
     lists = "System.Collections.Specialized.StringCollection"
 
     assert read(f"Name,PreferredOwners\nG,{lists}\n") == Facts(
@@ -51,7 +51,7 @@ def test_lists_are_lost() -> None:
     )
 
 
-def test_question_marks() -> None:
+def test_question_mark_is_uncertain_only_in_ascii_file() -> None:
     """In ASCII a question mark may be any letter; in other text it is one."""
     assert read(f'{HEAD}"Gr??e","G"\r\n"B","G"\r\n').unread == (
         Unread(2, "G", 'the Name contains "?", which may replace a non-ASCII character: "Gr??e"'),
@@ -59,7 +59,7 @@ def test_question_marks() -> None:
     assert read(f'{HEAD}"Wo?","Größe"\r\n').resources == (ResourceFacts("Wo?", group="Größe"),)
 
 
-def test_rows_of_another_length() -> None:
+def test_row_with_wrong_cell_count_is_reported() -> None:
     """A row with too many or too few cells is reported with the line on which it begins."""
     facts = read(f'{HEAD}"A","G"\r\n\r\n"B\r\nC"\r\n"D","G","x"\r\n"E","G"\r\n')
 
@@ -80,7 +80,7 @@ def test_rows_of_another_length() -> None:
         "x" * 100_000,
     ],
 )
-def test_other_text(text: str) -> None:
+def test_csv_without_known_columns_is_not_recognized(text: str) -> None:
     """A header that names no known properties is left to other readers."""
     assert not CSV.recognises(FileContents("a.csv", text.encode()))
 
@@ -97,7 +97,7 @@ def test_other_text(text: str) -> None:
         ),
     ],
 )
-def test_unusable(rows: str, came: str) -> None:
+def test_unclosed_quote_and_oversized_cell_are_rejected(rows: str, came: str) -> None:
     """An unfinished quote and a huge cell are refused with the line."""
     with pytest.raises(UnusableInput) as refused:
         read(f"{HEAD}{rows}")
@@ -108,8 +108,8 @@ def test_unusable(rows: str, came: str) -> None:
     )
 
 
-def test_message_on_one_line() -> None:
-    """A tab as the delimiter does not stand as such in the message."""
+def test_error_contains_no_raw_tab() -> None:
+    """A tab delimiter does not appear literally in the message."""
     with pytest.raises(UnusableInput, match=r"\('\\u0009' expected after '\"'\)"):
         read('Name\tOwnerGroup\n"A"x\tG\n')
 
@@ -123,7 +123,7 @@ def test_message_on_one_line() -> None:
         "#TYPE x\r\n\r\n",
     ],
 )
-def test_lines_above_the_header(above: str) -> None:
+def test_lines_above_the_header_are_skipped(above: str) -> None:
     """What Excel and people write above the header is passed over, and lines count from the top."""
     facts = read(f'{above}{HEAD}"A","G"\r\n  \r\n"B"\r\n')
 
@@ -131,7 +131,7 @@ def test_lines_above_the_header(above: str) -> None:
     assert [one.line for one in facts.unread] == [above.count("\n") + 4]
 
 
-def test_header_further_down() -> None:
+def test_header_is_searched_only_in_first_lines() -> None:
     """A header is looked for in the first lines only."""
     assert not CSV.recognises(FileContents("a.csv", ("x\n" * 21 + HEAD).encode()))
 
@@ -144,7 +144,7 @@ def keys(facts: Facts) -> list[str]:
     return [key.key for one in facts.resources for key in one.registry_checkpoints]
 
 
-def test_blank_cells_at_the_end() -> None:
+def test_trailing_empty_cells_are_ignored() -> None:
     """Excel leaves out empty cells at the end of a row, or adds some; they say nothing."""
     facts = read(f"{CHECKPOINTS}A,software\\x\nB,software\\y,,,,\nC,software\\z,,,x\n")
 
@@ -152,7 +152,7 @@ def test_blank_cells_at_the_end() -> None:
     assert [one.line for one in facts.unread] == [4]
 
 
-def test_row_that_is_cut_off() -> None:
+def test_truncated_last_row_is_reported() -> None:
     """The last row of a file that ends inside it may lack more than empty cells."""
     facts = read(f"{CHECKPOINTS}A,software\\x,,\nB,softw")
 
@@ -160,7 +160,7 @@ def test_row_that_is_cut_off() -> None:
     assert ([one.line for one in facts.unread], facts.whole) == ([3], NO_KINDS)
 
 
-def test_tables_below_each_other() -> None:
+def test_appended_tables_use_their_own_headers() -> None:
     """Tables that were appended to one file are read each under its own header."""
     types = "#TYPE Selected.ClusterResource\n"
     facts = read(
@@ -178,8 +178,8 @@ def test_tables_below_each_other() -> None:
         ("Get-ClusterResource SQL* | Get-ClusterCheckpoint", NO_KINDS),
     ],
 )
-def test_command_above(command: str, whole: Kinds) -> None:
-    """The command that was copied with its CSV tells whether the list is whole."""
+def test_preceding_command_determines_completeness(command: str, whole: Kinds) -> None:
+    """A command copied with its CSV determines whether the list is complete."""
     prompt = f"PS C:\\> {command} | ConvertTo-Csv -NoTypeInformation\n"
     facts = read(f"{prompt}{CHECKPOINTS}A,software\\x,,\nB,software\\y,,\nPS C:\\> ")
 

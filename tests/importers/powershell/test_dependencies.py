@@ -17,7 +17,7 @@ from clusckpt.importers.reader import UnclearInput
         ("([[x] and y]) or ([Disk (1]) and [A [b [c]]]", ("[x] and y", "Disk (1", "A [b [c]]")),
     ],
 )
-def test_names(expression: str, names: tuple[str, ...]) -> None:
+def test_names_are_returned_once_in_order(expression: str, names: tuple[str, ...]) -> None:
     """Every name counts once, in the order of the expression."""
     assert parse_dependencies(expression) == names
 
@@ -26,7 +26,7 @@ def test_names(expression: str, names: tuple[str, ...]) -> None:
     "expression",
     ["A", "[A", "[A] [B]", "[A] and", "([A]", "[A[1]", "[]", "[A] xor [B]", "([A] and " * 10_000],
 )
-def test_no_expression(expression: str) -> None:
+def test_malformed_expression_is_rejected(expression: str) -> None:
     """A bracket without its pair, a cut expression and other text are refused."""
     with pytest.raises(UnclearInput, match="the DependencyExpression cannot be parsed: "):
         parse_dependencies(expression)

@@ -53,7 +53,7 @@ def test_added_checkpoint_collides(tmp_path, prompt, command):
         REMOVE.replace("App", "*"),
     ],
 )
-def test_unclear_command(tmp_path, command):
+def test_unresolved_command_blocks_the_verdict(tmp_path, command):
     """It blocks the verdict, also beside a complete file, until a complete list follows."""
     text = f"{HEALTHY}PS C:\\> {command}\n\n"
     assert review(saved(tmp_path, text))[0] == 3
@@ -81,14 +81,14 @@ def test_removal_counts_only_if_it_ran(tmp_path, text, status):
 
 
 @pytest.mark.parametrize("form", ["1. {}", "- `{}`", "    PS C:\\> {}", "**{}**"])
-def test_command_in_an_article(tmp_path, form):
+def test_command_inside_markup_is_found(tmp_path, form):
     """Markup around a command does not hide it."""
     status, _, unreadable = review(saved(tmp_path, f"{HEALTHY}{form.format(ADD)}\n"))
 
     assert (status, unreadable) == (1, [])
 
 
-def test_script(tmp_path):
+def test_script_removals_and_additions_are_applied(tmp_path):
     """A script removes a checkpoint and adds it again, and adds one of a key container."""
     key = "SYSTEM\\CurrentControlSet\\Services\\MSSQL$A"
     script = (

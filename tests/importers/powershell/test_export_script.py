@@ -46,7 +46,7 @@ def changing(source: str) -> set[str]:
     return {name for name in named if not name.startswith("Get-")} - HARMLESS
 
 
-def test_only_reads() -> None:
+def test_script_is_read_only() -> None:
     """It calls cmdlets that get something, and writes the one file that it is asked for."""
     source = SCRIPT.read_text(encoding="utf-8")
 
@@ -67,7 +67,7 @@ def test_only_reads() -> None:
     assert source.count("[IO.File]::") == source.count("[IO.File]::WriteAllText($file, ") == 1
 
 
-def test_writes_what_is_read() -> None:
+def test_sample_output_has_the_script_properties() -> None:
     """The example of its output, which the reader is tested with, has just its properties."""
     # The output of -CompareRegistry is tested on the mock, in run_export_registry.py.
     source = SCRIPT.read_text(encoding="utf-8")
@@ -82,7 +82,7 @@ def test_writes_what_is_read() -> None:
     assert keys == found
 
 
-def test_help() -> None:
+def test_help_states_purpose_and_untested_status() -> None:
     """Whoever opens it reads what it does, and that its authors have not run it on a cluster."""
     source = SCRIPT.read_text(encoding="utf-8")
     sections = (".SYNOPSIS", ".DESCRIPTION", ".PARAMETER Path", ".PARAMETER Cluster", ".EXAMPLE")

@@ -17,7 +17,7 @@ def read(objects: Iterable[CmdletObject]) -> Facts:
     return build_facts("a", [CommandOutput([*objects])])
 
 
-def test_checkpoints_of_one_resource() -> None:
+def test_checkpoints_are_deduplicated_per_resource() -> None:
     """Checkpoints are listed by resource, each once, whatever the case."""
     rows = [("R", r"Software\A"), ("S", r"Software\A"), ("r", r"software\a"), ("r", r"Software\B")]
     facts = read(make_object({"Resource": one, "Name": name}) for one, name in rows)
@@ -31,7 +31,7 @@ def test_checkpoints_of_one_resource() -> None:
     )
 
 
-def test_objects_of_two_clusters() -> None:
+def test_objects_of_two_clusters_are_not_mixed() -> None:
     """An object of a second cluster is not mixed with those of the first."""
     rows = [("C1", "G"), ("c1", "H"), ("", "I"), ("C2", "G")]
     objects = [
@@ -47,7 +47,7 @@ def test_objects_of_two_clusters() -> None:
     ]
 
 
-def test_nodes() -> None:
+def test_nodes_are_deduplicated_and_exclude_networks() -> None:
     """Each node counts once; a network, which may also be Up, has no name that a node can have."""
     every = read(make_object({"Name": name, "State": "Up"}) for name in ("N1", "N2", "n1"))
 
@@ -58,8 +58,8 @@ def test_nodes() -> None:
         read([make_object({"Name": "Cluster Network 1", "State": "Up"})])
 
 
-def test_what_decides() -> None:
-    """Only a checkpoint, or what lists some, decides whether the others collide."""
+def test_only_unreadable_checkpoints_block_the_verdict() -> None:
+    """An unreadable object blocks the verdict only if it is or lists a checkpoint."""
     cut = LostValue("is truncated")
     objects = [
         CmdletObject({"name": "A", "resourcetype": "T", "ownergroup": cut}),
@@ -71,7 +71,7 @@ def test_what_decides() -> None:
     assert [one.decides for one in read(objects).unread] == [False, False, True, True]
 
 
-def test_missing_names() -> None:
+def test_object_without_name_is_reported() -> None:
     """An object without the property that names it is reported."""
     objects = [
         make_object({"Name": "", "OwnerGroup": "G"}),

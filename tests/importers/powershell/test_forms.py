@@ -101,7 +101,7 @@ def facts_by_name(
 
 
 @pytest.mark.parametrize("form", FORMS)
-def test_every_form_says_the_same(form: str) -> None:
+def test_every_export_format_gives_the_same_facts(form: str) -> None:
     """The same cluster, saved in each form, has the same nodes, groups, resources, checkpoints."""
     every = [read(path) for path in sorted((EXPORTS / form).iterdir())]
     resources = facts_by_name(one for facts in every for one in facts.resources)

@@ -91,7 +91,7 @@ def survives(reader: Reader, raw: bytes) -> bool:
 @example(raw=b"cluster res /check")
 @example(raw=b"cluster res /addcheck:x")
 @settings(max_examples=50)
-def test_any_text(reader: Reader, raw: bytes) -> None:
+def test_random_text_never_crashes_a_reader(reader: Reader, raw: bytes) -> None:
     """Random text never raises anything else."""
     assert survives(reader, raw)
 
@@ -99,6 +99,6 @@ def test_any_text(reader: Reader, raw: bytes) -> None:
 @pytest.mark.parametrize("reader", EVERY, ids=lambda reader: reader.name)
 @given(raw=spoilt_files())
 @settings(max_examples=50)
-def test_spoilt_files(reader: Reader, raw: bytes) -> None:
-    """Good files with some bytes spoilt never raise anything else."""
+def test_corrupted_files_never_crash_a_reader(reader: Reader, raw: bytes) -> None:
+    """Valid files with corrupted bytes are either read or rejected."""
     assert survives(reader, raw)

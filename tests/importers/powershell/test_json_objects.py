@@ -38,13 +38,13 @@ def read_text(text: str) -> Facts:
     "document",
     [GROUP, [GROUP], {"value": [GROUP], "Count": 1}, {"Saved": "today", "Groups": [GROUP]}],
 )
-def test_shapes(document: object) -> None:
+def test_every_output_shape_gives_the_same_result(document: object) -> None:
     """One object, a list, a wrapped list and several outputs in one object are the same."""
     assert read(document) == FACTS
 
 
-def test_cut_objects() -> None:
-    """What is deeper than -Depth is text that says nothing, reported with its line."""
+def test_values_truncated_by_depth_are_reported() -> None:
+    """A value nested deeper than -Depth is reported with its line."""
     cut = {"Name": "R", "ResourceType": "@{Name=IP Address}", "OwnerGroup": "G"}
     lists = {"ClusterObject": GROUP, "OwnerNodes": "@{Name=N1} @{Name=N2}"}
 
@@ -62,7 +62,7 @@ def test_cut_objects() -> None:
     )
 
 
-def test_other_objects() -> None:
+def test_objects_from_other_cmdlets_are_skipped() -> None:
     """What other cmdlets gave is passed over, and reported if it may be about a checkpoint."""
     network = {"Name": "Cluster Network 1", "Role": 3, "Cluster": {"Name": "C"}}
     key = {"Path": r"SOFTWARE\A"}
@@ -76,12 +76,12 @@ def test_other_objects() -> None:
 @pytest.mark.parametrize(
     "text", ["Name : A", '{"format": "clusckpt-trace/1", "resource": "R"}', "[1, 2]", "<a/>"]
 )
-def test_other_text(text: str) -> None:
+def test_json_without_cluster_properties_is_not_recognized(text: str) -> None:
     """JSON without a property that only these cmdlets give is left to other readers."""
     assert not JSON.recognises(FileContents("a.json", text.encode()))
 
 
-def test_cut_off() -> None:
+def test_truncated_document_is_rejected() -> None:
     """A document that is cut off is refused with its line."""
     with pytest.raises(UnusableInput) as refused:
         read_text('{\n "State": 0,\n "Name": "A"')
@@ -92,7 +92,7 @@ def test_cut_off() -> None:
     )
 
 
-def test_nothing_to_use() -> None:
+def test_document_without_known_objects_is_rejected() -> None:
     """A document without any object that is known is refused with the line of the first."""
     with pytest.raises(UnusableInput) as refused:
         read_text('[\n {"State": 0}]')
@@ -104,7 +104,7 @@ def test_nothing_to_use() -> None:
 CHECKPOINTS = [{"Resource": name, "Name": rf"software\{name}"} for name in ("A", "B")]
 
 
-def test_documents_below_each_other() -> None:
+def test_appended_documents_are_read_separately() -> None:
     """Outputs that were appended to one file are read one by one, with the lines of the file."""
     network = {"Path": r"SOFTWARE\A"}
     text = f"{json.dumps([GROUP], indent=1)}\n\n{json.dumps(CHECKPOINTS)}\n"
@@ -121,8 +121,8 @@ def test_documents_below_each_other() -> None:
         ("Get-ClusterResource SQL* | Get-ClusterCheckpoint", NO_KINDS),
     ],
 )
-def test_commands_above(command: str, whole: Kinds) -> None:
-    """The commands that were copied with their JSON tell which lists are whole."""
+def test_preceding_commands_determine_completeness(command: str, whole: Kinds) -> None:
+    """Commands copied with their JSON determine which lists are complete."""
     first = f"PS C:\\> Get-ClusterGroup | ConvertTo-Json\r\n{json.dumps(GROUP)}\r\n"
     text = f"{first}PS C:\\> {command} | ConvertTo-Json\r\n{json.dumps(CHECKPOINTS)}\r\nPS C:\\> "
     facts = read_text(text)
@@ -130,8 +130,8 @@ def test_commands_above(command: str, whole: Kinds) -> None:
     assert (facts.groups, facts.whole, facts.assumed) == (FACTS.groups, whole, ())
 
 
-def test_lines_that_only_begin_like_a_prompt() -> None:
-    """A long console is told from JSON line by line, in a moment."""
+def test_many_prompt_like_lines_are_not_recognized_as_json() -> None:
+    """A transcript of 100,000 prompt-like lines is not mistaken for JSON."""
     text = "PS C:\\> Get-ClusterGroup\n" + "PS C:\\a\n" * 100_000
 
     assert not JSON.recognises(FileContents("a.txt", text.encode()))

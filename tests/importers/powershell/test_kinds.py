@@ -29,8 +29,8 @@ from clusckpt.importers.powershell.objects import kind_of
         ("", None),
     ],
 )
-def test_kind(header: str, kind: str | None) -> None:
-    """Groups and resources that show only an owner and a state are not told apart by guessing."""
+def test_kind_is_inferred_only_when_unambiguous(header: str, kind: str | None) -> None:
+    """An object with only an owner and a state may be a group or a resource."""
     assert kind_of(dict.fromkeys(header.lower().split(), "Online")) == kind
 
 

@@ -15,32 +15,32 @@ def entry(*lines: str) -> tuple[ListEntry, list[bool]]:
 
 
 @pytest.mark.parametrize("line", ["Name : A", "Name       : A", "CSDVersion :", "Name : "])
-def test_property(line: str) -> None:
+def test_property_line_is_parsed(line: str) -> None:
     """A name, blanks and a colon make a property, with or without a value."""
     assert is_property(line)
 
 
 @pytest.mark.parametrize("line", ["", "Name: A", " Name : A", "two words : A", "1 : A", "Name :A"])
-def test_no_property(line: str) -> None:
+def test_other_lines_are_not_properties(line: str) -> None:
     """Format-List writes blanks around the colon and begins on the left."""
     assert not is_property(line)
 
 
-def test_entry() -> None:
-    """Properties belong together while their colons stand in one column."""
+def test_properties_with_aligned_colons_form_one_entry() -> None:
+    """Properties belong to one entry while their colons are in the same column."""
     begun, taken = entry("Name  : A : B", "State :", "Id : 1", "")
 
     assert taken == [True, True, False, False]
     assert begun.to_object().properties == {"name": "A : B", "state": ""}
 
 
-def test_second_object_without_a_gap() -> None:
+def test_repeated_property_starts_a_new_object() -> None:
     """A property that is there already begins another object."""
     assert entry("Name  : A", "State : Up", "Name  : B")[1] == [True, True, False]
 
 
-def test_long_and_cut_values() -> None:
-    """A value that goes on below is lost, since nobody can tell whether a blank was there."""
+def test_wrapped_and_truncated_values_are_not_used() -> None:
+    """A wrapped value is dropped, because the line break may have replaced a space."""
     begun, taken = entry("Name  : Software\\Very long", "        key", "Nodes : {N1, N2...}")
 
     assert taken == [True, True, True]
@@ -50,15 +50,15 @@ def test_long_and_cut_values() -> None:
     }
 
 
-def test_lost_line_break() -> None:
+def test_value_containing_next_property_is_not_used() -> None:
     """A value with the next property in it is not used."""
     begun, _ = entry("Name     : software\\x Type     : ", "Key      : ")
 
     assert begun.to_object().properties == {"name": LostValue("spans several lines"), "key": ""}
 
 
-def test_values_that_a_mail_program_broke() -> None:
-    """What stands below a value without a gap is the rest of it, and no property is."""
+def test_unindented_continuation_marks_value_as_wrapped() -> None:
+    """Text directly below a value continues it, unless it is a property."""
     begun, _ = entry("Name  : Software\\Very long")
 
     assert [begun.add_continuation(line) for line in ("", "Id : 1", "key")] == [False, False, True]

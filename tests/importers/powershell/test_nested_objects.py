@@ -17,7 +17,7 @@ NODE: dict[str, object] = {"Name": "N1", "State": "Up"}
         {"Nodes": NODE, "Groups": [], "Saved": "today"},
     ],
 )
-def test_wrappers(content: object) -> None:
+def test_objects_are_found_in_lists_and_wrappers(content: object) -> None:
     """Lists, wrapped lists and objects without a name of their own hold others."""
     assert [given.properties for given in objects_in(content, {id(NODE): 4})] == [
         {"name": "N1", "state": "Up"}
@@ -25,8 +25,8 @@ def test_wrappers(content: object) -> None:
     assert next(objects_in(content, {id(NODE): 4})).line == 4
 
 
-def test_objects_inside_objects() -> None:
-    """What stands inside an object with a name, or of a known kind, belongs to it."""
+def test_nested_properties_are_not_separate_objects() -> None:
+    """Objects nested in a named object or one of a known kind belong to it."""
     network = {"Name": "Cluster Network 1", "Node": NODE}
     checkpoint = {"ClusterObject": {"Name": "R"}, "OwnerNodes": [NODE]}
 
@@ -36,8 +36,8 @@ def test_objects_inside_objects() -> None:
     ]
 
 
-def test_plain_values() -> None:
-    """Values that are no objects are told once for each list."""
+def test_scalars_are_reported_once_per_list() -> None:
+    """The values of a list that are not objects are reported together."""
     assert [given.display_text() for given in objects_in([1, "a", [None]], {})] == [
         '"1", "a"',
         '"None"',

@@ -27,7 +27,7 @@ from clusckpt.importers.reader import UnclearInput
         ("System", "System"),
     ],
 )
-def test_text(written: object, text: str) -> None:
+def test_strings_numbers_and_named_objects_are_read_as_text(written: object, text: str) -> None:
     """Text, numbers and objects with a name are taken as text."""
     assert text_of(make_object({"Name": written}), "Name") == text
 
@@ -58,7 +58,7 @@ def test_text(written: object, text: str) -> None:
         ("A\nB", r'the Name contains a control character: "A\u000aB"'),
     ],
 )
-def test_unclear_text(written: object, reason: str) -> None:
+def test_truncated_or_missing_text_is_rejected(written: object, reason: str) -> None:
     """What was cut off or not written out is refused with the reason."""
     with pytest.raises(UnclearInput) as refused:
         text_of(make_object({"Name": written}), "Name")
@@ -81,8 +81,10 @@ def test_unclear_text(written: object, reason: str) -> None:
         ({"value": ["N1", "N2"], "Count": 2}, ("N1", "N2")),
     ],
 )
-def test_names(written: object, names: tuple[str, ...] | None) -> None:
-    """A list of nodes is taken from each way of writing it; none is not the same as not said."""
+def test_node_list_is_read_in_every_notation(
+    written: object, names: tuple[str, ...] | None
+) -> None:
+    """An empty node list is distinct from a missing one."""
     assert node_names_of(make_object({"OwnerNodes": written}), "OwnerNodes") == names
 
 
@@ -102,7 +104,7 @@ def test_names(written: object, names: tuple[str, ...] | None) -> None:
         (LostValue('is truncated: "{N1, N..."'), 'the OwnerNodes is truncated: "{N1, N..."'),
     ],
 )
-def test_unclear_names(written: object, reason: str) -> None:
+def test_truncated_or_missing_node_list_is_rejected(written: object, reason: str) -> None:
     """A list that was cut or left out is refused."""
     with pytest.raises(UnclearInput) as refused:
         node_names_of(make_object({"OwnerNodes": written}), "OwnerNodes")
@@ -110,13 +112,13 @@ def test_unclear_names(written: object, reason: str) -> None:
     assert str(refused.value) == reason
 
 
-def test_printed_names() -> None:
+def test_space_separated_node_names_in_table_are_rejected() -> None:
     """In a printed line a blank may be where the list was cut, or the next column."""
     with pytest.raises(UnclearInput, match='"N1 N2" in the OwnerNodes is not a single node name'):
         node_names_of(CmdletObject({"ownernodes": "N1 N2"}, 3, "R  N1 N2"), "OwnerNodes")
 
 
-def test_told() -> None:
+def test_display_text_is_source_line_or_property_values() -> None:
     """A message shows the line of a printed object, or else its text."""
     assert CmdletObject({"name": "A"}, 3, "A    Online").display_text() == "A    Online"
     assert CmdletObject({"name": "A", "state": 2, "id": "", "type": "IP"}).display_text() == "A  IP"

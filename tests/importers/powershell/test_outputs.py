@@ -40,7 +40,7 @@ def whole(facts: Facts) -> dict[str, Kinds]:
     return found
 
 
-def test_everything_was_asked_for() -> None:
+def test_unfiltered_list_is_complete_for_all_resources() -> None:
     """After a command without arguments, a resource that is not listed has no checkpoints."""
     facts = read(f"{RESOURCES}PS C:\\> Get-ClusterCheckpoint\n{TABLE}\nPS C:\\> ")
 
@@ -50,16 +50,16 @@ def test_everything_was_asked_for() -> None:
 
 
 @pytest.mark.parametrize("asked", ["A, B", "-ResourceName A, B, D"])
-def test_some_were_asked_for(asked: str) -> None:
-    """A list for named resources is whole for them, also for one that has no row."""
+def test_list_is_complete_for_named_resources(asked: str) -> None:
+    """A list for named resources is complete for them, including one without rows."""
     facts = read(f"{RESOURCES}PS C:\\> Get-ClusterCheckpoint {asked}\n{TABLE}")
 
     assert facts.whole == NO_KINDS
     assert {name for name, kinds in whole(facts).items() if kinds} == set("ABD") & set(asked)
 
 
-def test_a_group_was_asked_for() -> None:
-    """A list for a group is whole for every resource in it."""
+def test_group_list_is_complete_for_its_resources() -> None:
+    """A list for a group is complete for every resource in it."""
     command = "Get-ClusterGroup G | Get-ClusterResource | Get-ClusterCheckpoint"
     row_of_b = "B         software\\y\n"
     facts = read(f"{RESOURCES}PS C:\\> {command}\n{TABLE.replace(row_of_b, '')}")
@@ -82,8 +82,8 @@ def test_a_group_was_asked_for() -> None:
         ("Get-ClusterCheckpoint\nPS C:\\> ", NO_KINDS),
     ],
 )
-def test_empty_output(output: str, kinds: Kinds) -> None:
-    """Nothing before the next prompt means none; silence for another reason means nothing."""
+def test_empty_output_before_prompt_means_no_checkpoints(output: str, kinds: Kinds) -> None:
+    """Empty output counts as an empty list only if the next prompt follows."""
     assert read(f"{RESOURCES}{output}").whole == kinds
 
 
@@ -100,8 +100,8 @@ def test_empty_output(output: str, kinds: Kinds) -> None:
         "C         its row  software\\z is out of line",
     ],
 )
-def test_something_is_missing(text: str) -> None:
-    """An error or a gap leaves the rows, but nobody knows what else there is."""
+def test_error_or_gap_makes_list_incomplete(text: str) -> None:
+    """The rows are kept, but the list is not complete."""
     facts = read(f"PS C:\\> Get-ClusterCheckpoint\n{TABLE}\n{text}\nPS C:\\> ")
 
     assert [one.name for one in facts.resources] == ["A", "B"]
@@ -109,8 +109,8 @@ def test_something_is_missing(text: str) -> None:
     assert read(f"PS C:\\> Get-ClusterCheckpoint\n{TABLE}\nThat was it.\n").whole == ALL_KINDS
 
 
-def test_rows_that_are_cut_off() -> None:
-    """A resource whose checkpoint is cut off is there, and only its own list is not whole."""
+def test_truncated_row_affects_only_its_resource() -> None:
+    """A resource with a truncated checkpoint is kept, and only its list is incomplete."""
     row = "C         Microsoft Enha...         K"
     facts = read(f"PS C:\\> Get-ClusterCheckpoint\n{TABLE}{row}\n")
 
@@ -119,8 +119,8 @@ def test_rows_that_are_cut_off() -> None:
     assert whole(read(f"{TABLE}C...      software\\z\n")) == {"A": CRYPTO, "B": CRYPTO}
 
 
-def test_without_a_command() -> None:
-    """A list of several resources is taken for the whole one, and that is said."""
+def test_list_without_command_is_assumed_complete() -> None:
+    """A list of several resources is assumed complete, and the assumption is reported."""
     several, one = read(TABLE), read(TABLE.replace("B    ", "A    "))
     said = "no command is shown, so these lists are assumed to be complete"
 
@@ -129,8 +129,8 @@ def test_without_a_command() -> None:
     assert one.assumed == (f'a:4: {said}: checkpoints of "A"',)
 
 
-def test_what_the_script_collects() -> None:
-    """The script lists everything, so what it leaves empty is not there; other files may not."""
+def test_export_script_output_is_complete() -> None:
+    """An empty list means none in the script's output, but not in other files."""
     design: dict[str, list[object]] = {
         "Nodes": [{"Name": "N1", "State": "Up"}],
         "Groups": [],
@@ -147,7 +147,7 @@ def test_what_the_script_collects() -> None:
     assert (other.nodes, other.every_resource, other.whole) == (None, False, NO_KINDS)
 
 
-def test_lists_of_wmi() -> None:
+def test_wmi_checkpoint_list_is_complete_unless_truncated() -> None:
     """MSCluster_Resource has its checkpoints with it, unless the list is cut off."""
     text = """Name                : {}
 OwnerGroup          : G
@@ -175,7 +175,7 @@ RegistryCheckpoints : {}
     ]
 
 
-def test_two_clusters_in_one_console() -> None:
+def test_output_of_two_clusters_is_not_mixed() -> None:
     """What a command asked of a second cluster is not mixed with what the first has."""
     command = "PS C:\\> Get-ClusterCheckpoint -Cluster"
     facts = read(f"{command} C1.example.com\n{TABLE}\n{command} C2\n{TABLE.replace('x', 'z')}\n")
@@ -190,7 +190,7 @@ def test_two_clusters_in_one_console() -> None:
     }
 
 
-def test_silence_of_another_cluster() -> None:
+def test_empty_output_of_another_cluster_is_ignored() -> None:
     """That a second cluster has no checkpoints says nothing of the first."""
     resources = RESOURCES.replace("Get-ClusterResource", "Get-ClusterResource -Cluster C1")
     silent = "PS C:\\> Get-ClusterCheckpoint -Cluster {}\n\nPS C:\\> "
@@ -199,8 +199,8 @@ def test_silence_of_another_cluster() -> None:
     assert read(resources + silent.format("C2")).whole == NO_KINDS
 
 
-def test_printed_again() -> None:
-    """A row that is cut off is told, but the list is whole if the next command prints it whole."""
+def test_untruncated_reprint_makes_list_complete() -> None:
+    """The truncated row is reported, but a later full listing completes the list."""
     command = "PS C:\\> Get-ClusterCheckpoint"
     cut = TABLE.replace("software\\y", "softwar...")
     first = read(f"{command}\n{cut}")

@@ -24,8 +24,8 @@ from clusckpt.importers.powershell.outputs import owned_kind
         ("", None),
     ],
 )
-def test_command(command: str, kind: str | None) -> None:
-    """A command tells if it hands over groups, or resources, and not both."""
+def test_owner_kind_is_inferred_from_command(command: str, kind: str | None) -> None:
+    """The command determines the kind if it passes only groups or only resources."""
     assert owned_kind(CmdletObject({"clusterobject": "SQL"}), parse_commands(command)) == kind
 
 
@@ -38,6 +38,6 @@ def test_command(command: str, kind: str | None) -> None:
         ({"Name": "SQL"}, None),
     ],
 )
-def test_object(owned: dict[str, object], kind: str | None) -> None:
-    """An object that is written out tells by its properties."""
+def test_owner_kind_is_inferred_from_properties(owned: dict[str, object], kind: str | None) -> None:
+    """The properties of an expanded object determine the kind."""
     assert owned_kind(CmdletObject({"clusterobject": owned}), ()) == kind

@@ -56,7 +56,7 @@ def keys_in(path):
         TABLE.replace("Resource           Name", "ResourceName       RegistryCheckpoint"),
     ],
 )
-def test_rows_are_read(tmp_path, text):
+def test_rows_of_trimmed_table_are_read(tmp_path, text):
     """Every row is read without the header or the dashes, and with changed blanks."""
     assert keys_in(saved(tmp_path, text)) == LISTED
 
@@ -70,14 +70,14 @@ def test_rows_are_read(tmp_path, text):
         "| fl Name\n\nName : Software\\A\n\nName : System\\B\n",
     ],
 )
-def test_resource_from_the_command(tmp_path, output):
+def test_missing_resource_column_is_taken_from_command(tmp_path, output):
     """The column Resource may be left out if the command names one resource."""
     text = f"PS C:\\> Get-ClusterCheckpoint -ResourceName R {output}"
 
     assert keys_in(saved(tmp_path, text)) == {"R": ["Software\\A", "System\\B"]}
 
 
-def test_resource_without_checkpoints(tmp_path):
+def test_empty_output_means_no_checkpoints(tmp_path):
     """A command that prints nothing before the next prompt lists no checkpoint."""
     text = "PS C:\\> Get-ClusterCheckpoint -ResourceName R\nPS C:\\> "
 
@@ -86,7 +86,7 @@ def test_resource_without_checkpoints(tmp_path):
     assert (resource.name, resource.registry_checkpoints, len(resource.whole)) == ("R", (), 2)
 
 
-def test_mark_between_rows(tmp_path):
+def test_rows_around_omission_marker_are_read(tmp_path):
     """The rows around a mark for omitted ones are read."""
     facts = read_facts(saved(tmp_path, TABLE.replace("\nSQL Net", "\n...\nSQL Net")))
 
@@ -94,7 +94,7 @@ def test_mark_between_rows(tmp_path):
     assert ([part.line for part in facts.unread], facts.whole) == ([4], frozenset())
 
 
-def test_squeezed_transcript(tmp_path):
+def test_table_with_collapsed_spaces_is_read(tmp_path):
     """Both kinds of checkpoints are read from a table with single blanks."""
     provider = "Microsoft Enhanced Cryptographic Provider v1.0"
     text = f"Resource Name Type Key\n-------- ---- ---- ---\nCluster Name {provider} 1 b5a5\n"

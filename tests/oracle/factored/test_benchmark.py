@@ -10,8 +10,8 @@ from clusckpt_spec.readings import MSCS_PAGE, Reading
 from tests.benchmarks import oracle
 
 
-def test_traces_are_as_long_as_asked(tmp_path: Path) -> None:
-    """A trace has so many events, and its writes choose from so many values."""
+def test_generated_trace_has_the_requested_size(tmp_path: Path) -> None:
+    """The number of events and the number of distinct values are both parameters."""
     path = tmp_path / "trace.jsonl"
     oracle.write_trace(path, 200, 2, later=False)
     lines = load_trace(path).lines
@@ -23,7 +23,9 @@ def test_traces_are_as_long_as_asked(tmp_path: Path) -> None:
 @pytest.mark.parametrize("reading", oracle.READINGS)
 @pytest.mark.parametrize("lost", [False, True])
 @pytest.mark.parametrize("values", [1, 8])
-def test_both_say_the_same(tmp_path: Path, reading: Reading, values: int, *, lost: bool) -> None:
+def test_check_command_and_replay_agree(
+    tmp_path: Path, reading: Reading, values: int, *, lost: bool
+) -> None:
     """The command and the replay accept a legal trace, and refuse one that loses a change."""
     path, later = tmp_path / "trace.jsonl", oracle.is_later(reading)
     oracle.write_trace(path, 20, 1_000, values, later=later, lost=lost)
@@ -32,8 +34,8 @@ def test_both_say_the_same(tmp_path: Path, reading: Reading, values: int, *, los
     assert oracle.checked(path, reading) == int(lost)
 
 
-def test_only_equal_verdicts_are_measured(tmp_path: Path) -> None:
-    """Where the verdict is not the one that is expected, no time is told."""
+def test_unexpected_verdict_is_not_timed(tmp_path: Path) -> None:
+    """A time is reported only for a run with the expected verdict."""
     path = tmp_path / "trace.jsonl"
     oracle.write_trace(path, 20, 2, later=False)
 

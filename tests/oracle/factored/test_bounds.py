@@ -90,7 +90,7 @@ def test_a_large_group_with_clock_skew_rejects_an_unwritten_value():
     assert verdict(header, run.with_last_value("R3", 999)).kind is VerdictKind.VIOLATES
 
 
-def test_precision_comes_back():
+def test_exact_states_are_recovered_after_sampling():
     """No single resource shows that the group cannot be failed; only the exact states do."""
     run = GroupRun(Random(1), RULES, 16, "all")
     run.start()
@@ -108,7 +108,7 @@ def test_precision_comes_back():
     ("shows", "advice"),
     [("group", "record the states of R0, R1, R10"), ("all", "record the stored copies of Soft")],
 )
-def test_advice_names_something_that_was_not_observed(shows, advice):
+def test_undecided_advice_names_a_missing_observation(shows, advice):
     """Between the bounds: no resource alone rules this state of the group out."""
     run = GroupRun(Random(1), RULES, 16, shows)
     run.start()

@@ -118,8 +118,8 @@ WRONG = line(
 
 
 @pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED])
-def test_the_verdict_of_the_plain_replay(reading: Reading) -> None:
-    """Whatever is written, restored and seen, a trace gets the verdict of the plain replay."""
+def test_verdict_matches_the_reference_replay(reading: Reading) -> None:
+    """This holds for any writes, restores and observations."""
     rules, kinds = rulebook(reading), set()
     for seed in range(10):
         chance = Random(seed)  # noqa: S311 - the same traces every time
@@ -140,8 +140,8 @@ def _verdict_summary(report: Report) -> object:
     return report.kind, report.explained, [(found.line, found.got) for found in report.violations]
 
 
-def test_copies_of_any_moment_are_decided(tmp_path: Path) -> None:
-    """However many moments copies may be from, the states that are followed stay few."""
+def test_trace_with_copies_from_any_write_is_decided(tmp_path: Path) -> None:
+    """The number of tracked states stays small however many versions are possible."""
     path = tmp_path / "trace.jsonl"
     write_trace(path, 1_000, 1 << 32, 8, later=True)
     trace = load_trace(path)

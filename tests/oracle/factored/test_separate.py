@@ -55,8 +55,8 @@ def _not_restored(number: int, name: str, about: str = "") -> TraceLine:
     return TraceLine(number, RestoreCheckpoint(name, key), None, seen)
 
 
-def test_many_resources_do_not_multiply() -> None:
-    """Twelve failed restores are explained each by itself; as a whole they cannot be followed."""
+def test_independent_resources_are_checked_separately() -> None:
+    """Twelve failed restores have too many states to check together."""
     follower = FactoredFollower(HEADER, WINDOWS_OBSERVED_RULES)
     for number, name in enumerate(NAMES, 2):
         follower.follow_window((_not_restored(number, name),))
@@ -66,8 +66,8 @@ def test_many_resources_do_not_multiply() -> None:
     assert [one.line for one in report.assumed] == list(range(2, 14))
 
 
-def test_lines_in_no_known_order_are_followed_in_their_parts() -> None:
-    """More lines than are tried in every order are no trouble if each has a part of its own."""
+def test_unordered_lines_are_checked_per_component() -> None:
+    """A window too large to permute is decided if its lines are in separate components."""
     window = tuple(_not_restored(number, name) for number, name in enumerate(NAMES * 2, 2))
     follower = FactoredFollower(replace(HEADER, skew=9.0), WINDOWS_OBSERVED_RULES)
     follower.follow_window(window)
@@ -75,7 +75,7 @@ def test_lines_in_no_known_order_are_followed_in_their_parts() -> None:
     assert follower.report().kind is VerdictKind.CONFORMS
 
 
-def test_a_line_about_several_parts_puts_them_together() -> None:
+def test_line_about_several_components_merges_them() -> None:
     """After a crash only the resource that had been brought online comes online elsewhere."""
     follower = FactoredFollower(replace(FEW, missing=("hindrances",)), MSCS_PAGE_RULES)
     follower.follow_window((TraceLine(2, OnlineClusterResource("R0"), 0),))
@@ -89,8 +89,8 @@ def test_a_line_about_several_parts_puts_them_together() -> None:
     assert [one.line for one in report.violations] == [5]
 
 
-def test_what_is_about_another_part_is_no_cause() -> None:
-    """An entry about another resource than the event's concerns two parts, and fits neither."""
+def test_log_entry_about_another_component_violates() -> None:
+    """The entry and its event concern different resources, so no cause explains it."""
     follower = FactoredFollower(FEW, WINDOWS_OBSERVED_RULES)
     follower.follow_window((_not_restored(2, "R0", about="R1"),))
 

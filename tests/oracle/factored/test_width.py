@@ -50,7 +50,7 @@ def stored(value):
         ("dependent-starts-first", "violates"),
     ],
 )
-def test_traces_of_other_implementations(name, expected):
+def test_other_implementations_get_the_expected_verdicts(name, expected):
     """Each gets its verdict, and a violation is in the last line."""
     path = KIT / f"{name}.jsonl"
     output = check(path)
@@ -101,7 +101,7 @@ def test_many_nested_roots_are_decided(tmp_path, legal):
 @pytest.mark.parametrize(
     ("value", "expected"), [(0, "conforms"), (7, "conforms"), (9999, "violates")]
 )
-def test_a_crash_after_a_long_burst(value, expected):
+def test_crash_after_a_burst_may_restore_any_written_version(value, expected):
     """Any version may come back, however old, and no other value."""
     crash = line(
         events.NodeCrash("N1"), states={"A": "Online"}, registry={"N2": {KEY: {"v": value}}}

@@ -20,8 +20,8 @@ def _run(*arguments: str | Path) -> Result:
     return CliRunner().invoke(app, [str(argument) for argument in arguments])
 
 
-def test_a_slice_is_written_and_told(tmp_path: Path) -> None:
-    """The lines, both files and the command are told; what conforms has no slice."""
+def test_slice_and_vector_are_written_and_reported(tmp_path: Path) -> None:
+    """The message has the slice size and a rerun command. A conforming trace has no slice."""
     result = _run("check", CONFORMING, BREAKING, "--slice", tmp_path)
     name = tmp_path / "rc11-login-mode-flips"
 
@@ -34,8 +34,8 @@ def test_a_slice_is_written_and_told(tmp_path: Path) -> None:
     assert f"clusckpt check --reading windows-observed {name}.slice.jsonl" in result.stderr
 
 
-def test_the_lines_that_explain_are_always_shown() -> None:
-    """A violation comes with its slice in words, in text and in JSON, without being asked for."""
+def test_violation_report_includes_the_slice_by_default() -> None:
+    """Text and JSON reports have the slice without `--slice`."""
     text = _run("check", BREAKING).stdout
     (found,) = json.loads(_run("check", "--format", "json", BREAKING).stdout)["traces"]
 
@@ -45,8 +45,10 @@ def test_the_lines_that_explain_are_always_shown() -> None:
     assert [one["line"] for one in found["slice"]["lines"]] == [2, 3]
 
 
-def test_what_has_no_slice_is_said(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A violation that cannot be found again line by line is told without a slice, and no error."""
+def test_violation_that_cannot_be_sliced_prints_the_reason(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The exit status is still 1."""
 
     def refused(*_: object, **__: object) -> None:
         raise NotViolated
@@ -60,8 +62,8 @@ def test_what_has_no_slice_is_said(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     )
 
 
-def test_a_slice_is_judged_as_the_whole(tmp_path: Path) -> None:
-    """The command that is told finds the same violation in the slice."""
+def test_slice_violates_the_same_rule_as_its_trace(tmp_path: Path) -> None:
+    """Checking the slice file reproduces the violation."""
     _run("check", "--reading", "mscs-page", BREAKING, "--slice", tmp_path)
     result = _run("check", "--reading", "mscs-page", tmp_path / f"{BREAKING.stem}.slice.jsonl")
 
@@ -69,15 +71,17 @@ def test_a_slice_is_judged_as_the_whole(tmp_path: Path) -> None:
     assert result.stdout.startswith("violates CKPT-RESTORE-BEFORE-ONLINE ")
 
 
-def test_files_of_one_name_do_not_meet(tmp_path: Path) -> None:
+def test_traces_with_the_same_name_get_separate_slices(tmp_path: Path) -> None:
     """Two traces with the same name give two slices."""
     _run("check", "--reading", "mscs-page", BREAKING, BREAKING, "--slice", tmp_path)
 
     assert (tmp_path / "rc11-login-mode-flips-2.slice.jsonl").exists()
 
 
-def test_windows_minds_no_case(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Two names that are one on this system give two slices as well."""
+def test_names_that_differ_only_in_case_get_separate_slices(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """File names are case-insensitive on Windows."""
     monkeypatch.setattr("clusckpt.checking.slices.normcase", str.lower)
     louder = tmp_path / BREAKING.name.upper()
     louder.write_bytes(BREAKING.read_bytes())
@@ -86,7 +90,7 @@ def test_windows_minds_no_case(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
     assert (tmp_path / "slices" / "rc11-login-mode-flips-2.slice.jsonl").exists()
 
 
-def test_a_folder_that_cannot_be_written_to(tmp_path: Path) -> None:
+def test_unwritable_slice_folder_is_only_a_warning(tmp_path: Path) -> None:
     """A file where the folder should be gives a warning, and the violation keeps its status."""
     (tmp_path / "file").write_text("", encoding="utf-8")
     result = _run("check", "--reading", "mscs-page", BREAKING, "--slice", tmp_path / "file")

@@ -58,8 +58,8 @@ def _fault(found: Trace, at: int, value: int) -> Trace:
     return Trace(found.header, (*found.lines[:at], wrong, *found.lines[at + 1 :]))
 
 
-def test_an_incident_is_sliced() -> None:
-    """Of the login mode that flips, the two events stay, and of what was seen the mode."""
+def test_incident_slice_keeps_two_events_and_one_observation() -> None:
+    """Only the observation of the login mode remains."""
     found = _slice(load_trace(str(FLIPS)))
 
     assert found.lines == (2, 3)
@@ -69,8 +69,8 @@ def test_an_incident_is_sliced() -> None:
     assert not found.trace.lines[1].observed.states
 
 
-def test_a_fault_at_the_end_of_many_lines() -> None:
-    """Of a long trace the last few writes are tried first, so that few trials are needed."""
+def test_late_violation_is_minimized_in_few_trials() -> None:
+    """The last writes of a long trace are tried first."""
     steps: list[tuple[AnyEvent, Observation | None]] = [
         (OnlineClusterResource("R0"), Observation({"R0": "Online"}))
     ]
@@ -82,8 +82,8 @@ def test_a_fault_at_the_end_of_many_lines() -> None:
     assert found.trials < 100
 
 
-def test_a_fault_among_a_thousand_lines() -> None:
-    """One wrong value among a thousand innocent lines of six resources leaves a handful."""
+def test_thousand_line_trace_shrinks_to_four_lines() -> None:
+    """The trace has six resources and one wrong value."""
     random = Random(7)  # noqa: S311 - the same lines in every run
     steps: list[tuple[AnyEvent, Observation | None]] = [
         (OnlineClusterResource(f"R{at}"), Observation({f"R{at}": "Online"})) for at in range(6)
@@ -113,8 +113,8 @@ def test_a_fault_among_a_thousand_lines() -> None:
     assert found.lines[-1] == len(steps)
 
 
-def test_what_explains_a_value_stays() -> None:
-    """A value that was lost and is there again later is no value that nobody ever wrote."""
+def test_slice_keeps_the_write_of_a_reappearing_value() -> None:
+    """A value that was lost and reappears must not become a value that was never written."""
     whole = trace(
         header(),
         (OnlineClusterResource("R0"), Observation({"R0": "Online"})),
@@ -130,7 +130,7 @@ def test_what_explains_a_value_stays() -> None:
     assert found.trace.lines[-2].observed == Observation(registry=_seen("N2", 0, 0).registry)
 
 
-def test_what_a_state_rules_out_stays() -> None:
+def test_slice_keeps_a_state_observation_the_violation_needs() -> None:
     """Had the resource not been seen online, a restore might have come after the write."""
     whole = trace(
         header(),
@@ -145,16 +145,16 @@ def test_what_a_state_rules_out_stays() -> None:
     assert violation(Trace(whole.header, unseen), MSCS_PAGE_RULES) is None
 
 
-def test_what_was_seen_before_counts() -> None:
-    """Which rule a line breaks may depend on what was seen right before it."""
+def test_slice_keeps_a_rule_that_depends_on_earlier_observations() -> None:
+    """The violated rule can depend on the preceding observation."""
     events: list[AnyEvent] = [RegDeleteTree("N1", key_of(0)), MoveClusterGroup("G0", "N1")]
     found = _slice(_fault(run(header(2), events), 3, 99))
 
     assert found.violation.rule is RuleID.RESTORE_BEFORE_ONLINE
 
 
-def test_of_events_that_come_again_the_last_ones_stay() -> None:
-    """A group that moves all the time needs no more than its last moves to lose a change."""
+def test_repeated_moves_are_removed_from_the_slice() -> None:
+    """A trace with 3,000 moves shrinks to four lines."""
     online = Observation({"R0": "Online"})
     moves = [(MoveClusterGroup("G0", NODES[at % 2]), online) for at in range(1, 3000)]
     whole = trace(
@@ -170,8 +170,8 @@ def test_of_events_that_come_again_the_last_ones_stay() -> None:
     assert len(found.lines) == 4
 
 
-def test_what_conforms_has_no_slice() -> None:
-    """A violation that a trace does not have cannot be sliced out of it."""
+def test_minimizing_a_conforming_trace_raises_not_violated() -> None:
+    """A line number past the end of the trace raises it too."""
     whole = trace(header(), (OnlineClusterResource("R0"), Observation({"R0": "Online"})))
     other = Violation(2, "OnlineClusterResource", "x", ("y",), RuleID.ONLINE_STATES)
 
@@ -181,8 +181,8 @@ def test_what_conforms_has_no_slice() -> None:
         minimize_trace(whole.header, whole.lines, MSCS_PAGE_RULES, replace(other, line=9))
 
 
-def test_no_more_is_tried_than_may_be() -> None:
-    """If nothing may be tried, the slice is the trace up to the violation, and says so."""
+def test_zero_budget_returns_the_unminimized_prefix() -> None:
+    """The slice is the trace up to the violation, and is marked as not minimal."""
     whole = _fault(run(header(2), [NodeCrash("N1"), NodeJoin("N1")]), 2, 99)
     wanted = violation(whole, MSCS_PAGE_RULES)
     assert wanted is not None
@@ -211,7 +211,9 @@ EVENTS: st.SearchStrategy[AnyEvent] = st.one_of(
 
 @settings(max_examples=6, deadline=None)
 @given(st.lists(EVENTS, min_size=2, max_size=8), st.integers(2, 9), st.integers(0, 3))
-def test_every_line_is_needed(events: list[AnyEvent], at: int, seed: int) -> None:
+def test_slice_is_minimal_and_violates_the_same_rule(
+    events: list[AnyEvent], at: int, seed: int
+) -> None:
     """The slice of a run with a wrong value breaks the same rule, and every line is needed."""
     whole = run(header(2), events, seed)
     whole = _fault(whole, min(at, len(whole.lines) - 1), 99)

@@ -50,7 +50,7 @@ def _slice(whole):
         ("removed-restored", RuleID.DELETE_REGISTRY, (2, 3, 4)),
     ],
 )
-def test_replicator_bugs(name, rule, lines):
+def test_slices_of_replicator_bugs_keep_the_needed_lines(name, rule, lines):
     """Each trace violates the expected rule, and its slice has the lines that the bug needs."""
     found = _slice(load_trace(str(REFUSED / f"{name}.jsonl")))
 
@@ -77,7 +77,7 @@ def test_a_removal_is_blamed_unless_the_root_is_added_again(steps, rule):
     assert _slice(trace(header(), *steps)).violation.rule is rule
 
 
-def test_the_deletion_of_the_resource_stays():
+def test_slice_keeps_the_deletion_of_a_recreated_resource():
     """A recreated resource that restores its old checkpoint is not reduced to a lost write."""
     recreated = [events.DeleteClusterResource("R0"), events.CreateClusterResource("R0", "G0")]
     steps = [(event, None) for event in (*recreated, WRITE)]

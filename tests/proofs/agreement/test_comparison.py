@@ -46,19 +46,19 @@ SMALLEST = next(scope for scope in FINITE_SCOPES if scope.name == "nested roots"
 
 
 @pytest.mark.parametrize("scope", FINITE_SCOPES, ids=lambda one: one.name)
-def test_the_two_readings_agree(scope: FiniteScope) -> None:
-    """On every state of a scope each step of one is a step of the other, and none is new."""
+def test_model_and_transition_system_agree(scope: FiniteScope) -> None:
+    """In every state of a finite scope, both allow the same steps."""
     assert compare(scope) == Comparison(*PINNED[scope.name], disagreement=None)
 
 
-def test_every_carrier_is_pinned() -> None:
-    """No scope is left out, and none is pinned that is not there."""
+def test_every_scope_has_pinned_results() -> None:
+    """The pinned results cover exactly the finite scopes that exist."""
     assert {scope.name for scope in FINITE_SCOPES} == set(PINNED)
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
-def test_a_model_that_does_less_disagrees() -> None:
-    """A model that never captures is told apart, at a write, by the state that it comes to."""
+def test_model_that_never_captures_disagrees() -> None:
+    """It reaches a different state after a write."""
     lazy = replace(MSCS_PAGE_RULES, capture=lambda transition, _node, _changed: transition)
     found = compare(SMALLEST, lazy).disagreement
 
@@ -68,8 +68,8 @@ def test_a_model_that_does_less_disagrees() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_a_model_that_does_more_disagrees() -> None:
-    """A model that waits for no restore takes a step that the system does not allow."""
+def test_model_that_skips_restore_disagrees() -> None:
+    """It takes a step that the transition system does not allow."""
     hasty = replace(MSCS_PAGE_RULES, waits=lambda _state, _resource: frozenset())
     found = compare(SMALLEST, hasty).disagreement
 
@@ -90,8 +90,8 @@ def test_a_model_that_keeps_copies_disagrees() -> None:
     assert found.reason == "the transition system reaches a different state"
 
 
-def test_a_step_that_the_model_lacks_is_found() -> None:
-    """A scope without an event that it should have is missing a step of the system."""
+def test_step_missing_from_model_is_detected() -> None:
+    """A scope that omits an event lacks a step of the transition system."""
     without = replace(SMALLEST, left_out=SMALLEST.left_out | {"RestoreCheckpoint"})
     found = compare(without).disagreement
 
@@ -101,8 +101,8 @@ def test_a_step_that_the_model_lacks_is_found() -> None:
     assert found.instance[0] == "restore"
 
 
-def test_the_abstraction_forgets_only_what_it_says() -> None:
-    """Two states that differ in the persistent state of a resource alone stand for one."""
+def test_abstraction_ignores_persistent_state() -> None:
+    """States that differ only in a resource's persistent state map to one state."""
     state = SMALLEST.start
     resource = replace(state.resources[fold("R1")], persistent_online=True)
     other = state.with_resource(fold("R1"), resource)
@@ -112,13 +112,13 @@ def test_the_abstraction_forgets_only_what_it_says() -> None:
     assert abstraction.state(state) == abstraction.state(other)
 
 
-def test_every_shipped_reading_has_a_carrier() -> None:
-    """Agreement is checked under each reading that ships, no matter whose product it is about."""
+def test_every_built_in_reading_has_a_scope() -> None:
+    """Agreement is checked under every built-in reading."""
     assert {scope.reading.name for scope in FINITE_SCOPES} == set(READINGS)
 
 
-def test_a_model_that_forgets_what_is_due_disagrees() -> None:
-    """Under delayed capture, a model that notices no change has no later capture to offer."""
+def test_model_that_drops_pending_captures_disagrees() -> None:
+    """Under delayed capture, a model that ignores changes lacks the later capture step."""
     scope = next(one for one in FINITE_SCOPES if one.name == "observed, hindrances")
     deaf = replace(WINDOWS_OBSERVED_RULES, capture=lambda transition, _node, _changed: transition)
     found = compare(scope, deaf).disagreement

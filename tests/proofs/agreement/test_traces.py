@@ -10,8 +10,8 @@ SCOPE = FiniteScope("one resource", 2, 1, ("A",), 2, WINDOWS_OBSERVED)
 SET_UP = (("write", (0, 0, 1)), ("write", (0, 0, 2)), ("add_checkpoint", (0, 0)))
 
 
-def test_each_step_is_an_event_with_what_is_seen() -> None:
-    """The trace has one event a step, what it returned, and what is seen after it."""
+def test_each_step_becomes_an_event_with_an_observation() -> None:
+    """The trace has one event per step, with its result and the observation after it."""
     trace = retold(SCOPE, (*SET_UP, ("begin_online", (0,))), "a title")
     created, written, added, online = trace.lines
 
@@ -33,8 +33,8 @@ def test_several_steps_can_be_one_event() -> None:
     assert len(trace.lines) == len(SET_UP)
 
 
-def test_what_the_model_does_not_do_is_refused() -> None:
-    """A step that no event of the model does is no part of a trace."""
+def test_step_without_a_model_event_is_rejected() -> None:
+    """A step that matches no event of the model cannot be converted."""
     with pytest.raises(ValueError, match="no event for") as refused:
         retold(SCOPE, (("restore", (0, 0)),), "")
 

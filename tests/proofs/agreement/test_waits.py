@@ -28,30 +28,32 @@ def calls() -> tuple[Program, Concrete]:
 
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
-def test_stuck_means_a_closed_cycle() -> None:
-    """On every state of two resources both say the same, and some of the states are stuck."""
+def test_state_is_deadlocked_iff_graph_has_a_closed_cycle() -> None:
+    """This holds in every state with two resources, and some states are deadlocked."""
     assert compare_waits(*calls()) == WaitComparison(states=100, stuck=20, disagreements=())
 
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 @pytest.mark.parametrize(("inside", "code"), list(product(EntryPoint, ControlCode)))
-def test_any_entry_point_and_code(inside: EntryPoint, code: ControlCode) -> None:
-    """They agree whichever entry point and checkpoint code a state stands for."""
+def test_agreement_holds_for_any_entry_point_and_code(
+    inside: EntryPoint, code: ControlCode
+) -> None:
+    """The choice of entry point and checkpoint control code does not matter."""
     compared = compare_waits(*calls(), CallCodes(inside, code))
 
     assert compared.disagreements == ()
 
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
-def test_wrong_graph_is_noticed() -> None:
+def test_wrong_wait_for_graph_is_detected() -> None:
     """If checkpoint codes went to resource DLLs, the graph would have cycles that no state has."""
     wrong = compare_waits(*calls(), CallCodes(checkpoint_code=OrdinaryCode.SET_PRIVATE_PROPERTIES))
 
     assert len(wrong.disagreements) > 0
 
 
-def test_the_deadlock_of_the_witness_run_is_stuck() -> None:
-    """The run that ends in a deadlock ends in a stuck state with a cycle; the state before not."""
+def test_deadlock_witness_ends_in_a_cycle() -> None:
+    """The last state is deadlocked and has a cycle; the previous state is not."""
     program, start = calls()
     *_, before, after = run(program, start, DEADLOCK)
     stuck = set(stuck_states(program, reachable(program, start)))

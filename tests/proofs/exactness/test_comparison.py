@@ -19,8 +19,8 @@ SHARED = Design(Naming.NATIVE, Forest.ONE, ((0,), (0,)), ((0, 1), (1,)))
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_every_small_design_is_judged_exactly(capsys: pytest.CaptureFixture[str]) -> None:
-    """Exactly the flagged resources can lose data in the system, and do so in the model."""
+def test_exactly_the_flagged_resources_lose_data(capsys: pytest.CaptureFixture[str]) -> None:
+    """The transition system and the model confirm the analysis on every small design."""
     assert main(["--reading", "mscs-page", "--jobs", "1"]) == 0
 
     figures = capsys.readouterr().out.splitlines()[-2]
@@ -29,8 +29,8 @@ def test_every_small_design_is_judged_exactly(capsys: pytest.CaptureFixture[str]
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("reading", [KB174070, WINDOWS_OBSERVED], ids=lambda one: one.name)
-def test_other_readings_agree_on_native_names(reading: Reading) -> None:
-    """Delay, saves and survived failures change neither who can lose data nor who does."""
+def test_results_agree_under_other_readings(reading: Reading) -> None:
+    """A sample of the designs with nested roots is compared under each reading."""
     chosen = [one for one in designs() if one.forest is Forest.NESTED][::5]
 
     assert [
@@ -38,8 +38,8 @@ def test_other_readings_agree_on_native_names(reading: Reading) -> None:
     ] == []
 
 
-def test_the_scope_is_every_design() -> None:
-    """All forests, all choices of roots and of possible owners, under each way to name them."""
+def test_enumeration_covers_every_small_design() -> None:
+    """It covers all key forests, roots, possible owners and naming schemes."""
     every = list(designs())
 
     assert len(every) == len(set(every)) == 603
@@ -47,8 +47,8 @@ def test_the_scope_is_every_design() -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("reading", EXACT_READINGS, ids=lambda one: one.name)
-def test_a_conflict_is_lost_by_every_account(reading: Reading) -> None:
-    """Two resources that share a key and a node lose data to each other, in all three accounts."""
+def test_all_three_methods_find_a_collision(reading: Reading) -> None:
+    """Two resources that share a key and a node overwrite each other's data."""
     found = compare_design(SHARED, reading)
 
     assert found.flagged == found.lost == found.executed == {"A", "B"}
@@ -56,8 +56,8 @@ def test_a_conflict_is_lost_by_every_account(reading: Reading) -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_an_account_of_its_own_is_a_disagreement() -> None:
-    """If one of the accounts misses a resource, the three do not agree."""
+def test_one_differing_method_is_a_disagreement() -> None:
+    """The comparison fails if any of the three methods misses a resource."""
     found = compare_design(SHARED, MSCS_PAGE)
 
     assert not replace(found, flagged=frozenset({"A"})).agrees
@@ -73,8 +73,8 @@ def test_nothing_is_executed_without_a_conflict() -> None:
     assert executed(apart, MSCS_PAGE) == frozenset()
 
 
-def test_processes_are_sent_names() -> None:
-    """A portion that another process compares is the one that this process would."""
+def test_parallel_and_serial_comparisons_match() -> None:
+    """A batch gives the same result in a worker process."""
     chosen = plan_batches(["mscs-page"])[:2]
 
     assert dict(in_parallel(compare_batch, chosen, 2)) == {

@@ -17,8 +17,8 @@ def _of(fate: Fate, name: str, *, toured: bool) -> set[str]:
     }
 
 
-def test_what_claims_catch() -> None:
-    """A mutant that lights a lamp unrecorded is killed by the claim, and so is one that forgets."""
+def test_mutants_that_break_a_claim_are_killed_by_proof() -> None:
+    """Exactly the expected mutants of both actions are killed."""
     assert _of(Fate.PROOF, "light", toured=False) == {
         "light/known.1/drop-update/0",
         "light/known.1/and-or/0",
@@ -34,8 +34,8 @@ def test_what_claims_catch() -> None:
     }
 
 
-def test_what_the_witness_run_catches() -> None:
-    """What no claim catches, the witness run does where it is not possible any more."""
+def test_mutants_that_block_the_witness_run_are_killed() -> None:
+    """These mutants survive without the witness run."""
     caught = _of(Fate.WITNESS, "dim", toured=True)
 
     assert caught == {
@@ -47,14 +47,14 @@ def test_what_the_witness_run_catches() -> None:
     assert caught <= _of(Fate.SURVIVED, "dim", toured=False)
 
 
-def test_what_is_no_change() -> None:
-    """A lamp that is lit is known, so not to ask whether it is known changes nothing."""
+def test_dropping_a_redundant_guard_is_equivalent() -> None:
+    """A lit lamp is always known, so the guard need not check it."""
     assert _of(Fate.EQUIVALENT, "dim", toured=True) == {"dim/guard/drop-guard/1"}
     assert _of(Fate.EQUIVALENT, "light", toured=True) == set()
 
 
-def test_what_nothing_catches() -> None:
-    """What no claim speaks of survives the witness run too: that it is lit, where the dust is."""
+def test_mutants_of_unconstrained_behavior_survive() -> None:
+    """No claim constrains these changes, and the witness run still executes."""
     assert _of(Fate.SURVIVED, "light", toured=True) == {
         "light/dusty/skip-frame/0",
         "light/guard/change-symbol/0",
@@ -77,8 +77,8 @@ def test_what_nothing_catches() -> None:
     }
 
 
-def test_a_survivor_has_a_story() -> None:
-    """A survivor comes with a state in which it does otherwise, told in words."""
+def test_survivor_description_shows_the_changed_effect() -> None:
+    """The description names the action, the differing value and the state."""
     name = "light/lit.1/drop-disjunct/0"
     judgement = fates("light")[name]
     assert judgement.case is not None
@@ -89,8 +89,8 @@ def test_a_survivor_has_a_story() -> None:
     assert story[-1].startswith("where lit(R2)")
 
 
-def test_a_guard_has_a_story() -> None:
-    """A mutant that happens where the action may not says so."""
+def test_guard_mutant_is_described_as_enabling_the_action() -> None:
+    """The mutant enables the action in a state where the original does not."""
     judgement = fates("light")["light/guard/drop-guard/0"]
     assert judgement.case is not None
     story = list(describe_difference(harness("light"), judgement.mutant.clause, judgement.case))
@@ -99,7 +99,7 @@ def test_a_guard_has_a_story() -> None:
 
 
 @pytest.mark.parametrize("name", ["light", "dim"])
-def test_no_mutant_is_made_twice(name: str) -> None:
+def test_mutants_and_their_names_are_unique(name: str) -> None:
     """No two mutants of a clause are the same, and each has a name of its own."""
     chosen = harness(name)
     every = list(mutants(SYSTEM, chosen.clause))
@@ -113,8 +113,8 @@ def test_no_mutant_is_made_twice(name: str) -> None:
     assert len(set(said)) == len(said)
 
 
-def test_out_of_time_is_unknown() -> None:
-    """A solver that gets no time decides nothing, and that is no kill."""
+def test_solver_timeout_gives_unknown() -> None:
+    """A timeout does not count as a kill."""
     chosen = harness("dim", toured=False)
     chosen.instance.timeout_milliseconds = 1
     judge = Classifier(chosen, timeout_milliseconds=1)

@@ -32,8 +32,8 @@ def _differ(one: Term, other: Term) -> bool:
 
 
 @pytest.mark.parametrize("name", ["write", "add_checkpoint", "restore", "crash", "backup"])
-def test_written_out_it_is_the_clause(name: str) -> None:
-    """With every update written out, each symbol becomes what the clause says."""
+def test_inlined_updates_equal_the_clause(name: str) -> None:
+    """With every update inlined, each symbol has the value that the clause gives it."""
     action = ACTIONS[name]
     clause = straight_line(SYSTEM, action)
     step = action.clause(SYSTEM.before, *action.arguments(SYSTEM.sorts))
@@ -50,7 +50,7 @@ def test_written_out_it_is_the_clause(name: str) -> None:
     assert wrong == []
 
 
-def test_a_wrong_update_is_told_apart() -> None:
+def test_changed_update_is_detected() -> None:
     """The comparison above finds an update that was changed."""
     clause = straight_line(SYSTEM, ACTIONS["join"])
     entry = clause.by_name["up.1"]
@@ -59,8 +59,8 @@ def test_a_wrong_update_is_told_apart() -> None:
     assert _differ(_final(clause, "up"), _final(changed, "up"))
 
 
-def test_layers_keep_their_names() -> None:
-    """A later update reads an earlier one by its name, and the last one is the state after."""
+def test_later_updates_refer_to_earlier_ones_by_name() -> None:
+    """The last update of a symbol defines its value in the next state."""
     clause = straight_line(SYSTEM, ACTIONS["write"])
 
     assert "registry.1" in clause.by_name["copy.1"].reads
@@ -68,8 +68,8 @@ def test_layers_keep_their_names() -> None:
     assert clause.final["owner"] == "owner"
 
 
-def test_what_is_overwritten_is_not_live() -> None:
-    """An update that nothing depends on is no part of what the action says."""
+def test_overwritten_update_is_not_live() -> None:
+    """An update that nothing depends on does not affect the action."""
     clause = straight_line(SYSTEM, ACTIONS["restore_database"])
     dead = {entry.name for entry in clause.definitions} - clause.live
 
@@ -77,8 +77,8 @@ def test_what_is_overwritten_is_not_live() -> None:
     assert "inconsistent.2" in clause.live
 
 
-def test_dependencies_go_through_other_updates() -> None:
-    """What an update depends on includes what the updates depend on that it reads."""
+def test_update_dependencies_are_transitive() -> None:
+    """An update inherits the dependencies of the updates that it reads."""
     clause = straight_line(SYSTEM, ACTIONS["write"])
     entry = clause.by_name["unchanged.1"]
 

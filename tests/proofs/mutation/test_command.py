@@ -19,7 +19,9 @@ def _run(monkeypatch: pytest.MonkeyPatch, *arguments: str) -> int:
     return int(ended.value.code or 0)
 
 
-def test_text(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+def test_text_output_ends_with_score_and_seed(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
     """The text ends with the score and the seed."""
     _run(monkeypatch, *CHOSEN, "--sample", "4", "--seed", "7")
     last = capsys.readouterr().out.splitlines()[-1]
@@ -29,10 +31,10 @@ def test_text(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str
     assert " of 4 mutants killed " in last
 
 
-def test_json(
+def test_json_output_counts_every_outcome(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
-    """The document counts every fate, for each operator, action and reading alike."""
+    """The totals match the counts by action and by reading."""
     output = tmp_path / "score.json"
     _run(monkeypatch, *CHOSEN, "--format", "json", "--output", str(output))
     document = json.loads(output.read_text(encoding="utf-8"))
@@ -48,10 +50,10 @@ def test_json(
     )
 
 
-def test_two_processes_find_the_same(
+def test_outcomes_do_not_depend_on_job_count(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Every fate is the same however many processes there are; stories may differ."""
+    """One process and two processes classify the mutants identically."""
     chosen = [*CHOSEN, "--action", "call_entry_point", "--format", "json"]
     _run(monkeypatch, *chosen)
     one = json.loads(capsys.readouterr().out)
@@ -73,13 +75,13 @@ def test_two_processes_find_the_same(
         ([*CHOSEN, "--output", "/nowhere/score"], "score: a file that cannot be written"),
     ],
 )
-def test_unusable_input(
+def test_invalid_arguments_exit_with_status_2(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
     arguments: list[str],
     said: str,
 ) -> None:
-    """A name that is not known, or a file that cannot be written, is status 2 and said."""
+    """An unknown name or an unwritable file is reported on standard error."""
     monkeypatch.setenv("COLUMNS", "1000")
 
     assert _run(monkeypatch, *arguments) == 2

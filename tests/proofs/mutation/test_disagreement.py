@@ -44,18 +44,22 @@ def slips(clause: Clause) -> dict[str, Mutant]:
         "registry/skip-frame/0",  # It may come to another state.
     ],
 )
-def test_a_slip_is_noticed(ground: ScopeCheck, slips: dict[str, Mutant], name: str) -> None:
-    """A deletion that happens otherwise, or does otherwise, is none of the model's."""
+def test_model_disagrees_with_mutated_deletion(
+    ground: ScopeCheck, slips: dict[str, Mutant], name: str
+) -> None:
+    """The model detects a changed guard or effect."""
     assert ground.disagrees(slips[name].clause)
 
 
-def test_the_clause_itself_agrees(ground: ScopeCheck, clause: Clause) -> None:
-    """Nothing is noticed where nothing was changed."""
+def test_model_agrees_with_original_clause(ground: ScopeCheck, clause: Clause) -> None:
+    """An unchanged clause causes no disagreement."""
     assert not ground.disagrees(clause)
 
 
-def test_history_is_not_judged(clause: Clause, slips: dict[str, Mutant]) -> None:
-    """The model has no history, so it is not asked about a slip in one, nor of other systems."""
+def test_history_variables_and_other_systems_are_skipped(
+    clause: Clause, slips: dict[str, Mutant]
+) -> None:
+    """The model has no history variables and does not cover the `calls` system."""
     calls = TransitionSystem(CALLS, MSCS_PAGE, unbounded())
     answer = straight_line(calls, next(one for one in CALLS.actions if one.name == "answer"))
 

@@ -22,8 +22,8 @@ def _same(one: Term, other: Term) -> bool:
     return bool(solver.check() == z3.unsat)
 
 
-def test_only_what_the_invariants_imply() -> None:
-    """Of the mutants of putting out a lamp, one alone is proved to be no change."""
+def test_only_the_redundant_guard_mutant_is_equivalent() -> None:
+    """Exactly one mutant of `dim` is proved equivalent."""
     clause = straight_line(SYSTEM, LAMPS.actions[1])
     proved = [one.name for one in mutants(SYSTEM, clause) if equivalent(SYSTEM, clause, one, 5_000)]
 
@@ -31,15 +31,15 @@ def test_only_what_the_invariants_imply() -> None:
 
 
 @pytest.mark.parametrize("name", [entry.name for entry in CALLS.actions])
-def test_the_relation_of_a_clause_is_that_of_its_action(name: str) -> None:
-    """What is proved of an unchanged clause is what is proved of the action itself."""
+def test_unchanged_clause_has_the_relation_of_its_action(name: str) -> None:
+    """The straight-line form preserves the transition relation."""
     action = next(entry for entry in CALLS.actions if entry.name == name)
     clause = straight_line(CALL_SYSTEM, action)
 
     assert _same(relation(CALL_SYSTEM, clause), CALL_SYSTEM.relations[name])
 
 
-def test_the_relation_of_a_mutant_is_another() -> None:
+def test_every_mutant_has_a_different_relation() -> None:
     """The comparison above finds every mutant of an action."""
     clause = straight_line(CALL_SYSTEM, CALLS.actions[0])
     every = list(mutants(CALL_SYSTEM, clause))

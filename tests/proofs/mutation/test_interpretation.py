@@ -31,8 +31,8 @@ def _holds(condition: int, moment: int) -> bool:
 
 
 @pytest.mark.parametrize("name", ["mscs-page", "windows-observed"])
-def test_clauses_do_what_the_witness_run_did(name: str) -> None:
-    """All along the witness run the clause may happen, and comes to the state that was run."""
+def test_interpreted_clauses_reproduce_the_witness_run(name: str) -> None:
+    """At each step the clause is enabled and gives the recorded state."""
     reading = READINGS[name]
     program, start = checkpoint_program(reading)
     schedule = checkpoint_witness_run(reading)
@@ -60,8 +60,8 @@ def test_clauses_do_what_the_witness_run_did(name: str) -> None:
 
 
 @pytest.mark.parametrize("action", ["delete", "move", "remove_checkpoint"])
-def test_originals_break_nothing(action: str) -> None:
-    """In no lawful state of the small instance does an action of the rules break a claim."""
+def test_original_actions_violate_no_claim(action: str) -> None:
+    """This holds in every valid state of the small instance."""
     harness = classifier_for(Task(("mscs-page",), "checkpoints", action)).harness
     # A guard of its own has every claim evaluated, as for a mutant.
     clause = harness.clause.__class__(
@@ -76,7 +76,7 @@ def test_originals_break_nothing(action: str) -> None:
     assert harness.example(broken) is None
 
 
-def test_a_found_case_is_lawful() -> None:
+def test_solver_state_satisfies_axioms_and_invariants() -> None:
     """A state that the solver finds satisfies the axioms and invariants when it is evaluated."""
     harness = classifier_for(Task(("mscs-page",), "checkpoints", "delete")).harness
     system = harness.instance.system
@@ -95,8 +95,8 @@ def test_a_found_case_is_lawful() -> None:
     assert all(harness.rows.formula(term) is True for term in lawful)
 
 
-def test_rows_and_solver_agree() -> None:
-    """Whatever the solver says that a mutant breaks, the same case evaluated breaks too."""
+def test_evaluation_confirms_solver_violations() -> None:
+    """Evaluating the solver's case violates the claims that the solver reported."""
     lamps = harness("dim", toured=False)
     entry = lamps.clause.by_name["lit.1"]
     mutant = lamps.clause.redefined(entry, z3.Not(entry.body))
@@ -106,7 +106,7 @@ def test_rows_and_solver_agree() -> None:
     assert lamps.known_broken(mutant) == example.holding == ("lit_is_known",)
 
 
-def test_other_operators_are_refused() -> None:
-    """A term that clauses are not made of is not evaluated to something else."""
+def test_unsupported_operators_are_rejected() -> None:
+    """A term that cannot appear in a clause is not evaluated."""
     with pytest.raises(ValueError, match=r"^unsupported operator in a clause: \+$"):
         Reader().read(z3.Int("a") + z3.Int("b"))

@@ -78,15 +78,15 @@ CASES = [
 
 
 @pytest.mark.parametrize(("operator", "term", "elements", "expected"), CASES)
-def test_what_an_operator_makes(
+def test_operator_generates_the_expected_mutants(
     operator: str, term: Term, elements: tuple[Term, ...], expected: list[str]
 ) -> None:
-    """The operator makes exactly these of the term."""
+    """The operator generates exactly these mutants of the term."""
     assert _made(operator, term, *elements) == expected
 
 
-def test_a_guard_loses_a_conjunct() -> None:
-    """A conjunct of a guard is dropped, and only there: an update's part is no guard."""
+def test_drop_guard_applies_only_to_guards() -> None:
+    """It drops a conjunct of a guard, but not of an update."""
     assert _made("drop-guard", S.up(N), guard=True) == ["True"]
     assert _made("drop-guard", S.up(N)) == []
 
@@ -98,13 +98,13 @@ def test_every_operator_has_a_case() -> None:
     assert tested == set(OPERATORS)
 
 
-def test_operators_let_other_terms_be() -> None:
-    """Of a variable that nothing else may stand for, no operator makes anything."""
+def test_irreplaceable_variable_has_no_mutants() -> None:
+    """No operator mutates a variable that has no possible substitute."""
     assert [name for name in OPERATORS if _made(name, N, N)] == []
 
 
-def test_slips_are_made_at_every_part() -> None:
-    """A slip is made deep inside a term, under quantifiers too, and the rest stays as it is."""
+def test_nested_subterms_are_mutated() -> None:
+    """Subterms under quantifiers are mutated too, and the rest is unchanged."""
     term = z3.ForAll([K], z3.Implies(S.under(P, K), z3.Not(S.blocked(N, K))))
     context = Context(FUNCTIONS, (P, N), {})
     made = [
@@ -114,8 +114,8 @@ def test_slips_are_made_at_every_part() -> None:
     assert made == ["ForAll(k, Implies(p == k, Not(blocked(n, k))))"]
 
 
-def test_bound_variables_keep_apart() -> None:
-    """A quantified variable that has the name of a parameter is not taken for it."""
+def test_bound_variable_is_not_confused_with_a_parameter() -> None:
+    """The quantified variable has the same name as the parameter."""
     term = z3.Exists([K], S.under(P, K))
     context = Context(FUNCTIONS, (K, P), {})
     made = {

@@ -30,8 +30,8 @@ SCORE = Score(
 )
 
 
-def test_text() -> None:
-    """A survivor is listed once for all its readings, with its story; the score comes last."""
+def test_text_report_lists_survivors_then_the_score() -> None:
+    """A survivor is listed once for all its readings, with its counterexample."""
     stream = StringIO()
     show(Console(file=stream, width=200), SCORE, seed=3)
     lines = stream.getvalue().splitlines()
@@ -45,8 +45,8 @@ def test_text() -> None:
     )
 
 
-def test_document() -> None:
-    """Programs get the same counts, and what each claim and each scope kills."""
+def test_json_report_counts_outcomes_and_kills() -> None:
+    """Outcomes are counted by operator and reading, and kills by claim."""
     told = document(SCORE, seed=3)
 
     assert told["fates"] == {

@@ -33,7 +33,7 @@ def _finding(fate: Fate, *killers: str) -> Finding:
     return Finding("r", "s", "a", "a/guard/negate/0", "negate", "", fate, killers)
 
 
-def test_nothing_is_left_open(calls: Score) -> None:
+def test_no_mutant_is_unknown_and_survivors_are_explained(calls: Score) -> None:
     """Every mutant of the small system is decided, and each survivor says where it differs."""
     survivors = calls.fates(Fate.SURVIVED)
 
@@ -59,8 +59,8 @@ def test_passing_on_a_checkpoint_code_is_caught(calls: Score) -> None:
         ("crash/status.1/drop-update/0", "hosted_by_active_possible_owner"),
     ],
 )
-def test_a_rule_catches_its_slip(name: str, killer: str) -> None:
-    """A slip that breaks one rule of the page is caught by the claim that says the rule."""
+def test_mutant_is_killed_by_the_claim_for_its_rule(name: str, killer: str) -> None:
+    """A mutant that breaks a published rule violates the claim that states it."""
     judge = classifier_for(Task(("mscs-page",), "checkpoints", name.partition("/")[0]))
     every = mutants(judge.harness.instance.system, judge.harness.clause)
     mutant = next(one for one in every if one.name == name)
@@ -70,7 +70,7 @@ def test_a_rule_catches_its_slip(name: str, killer: str) -> None:
     assert judge.harness.example({killer: broken[killer]}) is not None
 
 
-def test_what_is_the_same_is_judged_once(calls: Score) -> None:
+def test_identical_actions_share_results_across_readings(calls: Score) -> None:
     """An action that is the same under two readings has the same findings under both."""
     one, other = (
         [replace(found, reading="") for found in calls.findings if found.reading == reading.name]
@@ -97,8 +97,8 @@ def test_every_small_system_can_be_mutated(specification: str) -> None:
     assert len(found) == 2 * len(chosen)
 
 
-def test_quick_leaves_out_proofs_only() -> None:
-    """The same is killed where the solver is not asked about what the witness run catches."""
+def test_quick_mode_kills_the_same_mutants() -> None:
+    """Quick mode skips the solver for mutants that the witness run kills."""
     task = Task(("mscs-page",), "calls", "answer")
     every, fewer = (
         {one.name: one.fate for one in run_task(replace(task, quick=quick))}
@@ -111,8 +111,8 @@ def test_quick_leaves_out_proofs_only() -> None:
     }
 
 
-def test_each_reading_has_its_own_witness_run() -> None:
-    """A witness run without the action does not catch what that of another reading does."""
+def test_witness_kills_are_per_reading() -> None:
+    """The mutants survive under a reading whose witness run lacks the action."""
     harness = classifier_for(Task(("mscs-page",), "calls", "answer")).harness
     two = replace(harness, witness_runs={**harness.witness_runs, "idle": ()})
     judge = Classifier(two)
@@ -123,8 +123,8 @@ def test_each_reading_has_its_own_witness_run() -> None:
     assert {one.fate("idle") for one in caught} == {Fate.SURVIVED}
 
 
-def test_no_kill_is_provable() -> None:
-    """Where a claim fails in a case, no solver proves it of the mutant, for any number."""
+def test_violated_claim_is_not_provable_for_the_mutant() -> None:
+    """A claim that fails in a finite scope cannot be proved for unbounded sorts."""
     harness = classifier_for(Task(("mscs-page",), "calls", "pass_on")).harness
     system = harness.instance.system
     checked = 0
@@ -174,20 +174,20 @@ def test_every_action_is_planned() -> None:
         ((), 3),
     ],
 )
-def test_exit_status(fates: tuple[Fate, ...], status: int) -> None:
-    """Only a full score is status 0; unknown is never a pass, and neither is nothing at all."""
+def test_only_a_full_score_exits_with_status_0(fates: tuple[Fate, ...], status: int) -> None:
+    """Neither an unknown outcome nor an empty run passes."""
     assert Score(tuple(_finding(fate) for fate in fates)).exit_status == status
 
 
-def test_ratio_leaves_out_equivalents() -> None:
-    """The score is the share of killed mutants among those that are no equivalents."""
+def test_score_excludes_equivalent_mutants() -> None:
+    """The score is the fraction of non-equivalent mutants that were killed."""
     fates = (Fate.PROOF, Fate.WITNESS, Fate.EQUIVALENT, Fate.SURVIVED, Fate.UNKNOWN)
 
     assert Score(tuple(_finding(fate) for fate in fates)).ratio == 0.5
 
 
-def test_kills_are_counted() -> None:
-    """A mutant that two claims catch counts for both, and a scope for what no claim catches."""
+def test_kills_are_counted_per_claim_and_scope() -> None:
+    """Every violated claim gets the kill; a scope gets it only if no claim does."""
     agreed = replace(_finding(Fate.AGREEMENT), scope="small")
     noticed = replace(_finding(Fate.PROOF, "one"), scope="small")
     score = Score((_finding(Fate.PROOF, "one", "two"), noticed, agreed, _finding(Fate.SURVIVED)))

@@ -13,8 +13,8 @@ GOOD = """; clusckpt: the answer is unsat
 LINE = "line {} is not a declaration, an assertion or the final (check-sat)"
 
 
-def test_a_text_of_allowed_commands_is_let_through() -> None:
-    """Declarations, assertions and one question are what a file may have."""
+def test_allowed_commands_are_accepted() -> None:
+    """A file may contain declarations, assertions and one `(check-sat)`."""
     assert unsafe_reason(GOOD) is None
 
 
@@ -37,7 +37,7 @@ def test_a_text_of_allowed_commands_is_let_through() -> None:
         ),
     ],
 )
-def test_anything_else_is_refused(old: str, new: str, message: str) -> None:
+def test_other_commands_are_rejected(old: str, new: str, message: str) -> None:
     """Any other command, a second one on a line, and text in quotes are refused."""
     assert unsafe_reason(GOOD.replace(old, new)) == message
 
@@ -47,8 +47,8 @@ def test_an_empty_text_is_refused() -> None:
     assert unsafe_reason("") == "the file must have exactly one (check-sat), on its last line"
 
 
-def test_assertions_are_added_before_the_question() -> None:
-    """Further assertions stand before the question, and count."""
+def test_assertions_are_added_before_check_sat() -> None:
+    """The added assertions affect the result."""
     open_question = GOOD.replace("(and a (not a))", "a").replace("unsat", "sat")
 
     for answer_of in SOLVERS.values():
@@ -56,13 +56,13 @@ def test_assertions_are_added_before_the_question() -> None:
         assert answer_of(with_assertions(open_question, ["(not a)"]), 20_000) == "unsat"
 
 
-def test_only_whole_names_are_declared() -> None:
-    """A name counts as declared if it is, and not if a longer one is."""
+def test_declaration_lookup_matches_whole_names() -> None:
+    """A prefix of a declared name does not count as declared."""
     assert declares(GOOD, "a")
     assert not declares(GOOD.replace("fun a", "fun a_next"), "a")
 
 
 @pytest.mark.parametrize("name", SOLVERS)
-def test_what_a_solver_cannot_read_is_no_answer(name: str) -> None:
-    """A text with an unknown symbol is not answered with sat or unsat."""
+def test_unknown_symbol_gives_neither_sat_nor_unsat(name: str) -> None:
+    """Input that a solver cannot parse has no verdict."""
     assert SOLVERS[name](GOOD.replace("(not a)", "(not b)"), 20_000).startswith("parse error: ")

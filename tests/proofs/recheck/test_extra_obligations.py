@@ -8,8 +8,8 @@ from clusckpt_spec.readings import READINGS
 
 
 @pytest.mark.parametrize("name", READINGS)
-def test_all_but_one_obligation_is_called_for(name: str) -> None:
-    """Everything that the engine shows follows from the specification; the deadlock is extra."""
+def test_required_obligations_match_the_engine(name: str) -> None:
+    """The deadlock witness is the engine's only additional obligation."""
     shown = {one.name for one in obligations([READINGS[name]])}
 
     assert shown - required_obligations(name).keys() == {
@@ -19,8 +19,8 @@ def test_all_but_one_obligation_is_called_for(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["mscs-page", "live-pair"])
-def test_the_terms_are_the_same(name: str) -> None:
-    """Each proof states the terms that the specification calls for, in this order."""
+def test_required_terms_match_the_engine(name: str) -> None:
+    """Both derive the same terms in the same order."""
     chosen = [
         one
         for one in obligations([READINGS[name]])

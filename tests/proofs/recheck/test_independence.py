@@ -46,12 +46,12 @@ def test_no_module_imports_the_engine() -> None:
     assert _foreign(imported) == set()
 
 
-def test_an_import_of_the_engine_would_be_seen() -> None:
-    """The module that writes certificates does import the engine, and that is seen."""
+def test_import_check_detects_an_engine_import() -> None:
+    """The certificate writer imports the engine, so the check must flag it."""
     assert "clusckpt_proofs.engine" in _foreign(_imported(PACKAGE / "certificates.py"))
 
 
-def test_nothing_of_the_engine_is_loaded() -> None:
+def test_recheck_loads_no_engine_or_model_module() -> None:
     """A process that runs the re-check loads no module of the engine, nor of the model."""
     finished = subprocess.run(  # noqa: S603 - our own command
         [sys.executable, "-c", LISTED], capture_output=True, check=True, text=True, timeout=120

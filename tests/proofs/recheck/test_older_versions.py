@@ -33,8 +33,10 @@ def _without(manifest: Manifest, part: str) -> Manifest:
     return msgspec.structs.replace(manifest, obligations=kept)
 
 
-def test_what_differs_from_today_is_told(capsys: pytest.CaptureFixture[str]) -> None:
-    """Both solvers agree with all of it; a theorem that today's specification lacks is no fault."""
+def test_differences_from_current_specification_are_reported(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    """The differences are listed, and the re-check still passes."""
     status = main([str(WRITTEN), "--jobs", "1"])
     _, *differences, last = capsys.readouterr().out.splitlines()
 
@@ -44,15 +46,15 @@ def test_what_differs_from_today_is_told(capsys: pytest.CaptureFixture[str]) -> 
     assert last == "recheck: 0 findings; agrees"
 
 
-def test_a_step_that_is_missing_is_found() -> None:
-    """An invariant that one action is not shown to keep is not proved."""
+def test_missing_step_certificate_is_detected() -> None:
+    """An invariant needs a certificate for every action."""
     assert _faults(WRITTEN, _without(load(WRITTEN), STEP)) == [
         f"{STEP}: missing certificate for this action"
     ]
 
 
-def test_an_invariant_that_is_only_assumed_is_found() -> None:
-    """Every invariant that the steps assume has to be shown itself."""
+def test_assumed_invariant_without_certificate_is_detected() -> None:
+    """Every invariant that the induction assumes must be proved too."""
     assert _faults(WRITTEN, _without(load(WRITTEN), "/one_code_at_a_time")) == [
         "mscs-page/calls/step: the induction assumes an invariant that has no certificate"
     ]
@@ -65,8 +67,10 @@ def test_an_invariant_that_is_only_assumed_is_found() -> None:
         lambda text: text.replace("(and (request resource target) ", "(and false "),
     ],
 )
-def test_a_step_of_another_specification_is_found(copy: Path, change: Callable[[str], str]) -> None:
-    """A proof about terms that no other certificate has is told apart, hash or no hash."""
+def test_certificate_of_another_specification_is_detected(
+    copy: Path, change: Callable[[str], str]
+) -> None:
+    """The changed file is detected even if the manifest has its new hash."""
     manifest = load(copy)
     (path,) = next(one.files for one in manifest.obligations if one.name == STEP)
     content = change((copy / path).read_text(encoding="ascii")).encode()

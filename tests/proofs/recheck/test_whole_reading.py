@@ -74,8 +74,8 @@ def _replaced(directory: Path, path: str, change: Callable[[str], str]) -> Manif
     return msgspec.structs.replace(manifest, files=files)
 
 
-def test_files_of_every_kind_agree(written: Path) -> None:
-    """Both solvers and the executed runs say what is expected; `.ci/recheck` asks of every file."""
+def test_each_kind_of_certificate_passes(written: Path) -> None:
+    """Solvers and runs give the expected results. `.ci/recheck` checks every file."""
     manifest = load(written)
     chosen = set(manifest.files[::FEW])
     every = coverage.tasks(written, manifest, PLENTY)
@@ -85,8 +85,8 @@ def test_files_of_every_kind_agree(written: Path) -> None:
     assert list(coverage.obligation_faults(manifest)) == list(file_faults(written, manifest)) == []
 
 
-def test_no_text_is_written_twice(written: Path) -> None:
-    """Every file of the directory has another content, and some obligation needs it."""
+def test_certificate_files_are_distinct_and_used(written: Path) -> None:
+    """No two files have the same content, and each belongs to an obligation."""
     manifest = load(written)
     contents = {(written / file.path).read_bytes() for file in manifest.files}
     needed = {path for entry in manifest.obligations for path in entry.files}
@@ -95,7 +95,7 @@ def test_no_text_is_written_twice(written: Path) -> None:
     assert needed == {file.path for file in manifest.files}
 
 
-def test_a_missing_file_is_found(copy: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_missing_file_is_detected(copy: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """A file that the manifest lists and that is not there is a disagreement."""
     path = load(copy).files[0].path
     (copy / path).unlink()
@@ -108,7 +108,7 @@ def test_a_missing_file_is_found(copy: Path, capsys: pytest.CaptureFixture[str])
     assert capsys.readouterr().out == ""
 
 
-def test_a_further_file_is_found(copy: Path) -> None:
+def test_unlisted_file_is_detected(copy: Path) -> None:
     """A file that the manifest does not list is a disagreement, wherever it lies."""
     (copy / "unsat" / "more.smt2").write_text("(check-sat)\n", encoding="ascii")
 
@@ -117,7 +117,7 @@ def test_a_further_file_is_found(copy: Path) -> None:
     ]
 
 
-def test_an_altered_file_is_found(copy: Path) -> None:
+def test_altered_file_is_detected(copy: Path) -> None:
     """A file that is not the one of the manifest is a disagreement."""
     path = _first(load(copy), "step").files[0]
     _write(copy / path, (copy / path).read_bytes() + b"\n")
@@ -138,8 +138,8 @@ def test_a_link_is_not_followed(copy: Path, tmp_path: Path) -> None:
     ]
 
 
-def test_a_proof_of_something_else_is_found(copy: Path) -> None:
-    """Terms that cannot hold together, but are not those of the obligation, prove nothing."""
+def test_proof_of_different_terms_is_detected(copy: Path) -> None:
+    """Unsatisfiable terms prove nothing unless they are the obligation's terms."""
     entry = _first(load(copy), "step")
     path = entry.files[0]
     manifest = _replaced(
@@ -151,8 +151,8 @@ def test_a_proof_of_something_else_is_found(copy: Path) -> None:
     ]
 
 
-def test_a_wrong_expectation_is_found(copy: Path) -> None:
-    """Terms that can hold together are no refutation."""
+def test_satisfiable_refutation_is_detected(copy: Path) -> None:
+    """Satisfiable terms are not a refutation."""
     entry = _first(load(copy), "initial")
     path = entry.files[0]
     manifest = _replaced(
@@ -169,7 +169,7 @@ def test_a_wrong_expectation_is_found(copy: Path) -> None:
     assert overall(found) is Status.DISAGREES
 
 
-def test_a_wrong_verdict_in_the_manifest_is_found(written: Path) -> None:
+def test_wrong_verdict_in_the_manifest_is_detected(written: Path) -> None:
     """Where the manifest expects `sat` of a proof, both solvers disagree."""
     manifest = load(written)
     entry = _first(manifest, "initial")
@@ -186,8 +186,8 @@ def test_a_wrong_verdict_in_the_manifest_is_found(written: Path) -> None:
     ]
 
 
-def test_no_time_is_unknown(written: Path) -> None:
-    """Solvers that get no time do not agree, and that has a status of its own."""
+def test_solver_timeout_gives_unknown(written: Path) -> None:
+    """A timeout is not agreement, and has its own exit status."""
     manifest = load(written)
     texts = (file.path for file in manifest.files if file.expected == "unsat")
     slow = max(texts, key=lambda path: (written / path).stat().st_size)
@@ -210,7 +210,7 @@ def test_a_command_that_writes_is_refused(copy: Path) -> None:
     assert not outside.exists()
 
 
-def test_a_run_that_may_not_happen_is_found(copy: Path) -> None:
+def test_run_with_a_disabled_step_is_detected(copy: Path) -> None:
     """A run with a step that the clauses do not allow is no evidence."""
     path = _first(load(copy), "witness").files[0]
     wrong = '"steps":[{"action":"begin_offline","elements":[0]},'
@@ -221,7 +221,7 @@ def test_a_run_that_may_not_happen_is_found(copy: Path) -> None:
     ]
 
 
-def test_a_run_of_something_else_is_found(written: Path) -> None:
+def test_witness_of_another_action_is_detected(written: Path) -> None:
     """A run that shows one action is no evidence that another one can happen."""
     manifest = load(written)
     first, second = [one for one in manifest.obligations if one.kind == "witness"][:2]
@@ -232,8 +232,8 @@ def test_a_run_of_something_else_is_found(written: Path) -> None:
     assert [one.subject for one in found] == [first.name]
 
 
-def test_a_counterexample_of_other_terms_is_found(written: Path) -> None:
-    """A run that is no example of the satisfiable terms beside it is found."""
+def test_counterexample_to_different_terms_is_detected(written: Path) -> None:
+    """The run must satisfy the terms of its certificate."""
     manifest = load(written)
     calls, *_ = (one for one in manifest.obligations if one.name.startswith(CALLS_NEEDED))
     *_, last = (one for one in manifest.obligations if one.name.startswith(CALLS_NEEDED))
@@ -253,13 +253,13 @@ def _manifest_faults(manifest: Manifest) -> Iterator[str]:
     yield from (str(one) for one in coverage.rule_faults(manifest))
 
 
-def test_nothing_is_wrong_with_the_manifest(written: Path) -> None:
-    """The manifest lists what the specification calls for, and cites rules of the register."""
+def test_manifest_lists_required_obligations_and_known_rules(written: Path) -> None:
+    """The unmodified manifest has no findings."""
     assert list(_manifest_faults(load(written))) == []
 
 
-def test_an_obligation_that_is_left_out_is_found(written: Path) -> None:
-    """What the specification calls for, and the manifest does not list, is a disagreement."""
+def test_omitted_obligation_is_detected(written: Path) -> None:
+    """The manifest must list every obligation that the specification requires."""
     manifest = load(written)
     left_out = _first(manifest, "step")
     fewer = tuple(one for one in manifest.obligations if one is not left_out)
@@ -269,7 +269,7 @@ def test_an_obligation_that_is_left_out_is_found(written: Path) -> None:
     ]
 
 
-def test_an_unknown_rule_is_found(written: Path) -> None:
+def test_unknown_rule_is_detected(written: Path) -> None:
     """A rule that the register does not have is a disagreement."""
     manifest = load(written)
     last = manifest.obligations[-1]
@@ -282,7 +282,7 @@ def test_an_unknown_rule_is_found(written: Path) -> None:
     ]
 
 
-def test_a_rule_without_certificate_is_found(written: Path) -> None:
+def test_rule_without_certificate_is_detected(written: Path) -> None:
     """A rule of the register that nothing certifies, and that is not pending, is a disagreement."""
     manifest = load(written)
     rule = "CKPT-DELETE-STATES"
@@ -292,8 +292,8 @@ def test_a_rule_without_certificate_is_found(written: Path) -> None:
     assert f"{rule}: the rule has no certificate and is not listed as pending" in found
 
 
-def test_evidence_of_another_kind_is_found(written: Path) -> None:
-    """A run is no proof for any size."""
+def test_run_is_not_accepted_as_a_proof(written: Path) -> None:
+    """A finite run does not prove a claim for any size."""
     manifest = load(written)
     proof, witness = _first(manifest, "step"), _first(manifest, "witness")
     weaker = msgspec.structs.replace(proof, files=witness.files)
@@ -337,10 +337,10 @@ def test_no_manifest_has_status_2(tmp_path: Path, capsys: pytest.CaptureFixture[
     assert "file not found; create it with `clusckpt prove" in capsys.readouterr().err
 
 
-def test_without_cvc5_it_says_what_to_install(
+def test_missing_cvc5_prints_an_install_hint(
     written: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """One solver is not two: without cvc5 nothing is checked."""
+    """The re-check needs both solvers, so it checks nothing."""
     monkeypatch.setattr("clusckpt_proofs.recheck.__main__.find_spec", lambda _: None)
 
     assert main([str(written)]) == 2

@@ -31,13 +31,13 @@ numbers = st.builds(
 
 
 @given(layouts)
-def test_a_composed_layout_is_decoded(layout: CodeLayout) -> None:
+def test_compose_then_decode_returns_the_layout(layout: CodeLayout) -> None:
     """Decoding gives back every part that a number was composed of."""
     assert decode_layout(encode_layout(layout)) == layout
 
 
 @given(numbers)
-def test_a_decoded_number_is_composed(number: int) -> None:
+def test_decode_then_compose_returns_the_number(number: int) -> None:
     """Composing gives back every bit of a number that was decoded."""
     assert encode_layout(decode_layout(number)) == number
 

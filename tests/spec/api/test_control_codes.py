@@ -49,7 +49,7 @@ def test_code_is_found_by_name_and_number(code: ControlCode) -> None:
 
 
 @pytest.mark.parametrize("code", ControlCode)
-def test_flags_of_the_codes(code: ControlCode) -> None:
+def test_flags_match_whether_the_code_modifies_or_reads(code: ControlCode) -> None:
     """A code that changes writes and needs All access; a list reads; none is global or internal."""
     layout = code.layout
     changes = code in CHANGES
@@ -59,7 +59,7 @@ def test_flags_of_the_codes(code: ControlCode) -> None:
     assert (layout.for_all, layout.user, layout.internal) == (False, False, False)
 
 
-def test_objects_of_the_codes() -> None:
+def test_codes_target_resources_or_resource_types() -> None:
     """Two codes are about resource types, and the others about resources."""
     types = {code for code in ControlCode if code.layout.about is ControlObject.RESOURCE_TYPE}
 

@@ -225,19 +225,19 @@ def lane_of(reading: Reading) -> Lane:
 under_each_reading = pytest.mark.parametrize("reading", MSCS_READINGS, ids=lambda one: one.name)
 
 
-def test_states_are_those_of_the_system() -> None:
+def test_diagram_states_match_the_transition_system() -> None:
     """The picture has the states of a resource that the transition system has."""
     assert set(RESOURCE.states) == set(STATUSES)
 
 
 @under_each_reading
-def test_resource_arrows_are_the_steps(reading: Reading) -> None:
+def test_resource_arrows_match_the_transitions(reading: Reading) -> None:
     """The arrows of a resource are the changes of its state that actions make: all and no other."""
     assert drawn(RESOURCE, reading) == seen(reading).resource
 
 
 @under_each_reading
-def test_checkpoint_arrows_are_the_steps(reading: Reading) -> None:
+def test_checkpoint_arrows_match_the_transitions(reading: Reading) -> None:
     """The arrows of a checkpoint are the changes of its state that actions make."""
     assert drawn(lane_of(reading), reading) == seen(reading).checkpoint
 
@@ -272,8 +272,8 @@ def _is_loop(move: Move) -> bool:
 
 
 @pytest.mark.parametrize("lane", CHECKPOINT_LANES, ids=lambda lane: lane.name)
-def test_effects_are_seen(lane: Lane) -> None:
-    """Each arrow that says what becomes of a stored copy is seen to do so in some step."""
+def test_every_arrow_effect_occurs_in_some_step(lane: Lane) -> None:
+    """Each effect on a stored copy that an arrow shows occurs in some step."""
     changed = {move for reading in lane.readings for move, _ in seen(reading).copies}
     expected = {
         (action, source, arrow.target)
@@ -292,8 +292,8 @@ def test_restored_tree_is_the_copy(reading: Reading) -> None:
     assert seen(reading).restored_the_copy == {True}
 
 
-def test_missing_arrow_is_noticed() -> None:
-    """A picture without one of the arrows does not pass for the system's."""
+def test_missing_arrow_is_detected() -> None:
+    """A diagram that lacks an arrow does not match the transition system."""
     reading = MSCS_READINGS[0]
     lane = replace(RESOURCE, arrows=RESOURCE.arrows[1:])
 

@@ -236,12 +236,12 @@ def equivalent(left: Term, right: Term) -> bool:
     return bool(solver.check() == z3.unsat)
 
 
-def test_action_reads_like_a_paper() -> None:
-    """An action is printed with its guard, what changes in named words, and its own history."""
+def test_action_prints_guard_effects_and_history() -> None:
+    """An action prints its guard, its effects using named definitions, and its history."""
     assert clause_under(ACTIONS["write"], MSCS_PAGE) == WRITE
 
 
-def test_readings_have_their_own_clause() -> None:
+def test_printed_clause_depends_on_the_reading() -> None:
     """Where saves come one by one, an offline is complete once every tree has been saved."""
     assert clause_under(ACTIONS["begin_offline"], MSCS_PAGE) == BEGIN_OFFLINE
     assert clause_under(ACTIONS["complete_offline"], WINDOWS_OBSERVED) == COMPLETE_OFFLINE_OBSERVED
@@ -291,21 +291,21 @@ def test_every_clause_of_a_rule_is_printed() -> None:
     assert "deleted_leaves_no_checkpoint" in text
 
 
-def test_a_step_that_changes_nothing_says_so() -> None:
+def test_action_without_effect_prints_as_unchanged() -> None:
     """A code that only refuses is printed with a guard and nothing changed."""
     assert "then  nothing changes" in clauses_text(RuleID.ADD_CRYPTO)
 
 
-def test_clauses_depend_on_what_they_ask() -> None:
-    """Exactly the ambiguities that a clause asks for are said to be decisive."""
+def test_decisive_ambiguities_are_those_used_by_clauses() -> None:
+    """The decisive ambiguities include those that clauses use, and no unobservable ones."""
     named = {str(ambiguity) for ambiguity in decisive_ambiguities()}
 
     assert {"A1", "A2", "A3", "A24", "A25", "A27"} <= named
     assert not named & set(OUT_OF_ALPHABET)
 
 
-def test_choices_that_are_asked_for_are_noted() -> None:
-    """What a function asks of a reading is noted with the choice, and nothing else is."""
+def test_only_queried_choices_are_tracked() -> None:
+    """Only the ambiguities that a function queries are recorded, with their choices."""
     answer, choices = track_choices(lambda reading: reading[AmbiguityID.A2] == "saved", KB174070)
 
     assert answer
@@ -320,8 +320,8 @@ def test_what_does_not_change_is_not_printed() -> None:
 
 
 @pytest.mark.parametrize("subject", [*SUBJECTS, *SYSTEMS])
-def test_words_unfold_to_the_clause(subject: str) -> None:
-    """What is printed in words is, word by word unfolded, the very term of the clause."""
+def test_expanding_definitions_gives_the_original_clause(subject: str) -> None:
+    """Expanding the definitions in a printed clause gives the original term."""
     printed = printed_terms(subject)
 
     assert printed
@@ -333,7 +333,7 @@ def test_words_unfold_to_the_clause(subject: str) -> None:
 
 
 @pytest.mark.parametrize("subject", [*SUBJECTS, *SYSTEMS])
-def test_formula_says_the_term(subject: str) -> None:
+def test_printed_formula_is_equivalent_to_the_term(subject: str) -> None:
     """What is printed, read back as a term, is equivalent to the term that was printed."""
     terms = {name: one.in_words for name, one in printed_terms(subject).items()}
 
@@ -344,7 +344,7 @@ def test_formula_says_the_term(subject: str) -> None:
     ] == []
 
 
-def test_wrong_formula_is_noticed() -> None:
+def test_formula_with_missing_condition_is_detected() -> None:
     """A formula that lost a condition is not equivalent to its term."""
     term = printed_terms("write")["mscs-page: guard of write"].in_words
     tree = formula(term)
@@ -354,8 +354,8 @@ def test_wrong_formula_is_noticed() -> None:
     assert not equivalent(read_back(less, dict(symbols_of(term))), term)
 
 
-def test_wrong_word_is_noticed() -> None:
-    """A word that is unfolded to something else does not give the clause again."""
+def test_wrong_definition_is_detected() -> None:
+    """A definition that expands to something else does not give the original clause."""
     printed = printed_terms("begin_offline")["mscs-page: guard of begin_offline"]
     (online,) = (one for one in printed.definitions if one.name == "online")
     wrong = Definition(online.symbol, online.parameters, z3.Not(online.body))
@@ -363,8 +363,8 @@ def test_wrong_word_is_noticed() -> None:
     assert not unfolded(printed.in_words, (wrong,)).eq(printed.term)
 
 
-def test_words_are_folded() -> None:
-    """No clause says at length what a word says."""
+def test_clauses_use_definitions_where_possible() -> None:
+    """No printed clause spells out a term that has a named definition."""
     spelt_out = re.compile(r"= online\b|registry′?\([^()]*\) ≠ absent|∧ j ≠ k")
     texts = list(map(clause_text, CLAUSES))
 
@@ -408,7 +408,7 @@ def test_unusual_history_is_printed() -> None:
     }
 
 
-def test_forgotten_history_is_unusual() -> None:
+def test_missing_history_update_counts_as_unusual() -> None:
     """An action that would leave the history alone is not taken for one with the usual history."""
     before = declare(State, unbounded(), MSCS_PAGE)
     after = before.updated(status=lambda _: OFFLINE)
@@ -433,8 +433,8 @@ def test_forgotten_history_is_unusual() -> None:
         (Relation("=", Atom("f", (P, Q)), R), "f(p, q) = r"),
     ],
 )
-def test_parentheses_are_few(tree: Formula, text: str) -> None:
-    """Parentheses stand where the signs would be read otherwise, or where they would mix."""
+def test_parentheses_are_printed_only_where_needed(tree: Formula, text: str) -> None:
+    """Parentheses appear only where precedence requires them or operators are mixed."""
     assert flat(tree) == text
 
 
@@ -454,13 +454,13 @@ def test_parentheses_are_few(tree: Formula, text: str) -> None:
         (Cases(((P, Q),), R), ["p  if q", "r  otherwise"]),
     ],
 )
-def test_long_formula_is_broken(tree: Formula, expected: list[str]) -> None:
-    """A formula that is too long is broken at its outermost sign, which begins the next line."""
+def test_long_formula_wraps_at_outermost_operator(tree: Formula, expected: list[str]) -> None:
+    """A long formula wraps at its outermost operator, which starts the next line."""
     assert lines(tree) == expected
 
 
-def test_long_equation_goes_below_its_sign() -> None:
-    """What does not fit beside what it is equal to stands below it, indented."""
+def test_long_right_hand_side_wraps_and_is_indented() -> None:
+    """A right-hand side that does not fit is printed on the next line, indented."""
     assert equation("f(p)", "=", P) == ["f(p) = p"]
     assert equation("f" * WIDTH, "=", P) == [f"{'f' * WIDTH} =", "    p"]
 
@@ -478,7 +478,7 @@ def test_long_equation_goes_below_its_sign() -> None:
         (z3.If(z3.Not(z3.Bool("p")), z3.Int("q"), z3.Int("r")), Cases(((R, P),), Q)),
     ],
 )
-def test_nothing_empty_is_said(given: Term, kept: Formula) -> None:
+def test_trivial_subformulas_are_simplified(given: Term, kept: Formula) -> None:
     """Truth values, double negations and negated conditions are gone from what is printed."""
     assert formula(given) == kept
 

@@ -73,8 +73,8 @@ def test_files_are_current(name: str) -> None:
     assert committed == written()[name], "run `python -m clusckpt_spec.prose`"
 
 
-def test_no_page_is_left_over() -> None:
-    """What is committed is what is written, and nothing else."""
+def test_committed_pages_are_exactly_the_generated_pages() -> None:
+    """The committed pages are exactly those that the generator writes."""
     assert {*PAGES, "lifecycle.svg"} == set(written())
 
 
@@ -83,7 +83,7 @@ def test_overview_is_short() -> None:
     assert len(written()[OVERVIEW].splitlines()) <= 600
 
 
-def test_overview_has_the_rules_of_the_page() -> None:
+def test_overview_quotes_each_rule_with_its_formula() -> None:
     """The overview quotes each rule with its formula. The reference has its example."""
     rules = [rule for rule in RULES.values() if rule.origin is Origin.PAGE]
     texts = {rule.id: section(OVERVIEW, f"{at}. {rule.title}") for at, rule in enumerate(rules, 1)}
@@ -196,7 +196,7 @@ def test_clauses_are_printed_once() -> None:
     assert [name for name, text in sections.items() if text.count("```text\n") != 1] == []
 
 
-def test_links_lead_somewhere() -> None:
+def test_links_resolve_to_files_and_headings() -> None:
     """Every link leads to a file, and to a heading of it."""
     wrong = []
     for name in PAGES:
@@ -263,8 +263,8 @@ def test_symbols_are_complete() -> None:
     assert [name for name in declared if rows.count(name) != 1] == []
 
 
-def test_kinds_are_complete() -> None:
-    """Every grade and origin has its words."""
+def test_every_grade_and_origin_has_a_description() -> None:
+    """Every evidence grade and origin has a description."""
     assert (set(GRADES), set(ORIGINS)) == (set(Grade), set(Origin))
 
 
@@ -283,7 +283,7 @@ def test_glossary_is_in_order() -> None:
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_tables_are_whole(page: str) -> None:
+def test_table_rows_have_equal_cell_counts(page: str) -> None:
     """Every row of a table has as many cells as the row above it."""
     rows = [line.replace(r"\|", "") for line in prose(page).splitlines()]
     pairs = [pair for pair in pairwise(rows) if all(map(_is_row, pair))]
@@ -297,7 +297,7 @@ def _is_row(line: str) -> bool:
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_paragraphs_are_separated(page: str) -> None:
+def test_no_double_blank_lines_or_trailing_whitespace(page: str) -> None:
     """No two empty lines follow each other, and no line ends in blanks."""
     assert "\n\n\n" not in written()[page]
     assert [line for line in written()[page].splitlines() if line != line.rstrip()] == []
@@ -316,7 +316,7 @@ def test_paragraphs_are_separated(page: str) -> None:
         ("_stressed_", r"\_stressed\_"),
     ],
 )
-def test_text_is_shown_as_it_is(text: str, expected: str) -> None:
+def test_markdown_special_characters_are_escaped(text: str, expected: str) -> None:
     """What Markdown would take for mark-up is escaped, and a plain path is left alone."""
     assert escaped(text) == expected
 

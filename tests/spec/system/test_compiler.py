@@ -31,7 +31,7 @@ def _table(program: Program, concrete: Concrete, name: str) -> Table:
     return concrete[at]
 
 
-def test_a_run_captures_what_is_written_online() -> None:
+def test_online_write_is_captured() -> None:
     """After the write online of the witness run, the copy on the quorum is what was written."""
     program, start = checkpoint_program(MSCS_PAGE)
     witness_run = checkpoint_witness_run(MSCS_PAGE)
@@ -42,8 +42,8 @@ def test_a_run_captures_what_is_written_online() -> None:
     assert registry[N1][TREE] == copy[R1][TREE][TREE] == NEW
 
 
-def test_a_run_captures_later_what_waits() -> None:
-    """Where a change may wait, the copy is what was written after the capture, not before."""
+def test_delayed_capture_updates_the_copy_later() -> None:
+    """With delayed capture, the copy has the written data only after the capture step."""
     program, start = checkpoint_program(WINDOWS_OBSERVED)
     witness_run = checkpoint_witness_run(WINDOWS_OBSERVED)
     states = run(program, start, witness_run)
@@ -53,7 +53,7 @@ def test_a_run_captures_later_what_waits() -> None:
     assert copies == [OLD, NEW]
 
 
-def test_an_action_that_may_not_happen_answers_none() -> None:
+def test_disabled_action_returns_none() -> None:
     """A resource that was never brought online cannot begin to go offline."""
     program, start = checkpoint_program(MSCS_PAGE)
 
@@ -87,7 +87,7 @@ def _constraint(sorts: Sorts, symbols: Symbols, program: Program, concrete: Conc
 
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
-def test_solver_and_program_agree(reading: Reading) -> None:
+def test_compiled_step_agrees_with_the_solver(reading: Reading) -> None:
     """For random steps of random runs, the solver finds the executed state after, and no other."""
     program, state = checkpoint_program(reading)
     sorts = program.state.sorts
@@ -132,7 +132,7 @@ def test_conjunction_of_nothing_is_true() -> None:
 @pytest.mark.parametrize(
     "name", ["k_0_edge", "edge" * MAX_UNROLLED_LENGTH], ids=["unrolled", "loop"]
 )
-def test_quantifiers_mean_the_same_however_they_are_written(name: str) -> None:
+def test_equivalent_quantifier_forms_evaluate_equally(name: str) -> None:
     """On every relation of two keys; a name that begins like a variable stays as it is."""
     key = enumerated(Scope(node=1, resource=1, key=2, data=2)).key
     edge, (k, j) = z3.Function(name, key, key, z3.BoolSort()), z3.Consts("k j", key)

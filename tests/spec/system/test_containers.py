@@ -67,8 +67,8 @@ def _copy(schedule: Schedule, reading: Reading = MSCS_PAGE) -> Table:
 
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
-def test_only_what_can_be_exported_is_added() -> None:
-    """A container that is not there, and one of fixed keys, is refused and nothing changes."""
+def test_add_requires_an_exportable_container() -> None:
+    """Adding a missing or non-exportable container is rejected and changes nothing."""
     program, nothing = _ran(())
     _, fixed = _ran((("generate_keys", (N1, CONTAINER, NOT_EXPORTABLE)),))
     add, refusal = (
@@ -103,7 +103,7 @@ def test_a_change_while_online_is_not_captured() -> None:
 
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
-def test_keys_that_became_fixed_are_not_saved() -> None:
+def test_non_exportable_keys_are_not_saved() -> None:
     """Keys that cannot be exported any more leave the good copy at an offline that saves."""
     fixed: Schedule = (
         *ADDED,
@@ -142,7 +142,7 @@ def test_a_change_before_online_is_overwritten_or_stays() -> None:
 
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
-def test_a_live_pair_has_the_keys_before() -> None:
+def test_live_pair_replicates_keys_without_a_restore() -> None:
     """Where replication is continuous there is no restore: the other node has had the keys."""
     program, state = _ran((*ADDED, ("replicate_container", (R1, CONTAINER, N2))), LIVE_PAIR)
 
@@ -165,7 +165,7 @@ def test_deletions_leave_containers_and_no_copy() -> None:
         assert _table(program, state, "keys")[N1][CONTAINER] == OLD
 
 
-def test_copies_of_two_resources_are_apart() -> None:
+def test_each_resource_has_its_own_container_copy() -> None:
     """One container has a copy for each resource that lists it, each of its own moment."""
     later: Schedule = (
         ("generate_keys", (N1, CONTAINER, NEW)),
@@ -177,7 +177,7 @@ def test_copies_of_two_resources_are_apart() -> None:
     assert (copies[R1][CONTAINER], copies[R2][CONTAINER]) == (OLD, NEW)
 
 
-def test_clauses_read_like_a_paper() -> None:
+def test_guard_and_claim_print_in_the_documented_notation() -> None:
     """A guard and a claim, in the notation of the document."""
     state = declare(CONTAINERS.state_type, unbounded(), MSCS_PAGE)
     online = ACTIONS["run_online"]
@@ -193,7 +193,7 @@ def test_clauses_read_like_a_paper() -> None:
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.usefixtures("impatient")
-def test_a_watched_container_is_refuted() -> None:
+def test_mutant_that_monitors_containers_is_refuted() -> None:
     """If new keys reached the copies of online resources, one theorem would not hold."""
 
     def generate(s: ContainerState, node: Term, container: Term, data: Term) -> Transition:
@@ -212,7 +212,7 @@ def test_a_watched_container_is_refuted() -> None:
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
 @pytest.mark.usefixtures("impatient")
-def test_an_add_of_fixed_keys_is_refuted() -> None:
+def test_mutant_that_adds_non_exportable_keys_is_refuted() -> None:
     """If an add took what cannot be exported, such keys would be in a copy."""
 
     def add(s: ContainerState, resource: Term, container: Term) -> Transition:
@@ -228,7 +228,7 @@ def test_an_add_of_fixed_keys_is_refuted() -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.usefixtures("impatient")
-def test_an_online_that_waits_for_nothing_is_refuted() -> None:
+def test_mutant_that_skips_waiting_for_restore_is_refuted() -> None:
     """If the online did not wait, a stored container might not have been restored."""
 
     def online(s: ContainerState, resource: Term) -> Transition:

@@ -29,7 +29,7 @@ def _table(program: Program, state: Concrete, name: str) -> Table:
 
 
 @pytest.mark.rule("CKPT-NAMES-CASELESS", "CKPT-ADD-REGISTRY")
-def test_another_spelling_is_already_listed() -> None:
+def test_path_differing_only_in_case_is_a_duplicate() -> None:
     """A path that differs in case alone is refused as listed, and the spelling that came stays."""
     program, state = _ran((("list_root", (R1, PATH)), ("list_roots", (R1,))))
     answered = _table(program, state, "answered")[R1]
@@ -40,7 +40,7 @@ def test_another_spelling_is_already_listed() -> None:
 
 
 @pytest.mark.rule("CKPT-NAMES-CASELESS")
-def test_two_spellings_are_two_where_case_counts() -> None:
+def test_case_sensitive_choice_lists_both_spellings() -> None:
     """Where paths are compared with case (A9), the other spelling is added beside the first."""
     reading = choosing(MSCS_PAGE, A9="case-sensitive")
     program, state = _ran((("list_root", (R1, PATH)),), reading)
@@ -59,7 +59,7 @@ def test_a_deletion_ignores_case() -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY-32BIT")
-def test_the_alias_is_for_the_same_key() -> None:
+def test_32bit_path_and_native_alias_name_the_same_key() -> None:
     """A path in the 32-bit view and its native alias are two entries for one key."""
     program, state = _ran((("list_root_32bit", (R1, PATH)), ("list_root", (R2, ALIAS))))
     root_of = _table(program, state, "root_of")
@@ -86,7 +86,7 @@ def test_a_64bit_add_is_for_the_native_key() -> None:
     assert program.step(state, ("list_root", (R1, PATH))) is None
 
 
-def test_which_entries_can_be_deleted() -> None:
+def test_deleting_32bit_entry_depends_on_the_choice() -> None:
     """The one delete code takes an entry of the 32-bit code, or of the plain code only (A11)."""
     every, plain_only = (
         _ran((("list_root_32bit", (R1, PATH)),), one) for one in (MSCS_PAGE, MS_CMRP)
@@ -98,8 +98,8 @@ def test_which_entries_can_be_deleted() -> None:
 
 
 @pytest.mark.rule("CKPT-GET-REGISTRY", "CKPT-GET-CRYPTO", "CKPT-ADD-CRYPTO")
-def test_the_two_lists_are_apart() -> None:
-    """A root and a container of one name are listed, answered and deleted apart."""
+def test_registry_and_crypto_lists_are_independent() -> None:
+    """A root and a container with the same name are added, listed and deleted separately."""
     added: Schedule = (("list_root", (R1, PATH)), ("list_container", (R1, PATH)))
     program, state = _ran((*added, ("unlist_root", (R1, PATH)), ("list_containers", (R1,))))
 
@@ -129,7 +129,7 @@ def test_unsupported_codes_change_nothing() -> None:
     assert [program.step(state, code) for code in codes] == [state] * len(codes)
 
 
-def test_clauses_read_like_a_paper() -> None:
+def test_guard_and_claim_print_in_the_documented_notation() -> None:
     """A guard and a claim, in the notation of the document."""
     state = declare(LISTS.state_type, unbounded(), MSCS_PAGE)
     code = ACTIONS["refuse_listed_container"]
@@ -143,7 +143,7 @@ def test_clauses_read_like_a_paper() -> None:
 
 
 @pytest.mark.rule("CKPT-NAMES-CASELESS")
-def test_an_add_that_minds_case_is_refuted() -> None:
+def test_mutant_with_case_sensitive_add_is_refuted() -> None:
     """If only the very same spelling were refused, a path could be listed twice."""
 
     def add(s: ListState, resource: Term, path: Term) -> Transition:
@@ -172,8 +172,8 @@ def test_a_32bit_add_of_the_native_key_is_refuted() -> None:
 
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
-def test_an_answer_that_leaves_an_entry_out_is_refuted() -> None:
-    """If the list code left out what the 32-bit code added, its answer would not be the list."""
+def test_mutant_that_omits_a_list_entry_is_refuted() -> None:
+    """A GET code that omits entries added by the 32-bit code violates a claim."""
 
     def list_roots(s: ListState, resource: Term) -> Transition:
         step = ACTIONS["list_roots"].clause(s, resource)
@@ -183,7 +183,7 @@ def test_an_answer_that_leaves_an_entry_out_is_refuted() -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO", "CKPT-ADD-CRYPTO-EX")
-def test_codes_that_reach_the_other_list_are_refuted() -> None:
+def test_mutant_crypto_code_that_adds_a_root_is_refuted() -> None:
     """If the extended crypto code listed a root, its theorem would not hold."""
 
     def send(s: ListState, resource: Term, name: Term) -> Transition:

@@ -68,8 +68,8 @@ def test_every_premise_is_needed(specification: Specification, reading: Reading)
 
 
 @BY_READING
-def test_history_never_steers(reading: Reading) -> None:
-    """No guard and no part of the state depends on what is only recorded."""
+def test_guards_and_state_do_not_depend_on_history(reading: Reading) -> None:
+    """No guard or state symbol depends on a history variable."""
     steering = set()
     for specification, action in ACTIONS:
         state = declare(specification.state_type, unbounded(), reading)
@@ -87,8 +87,8 @@ def test_history_never_steers(reading: Reading) -> None:
     assert steering == set()
 
 
-def test_history_is_recorded() -> None:
-    """What stands is recorded at an add, and depends on what stood before."""
+def test_add_updates_the_history_variable() -> None:
+    """An add updates a history variable, based on its previous value."""
     state = declare(LISTS.state_type, unbounded(), READINGS["mscs-page"])
     add = next(one for one in LISTS.actions if one.name == "list_root")
     step = add.clause(state, *add.arguments(state.sorts))
@@ -109,7 +109,7 @@ def _clauses(specification: Specification) -> list[Clause]:
     ]
 
 
-def test_names_are_told_apart() -> None:
+def test_names_are_unique_across_specifications() -> None:
     """No two specifications share the name of a symbol, an action or a claim."""
     every: tuple[Specification, ...] = (CHECKPOINTS, CALLS, *SMALL)
     symbols = [entry.name for one in every for entry in declarations(one.state_type)]

@@ -27,8 +27,8 @@ except KeyboardInterrupt:
 """A question for which z3 needs far longer than the test may take."""
 
 
-def test_the_answer_is_that_of_the_solver() -> None:
-    """Whatever can be true is satisfied, and what cannot is not."""
+def test_check_returns_the_solver_result() -> None:
+    """The check returns sat for a satisfiable formula and unsat otherwise."""
     number, solver = z3.Int("number"), z3.Solver()
     solver.add(number > 1)
     first = check_interruptibly(solver)
@@ -38,8 +38,8 @@ def test_the_answer_is_that_of_the_solver() -> None:
 
 
 @pytest.mark.parametrize("kind", ["Solver", "Optimize"])
-def test_ctrl_c_ends_the_question(kind: str) -> None:
-    """It is no answer, and does not wait for one."""
+def test_ctrl_c_interrupts_the_solver(kind: str) -> None:
+    """Ctrl-C stops the check without waiting for a result."""
     finished = subprocess.run(  # noqa: S603 - our own
         [sys.executable, "-c", FACTORS.format(kind=kind)],
         capture_output=True,

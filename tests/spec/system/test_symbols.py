@@ -45,7 +45,7 @@ def _terms_after(action: Action, state: Symbols) -> dict[str, Term]:
 
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
-def test_history_never_steers(reading: Reading) -> None:
+def test_guards_and_state_do_not_depend_on_history(reading: Reading) -> None:
     """No guard and no proper or backup symbol depends on a history symbol."""
     state = declare(State, unbounded(), reading)
     steered = {
@@ -58,7 +58,7 @@ def test_history_never_steers(reading: Reading) -> None:
     assert steered == set()
 
 
-def test_history_is_recorded() -> None:
+def test_write_updates_history_variables() -> None:
     """A write is recorded: what is seen and what is left there depend on history."""
     write = next(one for one in CHECKPOINTS.actions if one.name == "write")
     terms = _terms_after(write, declare(State, unbounded(), MSCS_PAGE))
@@ -76,7 +76,7 @@ def test_every_clause_cites_a_rule() -> None:
     assert [clause.name for clause in CLAUSES if not clause.purpose.endswith((".", ")"))] == []
 
 
-def test_what_an_action_does_not_mention_stays() -> None:
+def test_action_leaves_unmentioned_symbols_unchanged() -> None:
     """Joining changes which nodes are up, and nothing else."""
     join = next(one for one in CHECKPOINTS.actions if one.name == "join")
     state = declare(State, unbounded(), MSCS_PAGE)
@@ -92,7 +92,7 @@ def test_what_an_action_does_not_mention_stays() -> None:
     assert changed == {"up"}
 
 
-def test_variables_are_named_apart() -> None:
+def test_symbol_arguments_have_distinct_names() -> None:
     """No symbol has two arguments of one name, so none is captured by another."""
     sorts = unbounded()
     state_types: list[type[Symbols]] = [

@@ -8,8 +8,8 @@ import pytest
 from clusckpt_spec.system.workers import WorkerCrashed, in_parallel, limit_jobs
 
 
-def test_outcomes_have_the_number_of_their_portion() -> None:
-    """Whatever comes first, each outcome is told with what it is the outcome of."""
+def test_results_carry_the_index_of_their_task() -> None:
+    """Each result is returned with the index of its task, in any completion order."""
     assert dict(in_parallel(abs, [-1, -2, -3], 2)) == {0: 1, 1: 2, 2: 3}
 
 
@@ -21,20 +21,20 @@ def test_one_job_starts_no_process() -> None:
     ]
 
 
-def test_a_crash_is_an_error() -> None:
-    """A process that ends before its work is no outcome at all."""
+def test_worker_crash_raises_an_error() -> None:
+    """A worker that exits before finishing its task raises an error."""
     with pytest.raises(WorkerCrashed, match="so there is no result"):
         list(in_parallel(os._exit, [3, 3], 2))
 
 
-def test_a_fault_is_passed_on() -> None:
-    """What a process raises is raised here."""
+def test_worker_exception_is_propagated() -> None:
+    """An exception in a worker is raised in the parent process."""
     with pytest.raises(ValueError, match="invalid literal"):
         list(in_parallel(int, ["1", "x"], 2))
 
 
-def test_who_wants_no_more_leaves_nobody() -> None:
-    """A reader who stops early ends the processes."""
+def test_stopping_early_terminates_the_workers() -> None:
+    """Worker processes end when the caller stops iterating early."""
     before = set(multiprocessing.active_children())
     outcomes = in_parallel(abs, [-1, -2, -3, -4], 2)
     next(outcomes)
@@ -46,7 +46,9 @@ def test_who_wants_no_more_leaves_nobody() -> None:
 
 
 @pytest.mark.parametrize(("platform", "processes"), [("linux", 128), ("win32", 61)])
-def test_a_large_machine(monkeypatch: pytest.MonkeyPatch, platform: str, processes: int) -> None:
+def test_job_count_is_capped_on_windows(
+    monkeypatch: pytest.MonkeyPatch, platform: str, processes: int
+) -> None:
     """Windows cannot wait for as many processes as a large machine has cores."""
     monkeypatch.setattr("sys.platform", platform)
 

@@ -64,7 +64,7 @@ def sit(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp
     return sat
 
 
-def test_a_sitting_ends_with_a_verdict(sit: Sit, tmp_path: Path) -> None:
+def test_console_session_ends_with_a_verdict(sit: Sit, tmp_path: Path) -> None:
     """Questions appear, nonsense is asked again, every answer is kept, and the verdict is right."""
     human = Human(ModelSystem(MSCS_PAGE), slips=2)
     done = sit(human, *BUDGET, "--format", "json")
@@ -80,7 +80,7 @@ def test_a_sitting_ends_with_a_verdict(sit: Sit, tmp_path: Path) -> None:
     assert len(kept) == done.answers - 2
 
 
-def test_a_person_is_not_asked_for_much(sit: Sit) -> None:
+def test_default_session_asks_few_questions(sit: Sit) -> None:
     """Without options it is 65 questions for 20 rules, and nothing has to be done twice."""
     done = sit(Human(ModelSystem(MSCS_PAGE)), "--reading", "mscs-page", "--format", "json")
     document = json.loads(done.report)
@@ -90,8 +90,8 @@ def test_a_person_is_not_asked_for_much(sit: Sit) -> None:
     assert len([one for one in document["rules"] if one["verdict"] == "conforms"]) >= 20
 
 
-def test_a_sitting_is_resumed(sit: Sit, tmp_path: Path) -> None:
-    """A person who goes away is undecided; with the same file only the rest is asked."""
+def test_interrupted_session_is_resumed(sit: Sit, tmp_path: Path) -> None:
+    """The first run is undecided; the second asks only the remaining questions."""
     whole = sit(Human(ModelSystem(MSCS_PAGE)), *BUDGET, "--console", str(tmp_path / "other"))
     left = sit(Human(ModelSystem(MSCS_PAGE), patience=3), *BUDGET)
     back = sit(Human(ModelSystem(MSCS_PAGE)), *BUDGET)
@@ -105,8 +105,8 @@ def test_a_sitting_is_resumed(sit: Sit, tmp_path: Path) -> None:
     assert (again.status, again.answers) == (0, 0)
 
 
-def test_a_violation_at_a_console(sit: Sit) -> None:
-    """A cluster that captures nothing is found out by what a failover brings back."""
+def test_console_session_detects_a_missing_capture(sit: Sit) -> None:
+    """The data restored after a failover reveals the violation."""
     human = Human(with_bug("skip capture"))
     done = sit(human, "--reading", "mscs-page")
 
@@ -116,7 +116,7 @@ def test_a_violation_at_a_console(sit: Sit) -> None:
     assert "because  CKPT-RESTORE-BEFORE-ONLINE" in done.report
 
 
-def test_another_program_is_not_resumed(sit: Sit) -> None:
+def test_session_file_of_another_program_is_rejected(sit: Sit) -> None:
     """The file of one session is refused for another one: status 2, with what to do next."""
     sit(Human(ModelSystem(MSCS_PAGE)), *BUDGET)
     human = Human(ModelSystem(MSCS_PAGE))
@@ -127,7 +127,7 @@ def test_another_program_is_not_resumed(sit: Sit) -> None:
     assert "Traceback" not in done.read
 
 
-def test_a_resumed_session_says_so(sit: Sit) -> None:
+def test_report_marks_a_resumed_session(sit: Sit) -> None:
     """Only a report that uses saved answers is marked as resumed."""
     first = sit(Human(ModelSystem(MSCS_PAGE)), *BUDGET, "--format", "json")
     second = sit(Human(ModelSystem(MSCS_PAGE)), *BUDGET, "--format", "json")

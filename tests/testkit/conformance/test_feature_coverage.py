@@ -53,16 +53,16 @@ class Promising(ModelSystem):
         return super().call(event)
 
 
-def test_what_lies_under_a_root_is_tried() -> None:
-    """A tree with one of each tries every kind of data; without an online it tries none."""
+def test_data_under_a_root_is_covered_only_after_online() -> None:
+    """A tree with every kind of data covers them all once the resource is online."""
     data = {kind for kind in COVERAGE_ITEMS if kind.group == "data"}
 
     assert data <= covered_items(START, [OnlineClusterResource("R")])
     assert not data & covered_items(START, [])
 
 
-def test_an_interrupt_gives_what_was_seen_so_far() -> None:
-    """The report tells that the run was ended, and which readings were refuted before."""
+def test_interrupt_gives_a_partial_report() -> None:
+    """The report notes the interruption and keeps the readings refuted so far."""
 
     def interrupted(programs: int) -> None:
         if programs == 8:
@@ -85,8 +85,10 @@ def test_an_interrupt_gives_what_was_seen_so_far() -> None:
         (ModelSystem(WINDOWS_OBSERVED), []),
     ],
 )
-def test_what_is_promised_must_be_there_once(system: ModelSystem, missing: list[str]) -> None:
-    """A call that is named and always refused keeps a run from a verdict."""
+def test_declared_call_that_always_fails_gives_undecided(
+    system: ModelSystem, missing: list[str]
+) -> None:
+    """A call listed in the capabilities must be accepted at least once."""
     result = run(system, system.initialize(), Plan(budget=Budget(24)))
 
     assert result.verdict is (VerdictKind.UNDECIDED if missing else VerdictKind.CONFORMS)

@@ -59,10 +59,10 @@ ALL = ObserveParams(
         ),
     ],
 )
-def test_what_is_known_is_not_asked(
+def test_known_values_are_not_observed_again(
     before: tuple[AnyEvent, ...], event: AnyEvent, asked: ObserveParams
 ) -> None:
-    """Only what the call may have changed is looked at, and not what was just written."""
+    """Only values that the call may have changed are observed, except those it wrote."""
     run = CheckedRun(Program(START, ()), [MSCS_PAGE_RULES])
     for number, earlier in enumerate(before, start=2):
         run.follow(TraceLine(number, earlier, "ERROR_SUCCESS"))
@@ -70,8 +70,8 @@ def test_what_is_known_is_not_asked(
     assert decisive_parts(run, TraceLine(9, event, "ERROR_SUCCESS"), ALL) == asked
 
 
-def test_each_program_tests_something_new() -> None:
-    """The first program that tests a rule is the only one that is there for it."""
+def test_each_program_tests_a_new_rule() -> None:
+    """Only the first program that tests a rule is included for that rule."""
     system = ModelSystem(MSCS_PAGE)
     capabilities = system.initialize()
     rules = frozenset({RuleID.CAPTURE_ONLINE, RuleID.RESTORE_BEFORE_ONLINE, RuleID.ADD_REGISTRY})

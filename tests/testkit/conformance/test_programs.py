@@ -41,7 +41,7 @@ def names_the_spare(program: Program) -> bool:
 
 @settings(max_examples=60, derandomize=True, database=None, deadline=None)
 @given(every)
-def test_programs_are_meaningful(program: Program) -> None:
+def test_programs_use_known_names_and_bounded_length(program: Program) -> None:
     """Every name is known where it is used, and no program is too long."""
     assert faults(program) == []
     assert len(program.events) <= MAX_CALLS + MAX_CLOSING
@@ -49,15 +49,15 @@ def test_programs_are_meaningful(program: Program) -> None:
 
 @settings(max_examples=20, derandomize=True, database=None, deadline=None)
 @given(programs(FEW))
-def test_programs_have_the_calls_of_the_party(program: Program) -> None:
+def test_programs_use_only_supported_calls(program: Program) -> None:
     """An implementation with two calls gets programs of these two."""
     assert {type(event).__name__ for event in program.events} <= set(FEW)
 
 
 @settings(max_examples=8, derandomize=True, database=None, deadline=None)
 @given(every)
-def test_shortening_tries_programs(program: Program) -> None:
-    """What shortening tries is a program whose names are all known."""
+def test_shrink_candidates_use_only_known_names(program: Program) -> None:
+    """Every candidate is a well-formed program."""
     tried: list[Program] = []
 
     def is_wanted(part: Program) -> bool:
@@ -71,8 +71,8 @@ def test_shortening_tries_programs(program: Program) -> None:
 
 @settings(max_examples=5, derandomize=True, database=None, deadline=None)
 @given(every)
-def test_shortened_to_what_matters(program: Program) -> None:
-    """Only the call that is looked for is left, on a cluster without what it does not name."""
+def test_shrinking_keeps_only_the_relevant_call(program: Program) -> None:
+    """Parts of the cluster that the call does not name are removed too."""
     wanted = Program(program.start, (*program.events, NodeCrash("N1")))
     short = shrink_program(wanted, lambda one: one.events[-1:] == (NodeCrash("N1"),))
 

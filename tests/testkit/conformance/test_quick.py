@@ -33,7 +33,7 @@ def only(monkeypatch):
     )
 
 
-def test_the_whole_suite():
+def test_quick_suite_tests_the_seven_rules_within_its_limits():
     """It stays within its limits and tests the seven rules."""
     system = Mock(wraps=ModelSystem(WINDOWS_OBSERVED))
     options = QuickOptions(frozenset(case.disruption for case in CASES))
@@ -47,7 +47,7 @@ def test_the_whole_suite():
     assert [case.get("name") for case in cases] == [case.name for case in CASES]
 
 
-def test_a_black_box_adapter():
+def test_black_box_adapter_passes_with_capture_untested():
     """A move saves the tree anyway, so nothing here tests the watcher."""
     system = ModelSystem(WINDOWS_OBSERVED)
     capabilities = replace(system.initialize(), calls=BLACK_BOX, observes=("registry",))
@@ -60,7 +60,7 @@ def test_a_black_box_adapter():
     assert f"{len(tested)} of 32 rules tested" in next(iter(text(document)))
 
 
-def test_resuming(only, tmp_path):
+def test_resumed_suite_skips_finished_cases(only, tmp_path):
     """Finished cases are not run again, and still count."""
     only("nested-roots", "add-a-missing-key", "node-crash")
     options, system = QuickOptions(folder=tmp_path), Mock(wraps=ModelSystem(WINDOWS_OBSERVED))
@@ -95,7 +95,7 @@ def test_an_ambiguity_is_decided(only, choice):
 
 
 @pytest.mark.parametrize("shrink", [False, True])
-def test_it_shrinks_on_request_only(only, shrink):
+def test_quick_suite_shrinks_only_on_request(only, shrink):
     """Shrinking costs resets."""
     only("captured-while-online")
     system = Mock(wraps=GALLERY_CASES["skip capture"].system())

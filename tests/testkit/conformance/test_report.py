@@ -67,7 +67,7 @@ def verdicts(document: ConformanceReport) -> dict[str, RuleResult]:
     return {one.rule: one for one in document.rules}
 
 
-def test_a_report_reads_as_it_was_written(tmp_path: Path) -> None:
+def test_report_round_trips_through_json(tmp_path: Path) -> None:
     """JSON and back gives the same report, with every rule in it."""
     document = report(broken())
     path = tmp_path / "report.json"
@@ -80,8 +80,8 @@ def test_a_report_reads_as_it_was_written(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("made", [broken, sound])
-def test_a_report_is_valid(made: Callable[[], Result]) -> None:
-    """What is written keeps to the published schema; a field more would not."""
+def test_report_matches_the_schema(made: Callable[[], Result]) -> None:
+    """The published schema accepts the report and rejects an extra field."""
     validator = Draft202012Validator(committed_schema("conformance-1.schema.json"))
     written = json.loads(dump_report(report(made())))
 
@@ -90,7 +90,7 @@ def test_a_report_is_valid(made: Callable[[], Result]) -> None:
 
 
 @pytest.mark.parametrize("content", [b"", b"{}", b"\xff\xfe", b'{"format": "other"}', b"[" * 9999])
-def test_what_is_no_report_is_refused(tmp_path: Path, content: bytes) -> None:
+def test_invalid_report_file_is_rejected(tmp_path: Path, content: bytes) -> None:
     """A file that holds no report is named, with what was expected."""
     path = tmp_path / "report.json"
     path.write_bytes(content)
@@ -99,8 +99,8 @@ def test_what_is_no_report_is_refused(tmp_path: Path, content: bytes) -> None:
         load_report(path)
 
 
-def test_the_story_tells_the_program() -> None:
-    """The shortest program is told in numbered steps, with got, allowed and because."""
+def test_counterexample_is_printed_as_numbered_steps() -> None:
+    """The shrunk program is shown with the actual result, allowed results and reason."""
     (finding,) = report(broken()).findings
     lines = finding.story
 
@@ -110,8 +110,8 @@ def test_the_story_tells_the_program() -> None:
     assert title in text(report(broken()))
 
 
-def test_artifacts_show_the_violation_again(tmp_path: Path) -> None:
-    """The trace is judged as the run judged it, and the script replays it by itself."""
+def test_artifacts_reproduce_the_violation(tmp_path: Path) -> None:
+    """The trace gets the same verdict as the run, and the script replays it standalone."""
     trace, script = write_artifacts(broken(), tmp_path)
     loaded = load_trace(trace)
     judgement = judge(loaded.header, loaded.lines, [MSCS_PAGE], [MSCS_PAGE])
@@ -131,7 +131,9 @@ def test_artifacts_show_the_violation_again(tmp_path: Path) -> None:
     assert '"error"' not in done.stdout
 
 
-def test_artifacts_need_a_directory(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_uncreatable_artifact_directory_gives_a_warning(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     """A directory that cannot be made is named in a warning."""
     (tmp_path / "file").write_text("", encoding="utf-8")
 
@@ -140,7 +142,7 @@ def test_artifacts_need_a_directory(tmp_path: Path, capsys: pytest.CaptureFixtur
 
 
 def test_junit_has_a_case_for_each_rule() -> None:
-    """A broken rule fails with its story, and what was not exercised is skipped with a reason."""
+    """A violated rule fails with its counterexample; an untested one is skipped."""
     suite = ET.fromstring(junit(report(broken())))  # noqa: S314 - our own document
     cases = {case.get("name"): case for case in suite}
     failure = cases["CKPT-CAPTURE-ONLINE"].find("failure")
@@ -154,7 +156,7 @@ def test_junit_has_a_case_for_each_rule() -> None:
     assert skipped.get("message", "").startswith("the run stopped at the first violation")
 
 
-def test_junit_writes_what_xml_cannot() -> None:
+def test_junit_replaces_invalid_xml_characters() -> None:
     """Faults are errors, and characters that XML does not have are replaced."""
     fault = FaultRecord("crashed", "reset", "\0\x1b[1m\ud800 died", "mend it")
     document = msgspec.structs.replace(report(sound()), faults=(fault,))
@@ -164,8 +166,8 @@ def test_junit_writes_what_xml_cannot() -> None:
     assert error.get("message") == "crashed: reset: \ufffd\ufffd[1m\ufffd died (1)"
 
 
-def test_a_difference_by_rule() -> None:
-    """What broke, what was mended, and what is covered or not any more."""
+def test_report_comparison_lists_changes_by_rule() -> None:
+    """It lists newly violated rules, fixed rules and changes in coverage."""
 
     def made(*verdict: str) -> ConformanceReport:
         rules = [{"rule": f"R{at}", "verdict": one} for at, one in enumerate(verdict)]
@@ -183,8 +185,8 @@ def test_a_difference_by_rule() -> None:
     assert difference_lines(Difference()) == ("no rule changed its result",)
 
 
-def test_coverage_says_why_not() -> None:
-    """A rule that needs a call that the system has not says so; what was tested is counted."""
+def test_coverage_explains_untested_rules() -> None:
+    """It names the missing call for an untested rule, and counts the tested rules."""
     system = DeafParty("OnlineClusterResource", "RegSetValueEx")
     result = run(system, system.initialize(), Plan((MSCS_PAGE,), Budget(6)))
     found = verdicts(report(result))

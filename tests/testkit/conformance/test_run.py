@@ -65,7 +65,7 @@ def test_a_planted_bug_is_caught_for_its_rule(name: str) -> None:
     [(MSCS_PAGE, 24), (KB174070, 16), (WINDOWS_OBSERVED, 16), (MS_CMRP, 3)],
     ids=lambda one: getattr(one, "name", one),
 )
-def test_the_model_is_not_accused(reading: Reading, programs: int) -> None:
+def test_model_conforms_to_its_own_reading(reading: Reading, programs: int) -> None:
     """The model under each reading about Windows conforms to it in every program."""
     result = result_of(ModelSystem(reading), Plan((reading,), Budget(programs)))
 
@@ -74,8 +74,8 @@ def test_the_model_is_not_accused(reading: Reading, programs: int) -> None:
     assert result.programs == programs
 
 
-def test_a_missing_capture_shows_without_copies_too() -> None:
-    """Who asks for captures, of a system that shows no copies, gets what the next restore shows."""
+def test_missing_capture_is_found_without_observing_copies() -> None:
+    """The violation appears at the next restore, and the report names both rules."""
     system = ShyParty(planted_bug("skip capture").rulebook)
     plan = Plan((MSCS_PAGE,), Budget(12), rules=frozenset({RuleID.CAPTURE_ONLINE}))
     result = result_of(system, plan)
@@ -89,8 +89,8 @@ def test_a_missing_capture_shows_without_copies_too() -> None:
     )
 
 
-def test_another_reading_is_told_apart() -> None:
-    """What delays captures breaks the page's capture on change, in two calls."""
+def test_delayed_capture_violates_mscs_page() -> None:
+    """Two calls show the violation."""
     result = result_of(ModelSystem(WINDOWS_OBSERVED), Plan((MSCS_PAGE,), Budget(10)))
     (finding,) = result.findings
 
@@ -98,8 +98,8 @@ def test_another_reading_is_told_apart() -> None:
     assert len(events_of(result)) == 2
 
 
-def test_a_violation_is_what_no_reading_explains() -> None:
-    """Judged by two readings, the model of one is refuted under the other and conforms."""
+def test_run_conforms_if_any_reading_is_consistent() -> None:
+    """The model of one reading refutes the other reading, but still conforms."""
     readings = (MSCS_PAGE, WINDOWS_OBSERVED)
     result = result_of(ModelSystem(WINDOWS_OBSERVED), Plan(readings, Budget(8)))
 
@@ -110,7 +110,7 @@ def test_a_violation_is_what_no_reading_explains() -> None:
     assert len(result.refuted["mscs-page"].execution.trace.lines) == 2
 
 
-def test_what_no_reading_explains_is_found_under_several() -> None:
+def test_violation_of_every_reading_is_reported() -> None:
     """A deleted online resource breaks a rule that every reading has."""
     plan = Plan((WINDOWS_OBSERVED, MSCS_PAGE), Budget(20), rules=frozenset({RuleID.DELETE_STATES}))
     result = result_of(with_bug("delete an online resource"), plan)
@@ -132,8 +132,8 @@ def test_the_same_seed_gives_the_same_run() -> None:
     assert another.calls != first.calls
 
 
-def test_a_run_ends_when_nothing_new_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Where every scenario has run out of programs, the budget is not waited for."""
+def test_run_ends_early_when_scenarios_are_exhausted(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The remaining budget is not used."""
     portions: list[Batch] = []
     module = sys.modules[run.__module__]
     monkeypatch.setattr(module.Swarm, "has_untried_pairs", False)
@@ -145,7 +145,7 @@ def test_a_run_ends_when_nothing_new_is_left(monkeypatch: pytest.MonkeyPatch) ->
     assert result.verdict is VerdictKind.UNDECIDED
 
 
-def test_the_database_resumes(tmp_path: Path) -> None:
+def test_saved_failing_program_runs_first(tmp_path: Path) -> None:
     """A failing program that is kept is the first one of the next run, whatever its seed."""
     rules = frozenset({RuleID.DELETE_STATES})
 
@@ -170,7 +170,7 @@ def test_keep_going_finds_other_rules() -> None:
     assert sorted(found) == sorted(rules)
 
 
-def test_a_budget_of_seconds_ends() -> None:
+def test_time_budget_ends_the_run() -> None:
     """A budget of time alone ends the run, after one program at least."""
     result = result_of(ModelSystem(MSCS_PAGE), Plan((MSCS_PAGE,), Budget(seconds=1)))
 
@@ -191,7 +191,7 @@ def test_a_crash_is_a_fault_and_the_run_goes_on() -> None:
     assert result.verdict is VerdictKind.UNDECIDED
 
 
-def test_an_adapter_that_does_not_start_again_ends_the_run() -> None:
+def test_failed_adapter_restart_ends_the_run() -> None:
     """The run ends at once, with what was seen until then."""
     system = CrashingParty("OnlineClusterResource", starts_again=False)
     result = result_of(system, Plan((MSCS_PAGE,), Budget(50)))
@@ -203,8 +203,8 @@ def test_an_adapter_that_does_not_start_again_ends_the_run() -> None:
     assert result.verdict is VerdictKind.UNDECIDED
 
 
-def test_an_error_of_ours_is_no_verdict(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What goes wrong in the kit itself comes out, and is not taken for a conforming system."""
+def test_internal_error_propagates(monkeypatch: pytest.MonkeyPatch) -> None:
+    """An error in the kit itself is not reported as conformance."""
 
     def fails(*_: object, **__: object) -> Execution:
         message = "a mistake of ours"
@@ -215,7 +215,7 @@ def test_an_error_of_ours_is_no_verdict(monkeypatch: pytest.MonkeyPatch) -> None
         result_of(ModelSystem(MSCS_PAGE), Plan((MSCS_PAGE,), Budget(4)))
 
 
-def test_progress_is_told() -> None:
+def test_progress_is_reported_once_per_program() -> None:
     """Progress counts every program once."""
     seen: list[int] = []
     progress: Callable[[int], None] = seen.append
@@ -225,8 +225,8 @@ def test_progress_is_told() -> None:
     assert seen == [1, 2, 3, 4, 5]
 
 
-def test_a_few_executions_may_be_judged_in_part() -> None:
-    """What is followed to no end leaves a run undecided if it is more than one in twenty."""
+def test_too_many_partial_checks_make_a_run_undecided() -> None:
+    """At most one execution in twenty may be only partly checked."""
     whole = replace(result_of(ModelSystem(MSCS_PAGE), Plan((MSCS_PAGE,), Budget(2))), executions=40)
 
     assert replace(whole, undecided=2).verdict is VerdictKind.CONFORMS

@@ -62,7 +62,7 @@ def sent(calls, sandbox=DEFAULT_SANDBOX):
 
 @settings(max_examples=150)
 @given(KEYS.filter(bool))
-def test_whatever_is_sent_lies_under_the_prefix(key):
+def test_every_sent_key_is_under_the_prefix(key):
     """Any key is moved or dropped."""
     for event in sent(calls_on(key), Sandbox.under(PREFIX)):
         parts = (getattr(event, "key", None) or event.input).upper().strip("\\").split("\\")
@@ -111,7 +111,7 @@ def test_other_containers_and_folders_never_reach_the_adapter():
 @pytest.mark.parametrize(
     "prefix", ["", "Software", r"System\X", r"Software\Microsoft\X", r"Software\A\.."]
 )
-def test_unsafe_prefixes(prefix):
+def test_unsafe_prefixes_are_rejected(prefix):
     """A prefix is a key that an application could own."""
     with pytest.raises(UnusableInput, match="--key-prefix"):
         Sandbox.under(prefix)

@@ -186,7 +186,7 @@ def test_no_format_contradicts_a_consistent_reading(
     assert rerun(document.check)[:2] == (0, "conforms")
 
 
-def test_a_resumed_quick_suite_says_so_in_every_format(only, tmp_path):
+def test_resumed_quick_suite_is_marked_in_every_format(only, tmp_path):
     """The first, interrupted report does not."""
     only("nested-roots", "add-a-missing-key")
     system, options = ModelSystem(WINDOWS_OBSERVED), QuickOptions(folder=tmp_path)
@@ -205,7 +205,7 @@ def test_a_resumed_quick_suite_says_so_in_every_format(only, tmp_path):
     assert '<property name="resumed" value="true" />' in junit(second)
 
 
-def test_a_pass_warns_of_what_it_never_tested(only):
+def test_passing_run_warns_about_coverage_gaps(only):
     """The warning does not need --coverage, but the lists do."""
     only("add-a-missing-key")
     system = ModelSystem(WINDOWS_OBSERVED)

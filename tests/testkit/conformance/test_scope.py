@@ -50,7 +50,7 @@ def test_refused_programs_do_not_count():
     assert (document.programs, document.programs_not_run, document.verdict) == (0, 6, "undecided")
 
 
-def test_programs_fit_and_the_first_line_gives_the_scope():
+def test_programs_fit_node_count_and_report_states_scope():
     """A declared node count is used."""
     document = limited(3)
     first = next(iter(text(document)))
@@ -62,7 +62,7 @@ def test_programs_fit_and_the_first_line_gives_the_scope():
 
 
 @pytest.mark.parametrize(("rule", "status"), [("CKPT-ONLINE-STATES", 0), ("CKPT-IN-BACKUP", 3)])
-def test_require(rule, status):
+def test_require_fails_if_the_rule_was_not_tested(rule, status):
     """A rule that was not tested is not a pass."""
     assert (
         run("conform", "--model", "mscs-page", "--budget", "1", "--require", rule).returncode
@@ -70,7 +70,7 @@ def test_require(rule, status):
     )
 
 
-def test_dry_run():
+def test_dry_run_lists_changes_without_starting_the_adapter():
     """The adapter is not started."""
     options = "conform", "--dry-run", "--key-prefix", r"Software\Lab"
     random, quick = run(*options, "--", "missing"), run(*options, "--suite", "quick")
@@ -83,7 +83,7 @@ def test_dry_run():
     assert "NodeCrash" not in quick.stdout
 
 
-def test_progress_in_a_log(monkeypatch):
+def test_progress_is_logged_without_a_terminal(monkeypatch):
     """Standard error is not a terminal here."""
     monkeypatch.setattr(progress, "LOG_INTERVAL", 0)
 

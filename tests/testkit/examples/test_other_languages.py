@@ -86,7 +86,7 @@ def do(session: Session, *events: AnyEvent) -> list[int | str | None]:
 
 
 @pytest.mark.parametrize("language", ["node", "perl", "c"])
-def test_an_example_is_short(language: str) -> None:
+def test_each_example_has_fewer_than_150_lines(language: str) -> None:
     """All files of an example together have less than 150 lines."""
     sources = list((FOLDER / language).iterdir())
     lines = [line for one in sources for line in one.read_text(encoding="utf-8").splitlines()]
@@ -95,7 +95,7 @@ def test_an_example_is_short(language: str) -> None:
     assert len(lines) < LINES
 
 
-def test_they_say_what_they_can_do(session: Session) -> None:
+def test_capabilities_list_supported_calls_and_observations(session: Session) -> None:
     """The capabilities name the calls and observations that are there."""
     capabilities = session.initialize()
 
@@ -104,7 +104,7 @@ def test_they_say_what_they_can_do(session: Session) -> None:
 
 
 def test_a_change_moves_with_the_group(session: Session) -> None:
-    """Captured as part of the change, it is on the other node, as the page says."""
+    """The change is captured immediately and restored on the other node."""
     online = OnlineClusterResource("SQL")
     moved = MoveClusterGroup("group", "NODE2")
     answers = do(session, write(6), online, write(2), moved, write(3, "node2"))
@@ -117,8 +117,8 @@ def test_a_change_moves_with_the_group(session: Session) -> None:
     assert MSCS_PAGE.name in readings_of(session.trace)
 
 
-def test_an_offline_saves_nothing(session: Session) -> None:
-    """What is written while offline gives way to what was captured while online."""
+def test_offline_write_is_overwritten_by_the_stored_copy(session: Session) -> None:
+    """The restore brings back the data that was captured while online."""
     quoted = 'a "quoted" \\ word'
     answers = do(
         session,
@@ -140,8 +140,8 @@ def test_an_offline_saves_nothing(session: Session) -> None:
     assert MSCS_PAGE.name in readings_of(session.trace)
 
 
-def test_control_codes_answer_by_their_numbers(session: Session) -> None:
-    """Adds and deletes answer as their pages say; a deleted checkpoint restores nothing."""
+def test_control_codes_return_the_documented_statuses(session: Session) -> None:
+    """This covers adding and deleting. A deleted checkpoint restores nothing."""
     answers = do(
         session,
         control(ADD, ROOT.upper()),
@@ -162,7 +162,7 @@ def test_control_codes_answer_by_their_numbers(session: Session) -> None:
     assert readings_of(session.trace) == {MSCS_PAGE.name, WINDOWS_OBSERVED.name}
 
 
-def test_a_notification_is_carried_out(session: Session) -> None:
+def test_notification_is_executed_without_a_response(session: Session) -> None:
     """A request without an id has no answer: the next line answers the next request."""
     session.reset(START, LOOK)
     session.notify(OnlineClusterResource("SQL"))
@@ -172,8 +172,8 @@ def test_a_notification_is_carried_out(session: Session) -> None:
 
 
 @pytest.mark.parametrize("event", [CaptureDelayPasses(), RegDeleteTree("Node1", ROOT)])
-def test_other_calls_are_refused(session: Session, event: AnyEvent) -> None:
-    """A call that is not there is an error, and the adapter goes on."""
+def test_unsupported_calls_are_rejected(session: Session, event: AnyEvent) -> None:
+    """The adapter returns an error and keeps running."""
     session.reset(START, LOOK)
 
     with pytest.raises(RpcError):
@@ -189,8 +189,8 @@ def test_other_calls_are_refused(session: Session, event: AnyEvent) -> None:
         ClusterResourceControl("SQL", ADD, ROOT, host_node="Node1"),
     ],
 )
-def test_what_is_not_here_is_refused(session: Session, event: AnyEvent) -> None:
-    """What an adapter does not know is an error, not a wrong answer."""
+def test_unsupported_requests_return_an_error(session: Session, event: AnyEvent) -> None:
+    """The adapter does not return a wrong result instead."""
     session.reset(START, LOOK)
 
     with pytest.raises(RpcError, match="not supported"):
@@ -204,7 +204,7 @@ def test_what_is_not_here_is_refused(session: Session, event: AnyEvent) -> None:
         Resource("SQL", "G", registry_checkpoints=(RegistryCheckpoint(ROOT, view="32"),)),
     ],
 )
-def test_other_clusters_are_refused(session: Session, resource: Resource) -> None:
+def test_unsupported_clusters_are_rejected(session: Session, resource: Resource) -> None:
     """A cluster that an adapter cannot follow is not set up."""
     resources = (Resource("Disk", "G"), resource)
     cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), resources)

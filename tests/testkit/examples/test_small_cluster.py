@@ -96,7 +96,7 @@ def stored(session: Session) -> object:
     return None if key is None else key["Mode"]
 
 
-def test_it_imports_nothing_of_the_checker() -> None:
+def test_example_imports_only_the_standard_library() -> None:
     """Every import is of the standard library or of the example itself."""
     modules = sorted(FOLDER.glob("*.py"))
     nodes = [node for one in modules for node in ast.walk(ast.parse(one.read_text("utf-8")))]
@@ -109,7 +109,7 @@ def test_it_imports_nothing_of_the_checker() -> None:
     assert {level for level, _ in origins} == {0, 1}
 
 
-def test_it_says_what_it_can_do(prompt: Session) -> None:
+def test_capabilities_use_protocol_names(prompt: Session) -> None:
     """The capabilities name calls and observations of the protocol."""
     capabilities = prompt.initialize()
 
@@ -118,7 +118,7 @@ def test_it_says_what_it_can_do(prompt: Session) -> None:
 
 
 def test_a_crash_before_the_timer_loses_the_change(hesitant: Session) -> None:
-    """The field allows a change to be lost with the node; the page does not."""
+    """`windows-observed` allows this loss, but `mscs-page` does not."""
     crash = NodeCrash("Node1")
     statuses(hesitant, OnlineClusterResource("SQL"), write(2), crash)
 
@@ -137,8 +137,8 @@ def test_a_crash_after_the_timer_loses_nothing(prompt: Session) -> None:
     assert WINDOWS_OBSERVED.name in readings_of(prompt.trace)
 
 
-def test_an_orderly_offline_saves(hesitant: Session) -> None:
-    """A move saves what the timer has not, and a node that joins again gets it back."""
+def test_orderly_offline_captures_pending_changes(hesitant: Session) -> None:
+    """A move captures the change before the timer, and a rejoining node gets it back."""
     answers = statuses(
         hesitant,
         OnlineClusterResource("SQL"),
@@ -162,7 +162,7 @@ def test_an_offline_change_is_overwritten(hesitant: Session) -> None:
     assert readings_of(hesitant.trace) == {MSCS_PAGE.name, WINDOWS_OBSERVED.name}
 
 
-def test_a_failure_saves_nothing(hesitant: Session) -> None:
+def test_resource_failure_loses_uncaptured_changes(hesitant: Session) -> None:
     """A failed resource is restored at its next online, without what was not captured."""
     failed = FailClusterResource("SQL")
     answers = statuses(hesitant, OnlineClusterResource("SQL"), write(2), failed, failed)
@@ -198,7 +198,7 @@ def test_checkpoints_are_added_listed_and_deleted(hesitant: Session) -> None:
     assert WINDOWS_OBSERVED.name in readings_of(hesitant.trace)
 
 
-def test_a_deleted_resource_takes_its_copies_with_it(hesitant: Session) -> None:
+def test_deleting_a_resource_deletes_its_stored_copies(hesitant: Session) -> None:
     """A resource of the same name has no checkpoints, and its online restores nothing."""
     answers = statuses(
         hesitant,
@@ -216,7 +216,7 @@ def test_a_deleted_resource_takes_its_copies_with_it(hesitant: Session) -> None:
     assert WINDOWS_OBSERVED.name in readings_of(hesitant.trace)
 
 
-def test_a_backup_brings_the_copies_back(hesitant: Session) -> None:
+def test_database_restore_recovers_stored_copies(hesitant: Session) -> None:
     """A restored database has the copies of its backup, and every resource begins offline."""
     answers = statuses(
         hesitant,
@@ -235,8 +235,8 @@ def test_a_backup_brings_the_copies_back(hesitant: Session) -> None:
     assert WINDOWS_OBSERVED.name in readings_of(hesitant.trace)
 
 
-def test_registry_functions_answer_by_their_numbers(hesitant: Session) -> None:
-    """What is not there cannot be deleted, and the service need not be up for the registry."""
+def test_registry_functions_return_the_documented_statuses(hesitant: Session) -> None:
+    """Deleting a missing item fails, and the registry works without the service."""
     answers = statuses(
         hesitant,
         RegCreateKeyEx("Node1", f"{ROOT}\\Sub"),
@@ -254,7 +254,7 @@ def test_registry_functions_answer_by_their_numbers(hesitant: Session) -> None:
 
 
 def test_dependencies_come_online_first(hesitant: Session) -> None:
-    """A resource brings along what it needs, and takes along what needs it."""
+    """Online starts a resource's dependencies, and offline stops its dependents."""
     resources = (Resource("Disk", "G"), Resource("SQL", "G", dependencies=("Disk",)))
     cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), resources)
     hesitant.reset(ResetParams(cluster), ObserveParams(states=("Disk", "SQL")))
@@ -270,8 +270,8 @@ def test_dependencies_come_online_first(hesitant: Session) -> None:
     assert WINDOWS_OBSERVED.name in readings_of(hesitant.trace)
 
 
-def test_without_a_node_nobody_answers(hesitant: Session) -> None:
-    """With every node down, requests fail and nothing is told; a node that joins brings it back."""
+def test_requests_fail_when_all_nodes_are_down(hesitant: Session) -> None:
+    """Nothing can be observed until a node rejoins."""
     statuses(hesitant, OnlineClusterResource("SQL"), NodeCrash("Node1"), NodeCrash("Node2"))
 
     assert hesitant.do(OnlineClusterResource("SQL")) == 1722
@@ -292,8 +292,8 @@ def test_without_a_node_nobody_answers(hesitant: Session) -> None:
         (b'{"id": 1, "method": "OnlineClusterResource"}', -32602),
     ],
 )
-def test_what_cannot_be_answered_is_an_error(hesitant: Session, line: bytes, code: int) -> None:
-    """A request that is no request is answered with the number of its fault, and does no harm."""
+def test_invalid_request_gets_an_error_code(hesitant: Session, line: bytes, code: int) -> None:
+    """The adapter keeps working afterwards."""
     hesitant.reset(START, LOOK)
 
     assert hesitant.send(line)["error"]["code"] == code
@@ -315,7 +315,7 @@ def test_calls_before_a_reset_are_refused() -> None:
 
 
 @pytest.mark.parametrize("end", ["shutdown", "end of input", "SIGTERM"])
-def test_it_leaves_no_process_and_no_file(
+def test_exit_leaves_no_process_or_file(
     end: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """However it is ended, every node ends with it, and its directory is gone."""

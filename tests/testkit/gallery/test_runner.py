@@ -65,24 +65,24 @@ def test_a_bug_is_caught(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", ODD)
-def test_the_odd_is_not_accused(name: str) -> None:
-    """What is odd and allowed passes every program of the budget."""
+def test_valid_variants_pass(name: str) -> None:
+    """Unusual but valid implementations pass every program in the budget."""
     one = run_case(GALLERY_CASES[name], Budget(ODD[name]))
 
     assert one.is_as_it_should_be, one
     assert (one.found, one.programs) == ("", ODD[name])
 
 
-def test_what_is_forbidden_is_no_oddity() -> None:
-    """A bug that is exhibited as an oddity is accused, and that is not as it should be."""
+def test_bug_labelled_as_valid_is_an_unexpected_result() -> None:
+    """The runner reports the violation as a false positive."""
     one = run_case(as_odd("skip capture"), Budget(4))
 
     assert one.found == "CKPT-CAPTURE-ONLINE"
     assert not one.is_as_it_should_be
 
 
-def test_what_is_allowed_is_no_bug() -> None:
-    """The model that is exhibited as a bug is not caught, and that is not as it should be."""
+def test_model_labelled_as_a_bug_is_an_unexpected_result() -> None:
+    """The runner reports the supposed bug as missed."""
     sound = replace(GALLERY_CASES["skip capture"], system=lambda: ModelSystem(MSCS_PAGE))
     one = run_case(sound, Budget(4))
 
@@ -90,15 +90,15 @@ def test_what_is_allowed_is_no_bug() -> None:
     assert not one.is_as_it_should_be
 
 
-def test_the_wrong_rule_does_not_count() -> None:
-    """A bug that is caught for a rule that its exhibit does not name is not caught rightly."""
+def test_detection_under_the_wrong_rule_does_not_count() -> None:
+    """The reported rule must be one that the case lists."""
     other = replace(GALLERY_CASES["skip capture"], rule=RuleID.IN_BACKUP)
 
     assert not run_case(other, Budget(4)).is_as_it_should_be
 
 
-def test_what_does_not_start_is_a_fault() -> None:
-    """An exhibit that does not start is neither caught nor free of accusation."""
+def test_case_that_fails_to_start_is_a_fault() -> None:
+    """It counts as neither detected nor passed."""
     absent = replace(as_odd("skip capture"), system=lambda: ProcessSystem(["/nowhere/adapter"]))
     one = run_case(absent, Budget(4))
 
@@ -106,8 +106,8 @@ def test_what_does_not_start_is_a_fault() -> None:
     assert not one.is_as_it_should_be
 
 
-def test_processes_show_the_same() -> None:
-    """Showings in processes of their own are those of this process, but for the seconds."""
+def test_parallel_results_match_serial_results() -> None:
+    """Only the timings differ."""
     names = ["skip capture", "capture while offline"]
     here, there = (
         {one.name: made_timeless(one) for one in run_cases(names, Budget(4), 0, jobs)}
@@ -123,8 +123,8 @@ def made_timeless(one: Showing) -> tuple[str, int, int, int]:
     return one.found, one.programs, one.executions, one.calls
 
 
-def test_rates_and_medians() -> None:
-    """Both rates count what is as it should be, and the medians those that were caught."""
+def test_rates_and_medians_count_the_right_cases() -> None:
+    """The rates count expected results, and the medians cover detected bugs."""
     caught, wrong = made(Kind.BUG, "CKPT-IN-BACKUP"), made(Kind.BUG, "CKPT-FAILOVER", name="two")
     longer = made(Kind.BUG, "CKPT-IN-BACKUP", name="three", calls=5, seconds=2.5)
     free, accused = made(Kind.ODD, ""), made(Kind.ODD, "CKPT-FAILOVER", name="four")
@@ -137,8 +137,8 @@ def test_rates_and_medians() -> None:
     assert gallery_report([caught, free], Budget(3), 7).is_as_it_should_be
 
 
-def test_a_report_is_valid() -> None:
-    """What is written keeps to the published schema; a field more would not."""
+def test_report_matches_the_schema() -> None:
+    """The published schema accepts the report and rejects an extra field."""
     validator = Draft202012Validator(committed_schema("gallery-1.schema.json"))
     showings = [made(Kind.BUG, "CKPT-IN-BACKUP"), made(Kind.ODD, "", faults=("it crashed",))]
     written = json.loads(dump_gallery(gallery_report(showings, Budget(3), 7)))
@@ -147,8 +147,8 @@ def test_a_report_is_valid() -> None:
     assert not validator.is_valid(written | {"unknown": 1})
 
 
-def test_the_text_says_what_is_wrong() -> None:
-    """What is not as it should be is told with what was allowed and what to do next."""
+def test_text_report_explains_unexpected_results() -> None:
+    """It prints what was allowed and what to do next."""
     lines = text(gallery_report([made(Kind.BUG, "CKPT-FAILOVER")], Budget(3), 7))
 
     assert lines[:3] == (
@@ -162,8 +162,8 @@ def test_the_text_says_what_is_wrong() -> None:
     )
 
 
-def test_what_shows_once_is_caught() -> None:
-    """A bug that did not show again is caught, and the text says so."""
+def test_unreproduced_bug_counts_as_caught() -> None:
+    """The text report notes that the bug did not reproduce."""
     once = made(Kind.BUG, "CKPT-IN-BACKUP", steady=False)
 
     assert once.is_as_it_should_be

@@ -32,28 +32,28 @@ def departures(exhibit: PlantedBug | ValidVariant) -> int:
 
 
 @pytest.mark.parametrize("bug", GALLERY, ids=lambda one: one.name)
-def test_bug_is_one_departure(bug: PlantedBug) -> None:
+def test_planted_bug_changes_exactly_one_thing(bug: PlantedBug) -> None:
     """A planted bug changes exactly one thing, and says what in a sentence."""
     assert departures(bug) == 1
     assert bug.description.endswith(".")
 
 
 @pytest.mark.parametrize("odd", VALID_VARIANTS, ids=lambda one: one.name)
-def test_oddity_is_at_most_one_departure(odd: ValidVariant) -> None:
-    """An oddity changes one thing, or is a documented reading that is itself odd."""
+def test_valid_variant_changes_at_most_one_thing(odd: ValidVariant) -> None:
+    """A variant changes one thing, or is an unusual documented reading."""
     assert departures(odd) <= 1
 
 
-def test_every_rule_has_a_bug_of_its_own() -> None:
-    """Each rule is broken by at least one bug, and no two exhibits have one name."""
+def test_every_rule_has_a_bug_and_names_are_unique() -> None:
+    """Each rule is violated by at least one planted bug."""
     names = [bug.name for bug in GALLERY] + [odd.name for odd in VALID_VARIANTS]
 
     assert {bug.rule for bug in GALLERY} == set(RuleID)
     assert len(names) == len(set(names))
 
 
-def test_merge_keeps_what_the_copy_lacks() -> None:
-    """A merge has the keys and values of both, and those of the copy where they meet."""
+def test_merge_keeps_entries_missing_from_the_copy() -> None:
+    """The result has the keys and values of both, and the copy wins conflicts."""
     there = tree_from_written({"A": {"v": 1, "w": 1}, "B": {}})
     copy = tree_from_written({"A": {"v": 2}, "C": {}})
     both = tree_from_written({"A": {"v": 2, "w": 1}, "B": {}, "C": {}})
@@ -67,8 +67,8 @@ def held_in(tree: RegistryKey) -> list[tuple[FoldedPath, set[bytes]]]:
     return [(path, {one.content for one in key.values.values()}) for path, key in walk(tree)]
 
 
-def test_writing_into_a_tree_makes_it_the_copy() -> None:
-    """What is written into a tree is the copy, in the case of the names that were there."""
+def test_in_place_restore_matches_the_copy_and_keeps_name_case() -> None:
+    """The tree equals the copy, but existing names keep their letter case."""
     there = tree_from_written({"A": {"V": 1, "w": 1}, "B": {}})
     copy = tree_from_written({"a": {"v": 2}, "C": {}})
     written = written_into(there, copy)

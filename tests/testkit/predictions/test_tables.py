@@ -49,7 +49,7 @@ def test_every_trace_has_a_verdict_under_every_reading() -> None:
         assert one.violated is None or one.violated in one.tests
 
 
-def test_every_ambiguity_is_spoken_of_or_silent(evidence: dict[str, Any]) -> None:
+def test_every_ambiguity_has_evidence_or_is_listed_as_silent(evidence: dict[str, Any]) -> None:
     """Each ambiguity is in one of the two lists, with all its choices."""
     spoken = evidence["ambiguities"]
 
@@ -72,7 +72,7 @@ def test_every_ambiguity_is_spoken_of_or_silent(evidence: dict[str, Any]) -> Non
         ("A31", "eager", "sqldbadiaries2010-forced-copy"),
     ],
 )
-def test_the_field_speaks(
+def test_field_report_refutes_one_choice_and_supports_another(
     ambiguity: str, refuted: str, trace: str, evidence: dict[str, Any]
 ) -> None:
     """A published case refutes a choice, and supports another one of the same ambiguity."""
@@ -88,7 +88,7 @@ def _traces(entries: list[dict[str, Any]]) -> list[str]:
     return [entry["trace"] for entry in entries]
 
 
-def test_what_was_inferred_is_marked(evidence: dict[str, Any]) -> None:
+def test_inferred_outcomes_are_marked(evidence: dict[str, Any]) -> None:
     """A trace whose outcome nobody reported is marked, wherever it is named."""
     said = evidence["ambiguities"]["A1"]["choices"]["immediate"]["refuted"]
 

@@ -52,7 +52,7 @@ def test_definitions_are_described() -> None:
     assert [name for name, given in definitions.items() if len(given["description"]) < 15] == []
 
 
-def test_the_session_is_valid() -> None:
+def test_documented_session_matches_the_schema() -> None:
     """Every line of the session in the description is valid; each request has its response."""
     requests, responses = SESSION[::2], SESSION[1::2]
 
@@ -61,8 +61,8 @@ def test_the_session_is_valid() -> None:
     assert list(range(1, len(requests) + 1)) == [line["id"] for line in requests]
 
 
-def test_the_session_is_one_that_can_be_had() -> None:
-    """The model answers the requests of the session as they are answered there, by its own name."""
+def test_model_reproduces_the_documented_session() -> None:
+    """The responses match, except for the implementation's name."""
     lines = b"".join(json.dumps(line).encode() + b"\n" for line in SESSION[::2])
     out = BytesIO()
     serve(ModelSystem(MSCS_PAGE), BytesIO(lines), out)
@@ -102,14 +102,14 @@ def test_every_call_is_a_method(event: type[msgspec.Struct]) -> None:
         {"jsonrpc": "2.0", "id": 1, "error": {"code": 1}},
     ],
 )
-def test_wrong_lines(line: object) -> None:
+def test_schema_rejects_invalid_messages(line: object) -> None:
     """A line that is neither a request nor a response of the protocol is not valid."""
     assert VALIDATOR.is_valid(REQUEST)
     assert VALIDATOR.is_valid(RESPONSE)
     assert not VALIDATOR.is_valid(line)
 
 
-def test_the_description_is_complete() -> None:
+def test_documentation_names_every_field_error_and_fault() -> None:
     """The description names every field, every error and every kind of fault."""
     fields = {
         name

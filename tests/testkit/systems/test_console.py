@@ -189,20 +189,20 @@ def console(answers: list[str], session: Path | None = None) -> tuple[ConsoleSys
         ),
     ],
 )
-def test_command_lines(event: AnyEvent, line: str) -> None:
+def test_each_call_is_printed_as_one_quoted_command(event: AnyEvent, line: str) -> None:
     """Each call is one line that can be typed; names are quoted, and nothing is hidden in them."""
     assert command_line(event) == line
 
 
-def test_every_call_of_a_person_has_a_line() -> None:
-    """A person can make every call but the steps of the cluster service itself."""
+def test_every_manual_call_has_a_command_line() -> None:
+    """Only internal steps of the Cluster service have none."""
     events = {event.__name__ for event in get_args(AnyEvent)}
 
     assert set(MANUAL_CALLS) == events - {event.__name__ for event in get_args(InternalEvent)}
 
 
 def test_answers_become_an_observation() -> None:
-    """What the person reads off is what the implementation has seen; what is unseen is left out."""
+    """Values that the user did not observe are omitted."""
     system, questions = console(["0", *SEEN])
     system.reset(START)
 
@@ -235,10 +235,10 @@ def test_answers_become_an_observation() -> None:
         (["x" * 70000, "NTE_BAD_KEY"], "NTE_BAD_KEY", "; expected "),
     ],
 )
-def test_a_wrong_answer_is_asked_again(
+def test_invalid_answer_repeats_the_question(
     answers: list[str], returned: int | str | None, complaint: str
 ) -> None:
-    """What cannot be used is shown with what is allowed, and the question comes again."""
+    """The console prints the invalid answer and the allowed ones."""
     system, questions = console(answers)
 
     assert system.call(OnlineClusterResource("R")).returned == returned
@@ -252,8 +252,8 @@ def test_a_wrong_answer_is_asked_again(
         (["?"] * 2 * MAX_ATTEMPTS, "no valid answer after 100 attempts"),
     ],
 )
-def test_a_person_who_has_gone(answers: list[str], detail: str) -> None:
-    """No usable answer is a fault that says how to go on."""
+def test_no_valid_answer_is_a_fault_with_advice(answers: list[str], detail: str) -> None:
+    """The advice explains how to continue."""
     system, _ = console(answers)
     with pytest.raises(SystemFault) as caught:
         system.call(OnlineClusterResource("R"))
@@ -266,10 +266,10 @@ def test_a_person_who_has_gone(answers: list[str], detail: str) -> None:
 
 
 @pytest.mark.parametrize("stops", [KeyboardInterrupt, None])
-def test_stopping_says_how_to_go_on(
+def test_interrupt_or_end_of_input_explains_how_to_resume(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stops: type[BaseException] | None
 ) -> None:
-    """Ctrl-C and the end of the input lose nothing, and after them nothing more is asked."""
+    """No answer is lost, and no further question is asked."""
     session = tmp_path / "my session.jsonl"
     answers, questions = StringIO("0\n"), StringIO()
     system = ConsoleSystem(Dialogue(answers, questions, session))
@@ -306,8 +306,8 @@ LOOK = ObserveParams(
 )
 
 
-def test_what_reg_query_prints_is_an_answer() -> None:
-    """One listing answers for every value and key in it, and its error for a key that is gone."""
+def test_reg_query_output_is_accepted() -> None:
+    """One listing covers all its keys and values; the error output means a missing key."""
     system, questions = console([*PRINTED.splitlines(), "", "absent", NOT_FOUND])
     seen = system.observe(LOOK)
 
@@ -333,7 +333,7 @@ def test_what_reg_query_prints_is_an_answer() -> None:
         (NOT_FOUND, None),
     ],
 )
-def test_a_single_line_is_an_answer(answer: str, value: object) -> None:
+def test_single_reg_query_line_is_accepted(answer: str, value: object) -> None:
     """The line of one value is enough, whatever its type."""
     system, _ = console(["1", answer])
     seen = system.observe(ObserveParams(registry={"N1": {KEY: ("First", "Mode")}}))
@@ -357,8 +357,8 @@ def test_a_single_line_is_an_answer(answer: str, value: object) -> None:
         ),
     ],
 )
-def test_another_listing_is_no_answer(answer: str, allowed: str) -> None:
-    """What was printed for something else, or is not whole, is asked for again."""
+def test_wrong_or_incomplete_listing_is_rejected(answer: str, allowed: str) -> None:
+    """The question is repeated."""
     system, questions = console([answer, "absent"])
     seen = system.observe(ObserveParams(registry={"N1": {KEY: ("Mode",)}}))
 
@@ -366,7 +366,7 @@ def test_another_listing_is_no_answer(answer: str, allowed: str) -> None:
     assert f"; expected {allowed}" in questions.getvalue()
 
 
-def test_a_translated_default_value_is_asked_for() -> None:
+def test_localized_default_value_needs_an_extra_question() -> None:
     """Where Windows speaks another language, a listing does not say which value is the default."""
     listing = [f"HKEY_LOCAL_MACHINE\\{KEY}", "    (Standard)    REG_SZ    x", "", ""]
     system, questions = console([*listing, '"x"'])
@@ -376,8 +376,8 @@ def test_a_translated_default_value_is_asked_for() -> None:
     assert "expected the line for the value (Default), or its data" in questions.getvalue()
 
 
-def test_an_answer_is_taken_back(tmp_path: Path) -> None:
-    """Within one look it is asked for again at once, and the session has the last word only."""
+def test_undo_within_an_observation_repeats_the_question(tmp_path: Path) -> None:
+    """The session file keeps only the final answer."""
     session = tmp_path / "session.jsonl"
     system, questions = console(["back", "Failed", "back", "Online", "N1"], session)
     system.reset(START)
@@ -388,8 +388,8 @@ def test_an_answer_is_taken_back(tmp_path: Path) -> None:
     assert '"Failed"' not in session.read_text(encoding="utf-8")
 
 
-def test_an_answer_that_was_used_is_taken_back(tmp_path: Path) -> None:
-    """All is done again without a question, up to the answer that was taken back."""
+def test_undo_of_a_used_answer_replays_the_session(tmp_path: Path) -> None:
+    """Earlier answers are replayed without questions, up to the undone one."""
     session = tmp_path / "session.jsonl"
     system, questions = console(["0", "5", "back", "0", "Online"], session)
     statuses: list[Answer] = []
@@ -407,8 +407,8 @@ def test_an_answer_that_was_used_is_taken_back(tmp_path: Path) -> None:
     assert len(session.read_text(encoding="utf-8").splitlines()) == 3
 
 
-def test_a_command_that_asks_nothing_again_says_how_to_go_on(tmp_path: Path) -> None:
-    """Where nobody does the work again, the session file is ready for the next command."""
+def test_undo_without_replay_explains_how_to_resume(tmp_path: Path) -> None:
+    """The undone answer is removed from the session file for the next run."""
     session = tmp_path / "session.jsonl"
     system, _ = console(["5", "back"], session)
     system.call(OnlineClusterResource("R"))
@@ -419,8 +419,8 @@ def test_a_command_that_asks_nothing_again_says_how_to_go_on(tmp_path: Path) -> 
     assert session.read_text(encoding="utf-8") == ""
 
 
-def test_steps_of_the_service_are_refused() -> None:
-    """Nobody can make the resource DLL run by hand."""
+def test_internal_steps_are_rejected() -> None:
+    """A user cannot run the resource DLL by hand."""
     system, _ = console([])
     with pytest.raises(SystemFault, match="cannot be called"):
         system.call(DllOnline("R"))
@@ -477,8 +477,8 @@ def test_a_broken_session_is_refused(tmp_path: Path, content: bytes) -> None:
     assert caught.value.advice == "delete this line and all later lines, then resume"
 
 
-def test_a_session_that_cannot_be_used_is_refused(tmp_path: Path) -> None:
-    """A folder is no session file, and neither is a file in a folder that is not there."""
+def test_invalid_session_path_is_rejected(tmp_path: Path) -> None:
+    """The path is a folder, or its parent folder does not exist."""
     system, _ = console(["0"], tmp_path / "nowhere" / "session.jsonl")
     with pytest.raises(UnusableInput, match="choose another session file"):
         console([], tmp_path)

@@ -74,8 +74,8 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         ),
     ],
 )
-def test_what_is_wrong_with_a_command(command: str, detail: str, advice: str) -> None:
-    """Each slip is told with the program that was named, and with what to write instead."""
+def test_launch_error_gives_the_cause_and_a_hint(command: str, detail: str, advice: str) -> None:
+    """The error names the program and suggests a correction."""
     with pytest.raises(SystemFault) as caught:
         ProcessSystem(shlex.split(command)).initialize()
     fault = caught.value.fault
@@ -84,24 +84,24 @@ def test_what_is_wrong_with_a_command(command: str, detail: str, advice: str) ->
     assert (fault.detail, fault.advice) == (detail, advice)
 
 
-def test_a_command_that_no_system_takes() -> None:
-    """Whatever else the system says is passed on in its words."""
+def test_other_launch_errors_keep_their_original_message() -> None:
+    """The command contains a null byte."""
     with pytest.raises(SystemFault) as caught:
         ProcessSystem(["a\0b"]).initialize()
 
     assert caught.value.fault.detail == (r'cannot start "a\u0000b" (embedded null byte)')
 
 
-def test_a_path_with_spaces_starts_in_quotes(folder: Path) -> None:
-    """The advice about quotes is right: the program of that path is started, and ends."""
+def test_quoted_path_with_spaces_starts(folder: Path) -> None:
+    """The hint about quotes works: the program starts and exits."""
     with pytest.raises(SystemFault) as caught:
         ProcessSystem([str(folder / "My Tools" / "adapter")]).initialize()
 
     assert caught.value.fault.detail == "the adapter exited with status 0 before responding"
 
 
-def test_windows_starts_whole_names_only(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A console of Windows takes `npm` for npm.cmd, and whoever starts a program has to say it."""
+def test_missing_cmd_extension_gets_a_hint(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A Windows shell resolves `npm` to npm.cmd, but process creation does not."""
     monkeypatch.setattr("shutil.which", lambda program: f"/tools/{program}.cmd")
     with pytest.raises(SystemFault) as caught:
         ProcessSystem(["npm-of-windows", "start"]).initialize()

@@ -133,24 +133,24 @@ def with_buffer(answer: Answer, seen: Observation) -> Observation:
     [*((one, 0) for one in READINGS.values()), (MSCS_PAGE, 1), (MSCS_PAGE, 2)],
     ids=lambda one: getattr(one, "name", one),
 )
-def test_the_model_keeps_to_its_rules(reading: Reading, seed: int) -> None:
-    """Whatever the seed chooses, the oracle finds nothing wrong with answers or observations."""
+def test_model_conforms_to_its_reading(reading: Reading, seed: int) -> None:
+    """For any seed, the oracle accepts the results and observations."""
     header = Header(TRACE_FORMAT, CLUSTER, registry=START.registry, containers=START.containers)
     answers = run_program(ModelSystem(reading, seed=seed))
 
     assert replay(header, lines(answers), rulebook(reading)).kind is VerdictKind.CONFORMS
 
 
-def test_another_reading_can_be_told_apart() -> None:
-    """The same program under the rules of another reading is not taken for this one."""
+def test_kb174070_model_violates_mscs_page() -> None:
+    """The oracle distinguishes the two readings on the same program."""
     header = Header(TRACE_FORMAT, CLUSTER, registry=START.registry, containers=START.containers)
     answers = run_program(ModelSystem(READINGS["kb174070"]))
 
     assert replay(header, lines(answers), rulebook(MSCS_PAGE)).kind is VerdictKind.VIOLATES
 
 
-def test_a_seed_makes_the_same_choices_after_every_reset() -> None:
-    """Two systems with one seed answer alike, twice each; with another seed one answers else."""
+def test_seed_gives_the_same_choices_after_every_reset() -> None:
+    """Equal seeds give equal results, and another seed gives different ones."""
     system = ModelSystem(MSCS_PAGE, seed=1)
     first = run_program(system)
 
@@ -158,8 +158,8 @@ def test_a_seed_makes_the_same_choices_after_every_reset() -> None:
     assert any(run_program(ModelSystem(MSCS_PAGE, seed=seed)) != first for seed in range(2, 6))
 
 
-def test_nothing_is_under_way_after_an_answer() -> None:
-    """After each event no resource is on its way to online or offline."""
+def test_no_resource_is_pending_after_a_call() -> None:
+    """After each event, no resource is still going online or offline."""
     states = chain.from_iterable(
         seen.states.values() for _, seen in run_program(ModelSystem(MSCS_PAGE))
     )
@@ -167,7 +167,7 @@ def test_nothing_is_under_way_after_an_answer() -> None:
     assert set(states) <= {"Online", "Offline", "Failed"}
 
 
-def test_a_served_model_answers_alike() -> None:
+def test_model_adapter_matches_the_in_process_model() -> None:
     """Behind the protocol, in a process of its own, the model gives the same answers."""
     command = [
         sys.executable,
@@ -199,7 +199,7 @@ def test_a_served_model_answers_alike() -> None:
         ),
     ],
 )
-def test_what_cannot_happen_is_refused(event: AnyEvent, detail: str, advice: str) -> None:
+def test_impossible_event_is_rejected(event: AnyEvent, detail: str, advice: str) -> None:
     """An event that the rules do not allow here is refused, and the cluster stays as it is."""
     system = ModelSystem(MSCS_PAGE)
     system.reset(START)
@@ -214,7 +214,7 @@ def test_what_cannot_happen_is_refused(event: AnyEvent, detail: str, advice: str
 
 
 def test_other_control_codes_are_not_supported() -> None:
-    """A code that has nothing to do with checkpoints is none that the model could refuse."""
+    """A control code unrelated to checkpoints is reported as unsupported."""
     system = ModelSystem(MSCS_PAGE)
     system.reset(START)
     with pytest.raises(SystemFault, match="is not a checkpoint control code") as caught:
@@ -223,8 +223,8 @@ def test_other_control_codes_are_not_supported() -> None:
     assert caught.value.fault.kind is FaultKind.UNSUPPORTED
 
 
-def test_there_is_no_cluster_before_reset() -> None:
-    """A call or a look before `reset` is refused, and so is a cluster that refers to nothing."""
+def test_requests_before_a_valid_reset_are_rejected() -> None:
+    """Calls and observations fail, as does a reset with a dangling reference."""
     system = ModelSystem(MSCS_PAGE)
     with pytest.raises(SystemFault, match="no cluster has been set up"):
         system.call(NodeCrash("N1"))
@@ -234,8 +234,8 @@ def test_there_is_no_cluster_before_reset() -> None:
         system.reset(ResetParams(Cluster(CLUSTER_FORMAT, ("N1",), (Group("G", "N9"),), ())))
 
 
-def test_a_node_that_is_down_is_not_seen() -> None:
-    """What is asked about a node that is down is left out, and without nodes all of it is."""
+def test_observations_omit_nodes_that_are_down() -> None:
+    """If all nodes are down, the observation is empty."""
     system = ModelSystem(MSCS_PAGE)
     system.reset(START)
     system.call(NodeCrash("N1"))
@@ -257,8 +257,8 @@ def test_a_node_that_is_down_is_not_seen() -> None:
         "lose checkpoints in a backup",
     ],
 )
-def test_planted_bugs_are_noticed(name: str) -> None:
-    """A planted bug that runs as a system is found out by the oracle, and for its own rule."""
+def test_planted_bugs_are_detected(name: str) -> None:
+    """The oracle reports the rule that the bug violates."""
     (bug,) = [one for one in GALLERY if one.name == name]
     header = Header(TRACE_FORMAT, CLUSTER, registry=START.registry, containers=START.containers)
     answers = run_program(ModelSystem(bug.rulebook, behaviour=bug.behaviour))
@@ -271,8 +271,8 @@ def test_planted_bugs_are_noticed(name: str) -> None:
 @pytest.mark.parametrize(
     "name", ["saves at offline, as KB174070 says", "captures at once, though it may wait"]
 )
-def test_oddities_are_not_accused(name: str) -> None:
-    """An oddity that runs as an implementation is found to conform."""
+def test_valid_variants_conform(name: str) -> None:
+    """Unusual but valid implementations must pass."""
     (odd,) = [one for one in VALID_VARIANTS if one.name == name]
     header = Header(TRACE_FORMAT, CLUSTER, registry=START.registry, containers=START.containers)
     answers = run_program(ModelSystem(odd.rulebook, behaviour=odd.behaviour))

@@ -164,7 +164,7 @@ UNKNOWN = 'unknown resource "Nobody" at states.Nobody; expected a resource of th
         ),
     ],
 )
-def test_a_hostile_adapter_is_found_out(
+def test_misbehaving_adapter_gets_the_right_fault(
     system: Callable[..., ProcessSystem],
     misbehaviour: str,
     kind: FaultKind,
@@ -181,10 +181,10 @@ def test_a_hostile_adapter_is_found_out(
     ("misbehaviour", "method"),
     [("hangs at initialize", "initialize"), ("hangs at a call", "NodeCrash")],
 )
-def test_an_adapter_that_hangs(
+def test_hanging_adapter_times_out_and_is_killed(
     system: Callable[..., ProcessSystem], misbehaviour: str, method: str
 ) -> None:
-    """No answer in time is a fault, and the process ends though it heeds no SIGTERM."""
+    """The process is killed even though it ignores SIGTERM."""
     fault = fault_of(system(misbehaviour, IMPATIENCE_S))
 
     assert (fault.kind, fault.method) == (FaultKind.HANGS, method)
@@ -192,33 +192,35 @@ def test_an_adapter_that_hangs(
 
 
 @pytest.mark.parametrize("misbehaviour", ["hangs at shutdown", "goes on after shutdown"])
-def test_an_adapter_that_does_not_end(
+def test_adapter_that_ignores_shutdown_is_terminated(
     system: Callable[..., ProcessSystem], misbehaviour: str
 ) -> None:
-    """An adapter that does not shut down is ended, and that is told."""
+    """The failure to shut down is reported."""
     fault = fault_of(system(misbehaviour, IMPATIENCE_S))
 
     assert (fault.kind, fault.method) == (FaultKind.HANGS, "shutdown")
 
 
 @pytest.mark.parametrize("misbehaviour", ["leaves a child", "leaves a child in another session"])
-def test_children_left_behind(system: Callable[..., ProcessSystem], misbehaviour: str) -> None:
-    """A child that outlives the adapter is named and ended, wherever it has gone."""
+def test_leftover_child_processes_are_reported_and_killed(
+    system: Callable[..., ProcessSystem], misbehaviour: str
+) -> None:
+    """This applies to any child that outlives the adapter."""
     fault = fault_of(system(misbehaviour))
 
     assert (fault.kind, fault.method) == (FaultKind.LEFT_BEHIND, "shutdown")
     assert fault.detail.startswith("1 processes were still running after the adapter exited: ")
 
 
-def test_deep_answers_do_no_harm(system: Callable[..., ProcessSystem]) -> None:
-    """A result of a million lists inside each other is no JSON that is read, so it is noise."""
+def test_deeply_nested_response_is_a_flood_fault(system: Callable[..., ProcessSystem]) -> None:
+    """A million nested lists are not parsed as JSON, so they count as noise."""
     fault = fault_of(system("answers deeply"))
 
     assert fault.kind is FaultKind.FLOODS
 
 
-def test_a_log_without_an_answer_is_told_soon(system: Callable[..., ProcessSystem]) -> None:
-    """What logs and then says nothing to the first request is no adapter: its text is told soon."""
+def test_log_without_a_first_response_fails_early(system: Callable[..., ProcessSystem]) -> None:
+    """The fault quotes the log line and does not wait for the full timeout."""
     began = time.monotonic()
     fault = fault_of(system("logs and waits", 10 * IMPATIENCE_S))
 
@@ -230,7 +232,7 @@ def test_a_log_without_an_answer_is_told_soon(system: Callable[..., ProcessSyste
 
 
 def test_a_slow_call_may_log(system: Callable[..., ProcessSystem]) -> None:
-    """Once it has answered, an adapter has all its time, however long it is silent after a log."""
+    """After its first response, an adapter gets the full timeout even if it logs."""
     one = system("logs and is slow", 3 * IMPATIENCE_S)
     driven(one)
 
@@ -238,18 +240,20 @@ def test_a_slow_call_may_log(system: Callable[..., ProcessSystem]) -> None:
 
 
 @pytest.mark.parametrize("misbehaviour", ["answers behind a log", "shows its answer in a log"])
-def test_an_answer_behind_a_log_is_found(
+def test_response_after_log_text_is_parsed(
     system: Callable[..., ProcessSystem], misbehaviour: str
 ) -> None:
-    """A log without an end of line hides no answer, and one that shows it first does no harm."""
+    """Log text without a newline does not hide the response."""
     one = system(misbehaviour)
     driven(one)
 
     assert one.noise == [Fault(FaultKind.GARBAGE, "NodeCrash", "INFO ready", PROTOCOL_ONLY)]
 
 
-def test_names_are_text(system: Callable[..., ProcessSystem]) -> None:
-    """What an adapter calls itself steers no terminal, and neither does what it refuses with."""
+def test_control_characters_from_an_adapter_are_escaped(
+    system: Callable[..., ProcessSystem],
+) -> None:
+    """This applies to the adapter's name, version and error details."""
     one = system("has a name that rings")
     able = one.initialize()
     one.close()
@@ -262,10 +266,10 @@ def test_names_are_text(system: Callable[..., ProcessSystem]) -> None:
     ("code", "kind"),
     [(-32000, FaultKind.UNSUPPORTED), (-32602, FaultKind.UNSUPPORTED), (-32603, FaultKind.REFUSES)],
 )
-def test_what_has_not_happened_is_left_out(
+def test_error_code_determines_the_fault_kind(
     system: Callable[..., ProcessSystem], code: int, kind: FaultKind
 ) -> None:
-    """A call that cannot be made here is no fault of an adapter; an error inside it is."""
+    """An impossible call is distinguished from an internal error of the adapter."""
     one = system(f"refuses with {code}")
     one.initialize()
     with pytest.raises(SystemFault) as caught:
@@ -275,7 +279,7 @@ def test_what_has_not_happened_is_left_out(
     assert caught.value.fault.kind is kind
 
 
-def test_noise_is_listed(system: Callable[..., ProcessSystem]) -> None:
+def test_log_lines_are_skipped_and_reported(system: Callable[..., ProcessSystem]) -> None:
     """A few log lines before an answer are passed over, and each is reported."""
     one = system("writes a log")
     driven(one)
@@ -290,7 +294,7 @@ def test_noise_is_listed(system: Callable[..., ProcessSystem]) -> None:
     ("misbehaviour", "detail"),
     [("refuses", "error 1: no"), ("refuses to read", "error -32700: no")],
 )
-def test_a_refusal_ends_nothing(
+def test_adapter_keeps_running_after_an_error_response(
     system: Callable[..., ProcessSystem], misbehaviour: str, detail: str
 ) -> None:
     """After an error of JSON-RPC the same process answers further requests."""
@@ -306,8 +310,10 @@ def test_a_refusal_ends_nothing(
     assert caught.value.fault.detail == detail
 
 
-def test_a_running_adapter_is_seen(system: Callable[..., ProcessSystem], tmp_path: Path) -> None:
-    """The look at the processes that every test ends with does see one that runs."""
+def test_leak_check_detects_a_running_adapter(
+    system: Callable[..., ProcessSystem], tmp_path: Path
+) -> None:
+    """Every test ends with this check for leftover processes."""
     one = system("behaves")
     one.initialize()
     running = marked(str(tmp_path))
@@ -316,7 +322,7 @@ def test_a_running_adapter_is_seen(system: Callable[..., ProcessSystem], tmp_pat
     assert len(running) == 1
 
 
-def test_an_adapter_that_behaves(system: Callable[..., ProcessSystem]) -> None:
+def test_correct_adapter_runs_and_closes_cleanly(system: Callable[..., ProcessSystem]) -> None:
     """No fault, no noise, no process; closing twice does nothing more."""
     one = system("behaves")
     driven(one)
@@ -325,8 +331,8 @@ def test_an_adapter_that_behaves(system: Callable[..., ProcessSystem]) -> None:
     assert one.noise == []
 
 
-def test_nothing_is_asked_before_the_start() -> None:
-    """A call without a process is a fault, and closing is none."""
+def test_call_before_start_is_a_fault() -> None:
+    """Closing before the start is allowed."""
     one = ProcessSystem(["true"])
     with pytest.raises(SystemFault) as caught:
         one.call(NodeCrash("N1"))

@@ -10,8 +10,8 @@ from clusckpt.testkit.systems.adapter_process import AdapterProcess
 from clusckpt.testkit.systems.process_group import ProcessGroup
 
 
-def test_windows_ends_the_tree_of_processes(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Windows has neither groups nor signals: its own program ends an adapter and its children."""
+def test_windows_uses_taskkill_on_the_process_tree(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Without process groups or signals, taskkill ends the adapter and its children."""
     commands: list[list[str]] = []
     monkeypatch.setattr("sys.platform", "win32")
     monkeypatch.setattr(subprocess, "run", lambda command, **_: commands.append(command))

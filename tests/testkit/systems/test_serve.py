@@ -66,22 +66,22 @@ def answered(*lines: bytes) -> list[dict[str, Any]]:
         ),
     ],
 )
-def test_wrong_requests(line: bytes, code: int, message: str) -> None:
-    """Each kind of wrong request has its number, and the implementation goes on."""
+def test_invalid_requests_get_the_right_error_code(line: bytes, code: int, message: str) -> None:
+    """The server keeps running after each invalid request."""
     _, wrong, right = answered(RESET, line, request("NodeCrash", {"node": "N1"}, 2))
 
     assert wrong["error"] == {"code": code, "message": message}
     assert right == {"jsonrpc": "2.0", "id": 2, "result": {"returned": "ERROR_SUCCESS"}}
 
 
-def test_a_deep_request_does_no_harm() -> None:
+def test_deeply_nested_request_gets_an_error() -> None:
     """A million lists inside each other are answered with an error."""
     (wrong,) = answered(b"[" * 10**6 + b"\n")
 
     assert wrong["error"]["code"] in (-32700, -32600)
 
 
-def test_a_long_line_ends_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_overlong_line_stops_the_server(monkeypatch: pytest.MonkeyPatch) -> None:
     """A line longer than is allowed is refused, and nothing after it is read."""
     monkeypatch.setattr("clusckpt.testkit.systems.rpc.MAX_LINE_BYTES", 100)
     (wrong,) = answered(b"x" * 200 + b"\n", RESET)
@@ -96,8 +96,8 @@ def test_nothing_is_answered_after_shutdown() -> None:
     ]
 
 
-def test_notifications_are_carried_out() -> None:
-    """A request without an id is done and not answered, even if it is wrong; one with null is."""
+def test_notifications_are_executed_without_a_response() -> None:
+    """This includes invalid notifications. A request with a null id gets a response."""
     reset, crash, wrong = (
         json.dumps({"jsonrpc": "2.0", "method": method, "params": params}).encode() + b"\n"
         for method, params in (

@@ -55,7 +55,7 @@ def stored(system: ModelSystem) -> object:
     return None if tree is None else (tree[KEY] or {})["Mode"]
 
 
-def test_a_failover_and_a_failback_come_to_their_end() -> None:
+def test_failover_and_failback_complete() -> None:
     """After a crash all is online on the other node, and back when the first one joins."""
     system = started()
     system.call(NodeCrash("N1"))
@@ -66,15 +66,15 @@ def test_a_failover_and_a_failback_come_to_their_end() -> None:
     assert states(system) == {"R": "Online", "S": "Online", "G": "N1"}
 
 
-def test_what_is_taken_offline_stays_offline() -> None:
-    """The service does not bring back what somebody has just taken offline."""
+def test_resource_taken_offline_stays_offline() -> None:
+    """The Cluster service does not restart it."""
     system = started()
     system.call(OfflineClusterResource("R"))
 
     assert states(system) == {"R": "Offline", "S": "Offline", "G": "N1"}
 
 
-def test_a_capture_by_a_timer_waits() -> None:
+def test_timer_capture_happens_only_after_the_delay() -> None:
     """A change is in the stored copy when the delay has passed, and not before."""
     system = started()
     system.call(RegSetValueEx("N1", KEY, "Mode", 2))
@@ -84,8 +84,8 @@ def test_a_capture_by_a_timer_waits() -> None:
     assert (before, stored(system)) == (1, 2)
 
 
-def test_the_order_of_a_set_makes_no_difference() -> None:
-    """Sets and maps that are equal have one text, in whatever order they were made."""
+def test_equal_sets_and_maps_serialize_identically() -> None:
+    """Insertion order does not affect the text."""
     names = [f"name {number}" for number in range(50)]
     shuffled = names[::-1]
 

@@ -45,8 +45,8 @@ def test_every_call_has_a_function() -> None:
     }
 
 
-def test_methods_and_observations_are_those_of_the_protocol() -> None:
-    """It answers each method of the protocol, and fills only parts that there are."""
+def test_methods_and_observations_match_the_protocol() -> None:
+    """The adapter handles every method and fills only known observation fields."""
     methods = re.findall(
         r"^        '(\w+)' \{", SOURCE[SOURCE.index("function Invoke-Method") :], re.MULTILINE
     )
@@ -57,7 +57,7 @@ def test_methods_and_observations_are_those_of_the_protocol() -> None:
     assert f"protocol = '{ADAPTER_PROTOCOL}'" in SOURCE
 
 
-def test_every_function_is_used_and_every_used_one_is_there() -> None:
+def test_no_function_is_unused_or_undefined() -> None:
     """No function is dead, and no function of its own is called that it does not define."""
     code = code_of(SOURCE)
     own = {name for name in functions() if not name.startswith("Invoke-")}
@@ -66,8 +66,8 @@ def test_every_function_is_used_and_every_used_one_is_there() -> None:
     assert functions() >= {"Get-Field", "Assert-Allowed", "Get-OwnGroup", "Write-Response"}
 
 
-def test_what_it_cannot_do_is_not_supported() -> None:
-    """The kit leaves out what is answered with -32602; any other error would be a fault."""
+def test_unsupported_calls_use_the_not_supported_code() -> None:
+    """The kit skips calls that return -32602; any other error is a fault."""
     reasons = re.findall(r"Stop-Unsupported ['\"](.+?)['\"]", SOURCE)
 
     assert "this adapter cannot set up key containers" in reasons
@@ -75,8 +75,8 @@ def test_what_it_cannot_do_is_not_supported() -> None:
     assert "} catch [NotSupportedException] {\n            Write-Fault $id -32602" in SOURCE
 
 
-def test_the_header_warns() -> None:
-    """Whoever opens it reads that its authors have not run it on a cluster."""
+def test_header_warns_that_the_adapter_is_untested() -> None:
+    """The header states that the adapter has not been run on a cluster."""
     assert "NOT RUN BY THE AUTHORS ON A CLUSTER" in SOURCE[:600]
 
 

@@ -36,7 +36,7 @@ UNCERTAIN_BUGS = {
 """Bugs that can pass every case, if they choose well between what they may do."""
 
 
-def test_there_are_enough_cases() -> None:
+def test_manifest_counts_match_at_least_2000_cases() -> None:
     """There are at least 2,000 cases, and the manifest counts them."""
     counts = {name: len(file.cases) for name, file in committed().items()}
 
@@ -64,7 +64,7 @@ def test_every_status_is_allowed_somewhere() -> None:
     }
 
 
-def test_every_choice_matters_somewhere() -> None:
+def test_every_choice_affects_some_case() -> None:
     """Each choice of a shipped reading has a case that another choice would change."""
     made = {
         f"{name}={reading[name]}"
@@ -77,7 +77,7 @@ def test_every_choice_matters_somewhere() -> None:
     assert made - {*COVERED.choices} == {"A31=eager"}
 
 
-def test_every_planted_bug_is_seen() -> None:
+def test_vectors_detect_every_observable_planted_bug() -> None:
     """Each planted bug has a near miss, and fails some case for certain if it can."""
     names = {bug.name for bug in GALLERY}
     killed = {name for file in committed().values() for one in file.cases for name in one.kills}

@@ -26,7 +26,7 @@ def _slice(whole: Trace) -> Slice:
     return minimize_trace(whole.header, whole.lines, MSCS_PAGE_RULES, wanted)
 
 
-def test_what_was_seen_is_forbidden_and_the_rest_allowed() -> None:
+def test_oracle_accepts_allowed_results_but_not_the_near_miss() -> None:
     """The oracle explains every allowed result of the last step, and not the near miss."""
     file = regression_vector(_slice(load_trace(str(FLIPS))), MSCS_PAGE_RULES, "flips")
     (case,) = file.cases
@@ -47,7 +47,7 @@ def test_what_was_seen_is_forbidden_and_the_rest_allowed() -> None:
     assert last.forbidden[0].rule == "CKPT-RESTORE-BEFORE-ONLINE"
 
 
-def test_the_file_is_one_of_vectors() -> None:
+def test_vector_file_round_trips_and_is_deterministic() -> None:
     """It can be written and read as clusckpt-vectors/1, and is the same every time."""
     found = _slice(load_trace(str(FLIPS)))
     file = regression_vector(found, MSCS_PAGE_RULES, "flips")
@@ -56,7 +56,7 @@ def test_the_file_is_one_of_vectors() -> None:
     assert regression_vector(found, MSCS_PAGE_RULES, "flips") == file
 
 
-def test_what_cannot_happen_makes_no_vector() -> None:
+def test_impossible_event_produces_no_vector() -> None:
     """An event that cannot happen at all has no allowed results, and so no case."""
     found = _slice(trace(header(), (DllOnline("R0"), None)))
 

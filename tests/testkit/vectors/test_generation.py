@@ -32,8 +32,8 @@ def test_a_file_is_generated_byte_for_byte() -> None:
 
 
 @pytest.mark.parametrize("subject", TOPICS, ids=lambda one: one.name)
-def test_a_sample_of_every_file_is_generated(subject: Topic) -> None:
-    """Scripts of each subject make the cases that are committed."""
+def test_sampled_scripts_reproduce_committed_cases(subject: Topic) -> None:
+    """The sample includes scripts of every topic."""
     small = replace(subject, scripts=subject.scripts[::25])
     cases = list(CaseGenerator(small).cases())
     shipped = {case.id: case for case in committed()[f"{subject.name}.json"].cases}
@@ -47,7 +47,7 @@ def summary(case: GeneratedCase | Case) -> tuple[object, ...]:
     return case.id, case.readings, case.rules, case.ambiguities, case.kills
 
 
-def test_hashing_makes_no_difference() -> None:
+def test_output_does_not_depend_on_the_hash_seed() -> None:
     """Two processes that hash in different ways write the same file."""
     written = {
         subprocess.run(  # noqa: S603 - this very interpreter
@@ -62,8 +62,8 @@ def test_hashing_makes_no_difference() -> None:
     assert len(written) == 1
 
 
-def test_a_file_without_cases_is_none_of_these() -> None:
-    """Another content has another hash and is no committed file."""
+def test_empty_topic_differs_from_the_committed_file() -> None:
+    """A topic without scripts has no cases and different content."""
     empty = serialize_topic(replace(TOPICS[0], scripts=()), [])
 
     assert empty.content != folder().joinpath("capture.json").read_bytes()

@@ -38,8 +38,8 @@ def identity(file: VectorFile, case: Case) -> str:
     return sha256(said).hexdigest()[:ID_DIGITS]
 
 
-def test_every_id_follows_from_its_case() -> None:
-    """Each committed ID is that of its content, so a case that says something else has another."""
+def test_every_id_is_derived_from_case_content() -> None:
+    """Each committed ID matches the ID computed from its case."""
     wrong = [
         case.id
         for file in committed().values()
@@ -50,7 +50,7 @@ def test_every_id_follows_from_its_case() -> None:
     assert wrong == []
 
 
-def test_another_meaning_has_another_id() -> None:
+def test_removing_an_allowed_result_changes_the_id() -> None:
     """A case with one allowed result less does not keep its ID."""
     file = committed()["capture.json"]
     case = next(one for one in file.cases if len(one.steps[-1].allowed) > 1)
@@ -74,8 +74,8 @@ def test_ids_are_unique_and_in_the_ledger() -> None:
     assert ledger_mismatches(ledger(), set(ids)) == []
 
 
-def test_a_lost_id_is_found() -> None:
-    """An ID that is gone without a reason is told, and an extended ledger keeps it."""
+def test_id_removed_without_a_reason_is_detected() -> None:
+    """The missing ID is reported, and extending the ledger keeps it."""
     known = Ledger(("a", "b"))
 
     assert ledger_mismatches(known, {"a"}) == ["b was removed without a reason in the ledger"]

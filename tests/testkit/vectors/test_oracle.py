@@ -23,7 +23,7 @@ def test_the_path_of_a_case_conforms(file: VectorFile, case: Case) -> None:
 
 
 @pytest.mark.parametrize(("file", "case"), CASES, ids=[case.id for _, case in CASES])
-def test_what_is_allowed_conforms(file: VectorFile, case: Case) -> None:
+def test_every_allowed_result_conforms(file: VectorFile, case: Case) -> None:
     """Every result that is allowed after the last event is allowed by the oracle."""
     rules = rulebook(READINGS[case.readings[0]])
     verdicts = {

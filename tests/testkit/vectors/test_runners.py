@@ -88,8 +88,8 @@ def killing(subject: str, bug: str) -> set[str]:
 
 
 @pytest.mark.parametrize("name", ["runner.mjs", "runner.c"])
-def test_they_are_short(name: str) -> None:
-    """Nobody needs more than 80 lines to use the vectors."""
+def test_runners_have_at_most_80_lines(name: str) -> None:
+    """The runners are short enough to serve as examples."""
     lines = (RUNNERS / name).read_text(encoding="utf-8").splitlines()
 
     assert len(lines) <= 80
@@ -124,8 +124,8 @@ def test_a_planted_bug_fails(subject: str, reading: str, bug: str) -> None:
     assert {one: found[one] for one in expected} == dict.fromkeys(expected, "fail")
 
 
-def test_a_failure_says_what_was_allowed() -> None:
-    """Behind a case that fails stands what was seen, and all that it might have been."""
+def test_failure_prints_observed_and_allowed_results() -> None:
+    """Both follow the failing case in the output."""
     command = [
         programs.program("node"),
         RUNNERS / "runner.mjs",

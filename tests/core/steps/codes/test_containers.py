@@ -40,7 +40,7 @@ def asked(cluster: Driver, code: str, text: str) -> set[Status]:
         ("registry-codes", {Status.ERROR_ALREADY_EXISTS}, {Status.ERROR_FILE_NOT_FOUND}),
     ],
 )
-def test_duplicates_and_unknown_ones(
+def test_duplicate_add_and_unknown_delete_fail(
     choice: str, duplicate: set[Status], unknown: set[Status]
 ) -> None:
     """A second add and the delete of an unknown container fail, perhaps as for a root (A19)."""
@@ -57,7 +57,7 @@ def test_duplicates_and_unknown_ones(
     [("distinct", ADDED, FAILS), ("same-checkpoint", FAILS, ADDED)],
 )
 @pytest.mark.parametrize(("first", "other"), [(CONTAINER, STRONG), (STRONG, CONTAINER)])
-def test_the_default_provider(
+def test_default_provider_alias_depends_on_the_choice(
     choice: str, second: set[Status], deleted: set[Status], first: str, other: str
 ) -> None:
     """A container with and without the default provider is two checkpoints, or one (A20).
@@ -76,7 +76,7 @@ def test_the_default_provider(
 @pytest.mark.parametrize(
     ("choice", "answer"), [("refused", FAILS), ("first-two-separators", ADDED)]
 )
-def test_a_backslash_in_the_key(choice: str, answer: set[Status]) -> None:
+def test_third_backslash_fails_or_is_part_of_the_name(choice: str, answer: set[Status]) -> None:
     """A third backslash makes the call fail, or belongs to the name of the container (A21)."""
     given = "1\\P\\K\\x"
     cluster = driver({AmbiguityID.A21: choice}, given)
@@ -100,7 +100,7 @@ def test_a_backslash_in_the_key(choice: str, answer: set[Status]) -> None:
         "1\\\\K\0",
     ],
 )
-def test_what_is_no_container(given: str) -> None:
+def test_malformed_container_name_fails(given: str) -> None:
     """A string that is not a decimal type, a provider and a key makes the call fail."""
     cluster = driver({AmbiguityID.A21: "first-two-separators"})
 
@@ -110,8 +110,8 @@ def test_what_is_no_container(given: str) -> None:
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
 @pytest.mark.parametrize(("choice", "answer"), [("refused", FAILS), ("normalised", ADDED)])
-def test_an_unterminated_string(choice: str, answer: set[Status]) -> None:
-    """The buffer of a container is read as that of a path is (A8)."""
+def test_unterminated_name_status_depends_on_the_choice(choice: str, answer: set[Status]) -> None:
+    """A container name buffer is decoded in the same way as a path buffer (A8)."""
     cluster = driver({AmbiguityID.A8: choice})
     data = encode_string(CONTAINER)[:-2].hex()
 
@@ -123,8 +123,8 @@ def test_an_unterminated_string(choice: str, answer: set[Status]) -> None:
     ("choice", "listed"),
     [("list-unchanged", set[str]()), ("listed-without-copy", {"1\\\\X", CONTAINER})],
 )
-def test_a_failed_add(choice: str, listed: set[str]) -> None:
-    """An add that finds no container, or fixed keys, leaves nothing or an entry alone (A41)."""
+def test_failed_add_leaves_nothing_or_entry_without_copy(choice: str, listed: set[str]) -> None:
+    """Adding a missing or non-exportable container leaves at most a list entry (A41)."""
     cluster = driver({AmbiguityID.A41: choice})
     cluster.do(CryptGenKey("N1", CONTAINER, "k1", exportable=False))
     cluster.control("A", ADD, "1\\\\X", Status.NTE_BAD_KEYSET)
@@ -135,8 +135,8 @@ def test_a_failed_add(choice: str, listed: set[str]) -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
-def test_another_node_adds_its_own_keys() -> None:
-    """A node that is asked for and carries the add out copies the keys that it has."""
+def test_add_on_another_host_node_copies_its_keys() -> None:
+    """The host node that executes the add copies its own keys."""
     cluster = driver()
     cluster.do(CryptGenKey("N2", CONTAINER, "k2"))
     cluster.do(ClusterResourceControl("A", ADD, CONTAINER, host_node="N2"))

@@ -56,7 +56,7 @@ def test_bad_paths_fail_without_a_documented_status(cluster: Driver, text: str |
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY-64BIT")
-def test_add_64bit_names_the_native_view(cluster: Driver) -> None:
+def test_64bit_add_uses_the_native_view(cluster: Driver) -> None:
     """The 64-bit code denotes the same key as the plain one."""
     cluster.control("A", "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT_64BIT", KEY)
 
@@ -64,7 +64,7 @@ def test_add_64bit_names_the_native_view(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY-32BIT")
-def test_add_32bit_names_the_other_view(cluster: Driver) -> None:
+def test_32bit_add_uses_the_wow6432node_view(cluster: Driver) -> None:
     """The 32-bit code denotes the key below Wow6432Node, under the name it was given."""
     cluster.write("N1", "Software\\Wow6432Node\\Acme", "other")
     cluster.control("A", "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT_32BIT", KEY)
@@ -75,7 +75,7 @@ def test_add_32bit_names_the_other_view(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY-32BIT")
-def test_one_namespace_for_both_views(cluster: Driver) -> None:
+def test_same_path_cannot_be_added_in_both_views(cluster: Driver) -> None:
     """A path added in one view cannot be added in the other to the same resource (A10)."""
     cluster.write("N1", "Software\\Wow6432Node\\Acme", "other")
     cluster.control("A", ADD, KEY)
@@ -84,7 +84,7 @@ def test_one_namespace_for_both_views(cluster: Driver) -> None:
     assert cluster.statuses(ClusterResourceControl("A", code, KEY)) == {Status.ERROR_ALREADY_EXISTS}
 
 
-def test_32bit_view_has_no_view_of_itself() -> None:
+def test_wow6432node_path_is_not_redirected_again() -> None:
     """A path that is in Wow6432Node already stays, in any case."""
     assert in_32bit_view(("Software", "wow6432node", "X")) == ("Software", "wow6432node", "X")
 
@@ -133,7 +133,7 @@ def test_second_add_of_a_container_fails(cluster: Driver) -> None:
 
 
 @pytest.mark.rule("CKPT-DELETE-CRYPTO")
-def test_delete_crypto(cluster: Driver) -> None:
+def test_crypto_checkpoint_can_be_deleted_only_once(cluster: Driver) -> None:
     """A crypto checkpoint can be deleted once; an unknown one fails with no documented status."""
     cluster.do(CryptGenKey("N1", CONTAINER, "k1"))
     cluster.control("A", "CLUSCTL_RESOURCE_ADD_CRYPTO_CHECKPOINT", CONTAINER)
@@ -147,7 +147,7 @@ def test_delete_crypto(cluster: Driver) -> None:
 @pytest.mark.parametrize(
     "code", [ControlCode.TYPE_GET_REGISTRY_CHECKPOINTS, ControlCode.TYPE_GET_CRYPTO_CHECKPOINTS]
 )
-def test_codes_for_types_list_nothing(cluster: Driver, code: ControlCode) -> None:
+def test_resource_type_codes_list_nothing(cluster: Driver, code: ControlCode) -> None:
     """The codes that are published as not supported fail, or list no checkpoint."""
     cluster.control("A", ADD, KEY)
     outcomes = step(cluster.state, ClusterResourceControl("A", code.value, output_size=64))
@@ -157,8 +157,8 @@ def test_codes_for_types_list_nothing(cluster: Driver, code: ControlCode) -> Non
 
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO-EX")
-def test_the_extended_code_is_open(cluster: Driver) -> None:
-    """The code whose page says "TBD" may answer all that the page lists; no effect is known."""
+def test_extended_code_allows_several_statuses_and_no_effect(cluster: Driver) -> None:
+    """The code documented as TBD can return any listed status and has no known effect."""
     outcomes = step(cluster.state, ClusterResourceControl("A", EXTENDED, CONTAINER))
 
     assert {one.status for one in outcomes} == {
@@ -191,7 +191,7 @@ def test_every_outcome_cites_the_rule_of_its_code(
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 @pytest.mark.parametrize("online", [False, True])
-def test_no_code_depends_on_the_resource_dll(cluster: Driver, online: bool) -> None:  # noqa: FBT001
+def test_checkpoint_codes_leave_resource_state_unchanged(cluster: Driver, online: bool) -> None:  # noqa: FBT001
     """A checkpoint code leaves the state of the resource alone, whatever that state is."""
     if online:
         cluster.do(OnlineClusterResource("A"))
@@ -214,8 +214,8 @@ def test_codes_need_an_active_owner(cluster: Driver) -> None:
     }
 
 
-def test_unknown_resource_and_unknown_code(cluster: Driver) -> None:
-    """An unknown resource has its status, and a code about something else is no event of ours."""
+def test_unknown_resource_or_code_is_rejected(cluster: Driver) -> None:
+    """An unknown resource returns an error status; an unrelated code is not a valid event."""
     assert cluster.statuses(ClusterResourceControl("X", GET)) == {Status.ERROR_RESOURCE_NOT_FOUND}
     with pytest.raises(UnknownControlCode, match="0 is not a checkpoint control code"):
         cluster.statuses(ClusterResourceControl("A", 0))

@@ -49,7 +49,7 @@ def admitted(cluster: Driver) -> set[tuple[str, ...]]:
 
 
 @pytest.mark.rule("CKPT-GET-CRYPTO")
-def test_the_worked_example() -> None:
+def test_example_container_fits_in_26_bytes_but_not_16() -> None:
     """16 bytes are too few for the container of the register's example, and 26 are enough."""
     cluster = driver()
 
@@ -59,14 +59,14 @@ def test_the_worked_example() -> None:
 
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
-def test_a_list_is_a_set() -> None:
+def test_roots_may_be_listed_in_any_order() -> None:
     """The roots may be listed in any order (A15)."""
     assert admitted(driver()) == set(permutations(KEYS))
 
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
-def test_a_list_in_order() -> None:
-    """Or in the order of the adds; a root that is deleted and added again is the last (A15)."""
+def test_roots_are_listed_in_insertion_order() -> None:
+    """Roots are listed in the order added; a root that is added again comes last (A15)."""
     cluster = driver({AmbiguityID.A15: "order-of-add"})
 
     assert admitted(cluster) == {KEYS}
@@ -85,7 +85,7 @@ def test_a_list_in_order() -> None:
         ("two-terminators", {4}),
     ],
 )
-def test_an_empty_list(choice: str, forms: set[int]) -> None:
+def test_empty_list_has_no_bytes_or_only_terminators(choice: str, forms: set[int]) -> None:
     """A resource without checkpoints has a list of no bytes, or of terminators (A16)."""
     cluster = Driver(rules_with({AmbiguityID.A16: choice}))
 
@@ -97,8 +97,8 @@ def test_an_empty_list(choice: str, forms: set[int]) -> None:
 @pytest.mark.parametrize(
     ("choice", "statuses"), [("either", {0, 234}), ("success", {0}), ("more-data", {234})]
 )
-def test_no_buffer(choice: str, statuses: set[int]) -> None:
-    """NULL and zero may be answered with success, with the size, or with either (A17)."""
+def test_null_buffer_status_depends_on_the_choice(choice: str, statuses: set[int]) -> None:
+    """A NULL buffer of size zero returns success, the required size, or either (A17)."""
     cluster = driver({AmbiguityID.A17: choice})
 
     assert set(sizes(cluster, GET, 0, null=True)) == statuses
@@ -107,19 +107,19 @@ def test_no_buffer(choice: str, statuses: set[int]) -> None:
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
 @pytest.mark.parametrize(("choice", "size"), [("double-terminator", 68), ("single-terminator", 66)])
-def test_the_ending(choice: str, size: int) -> None:
+def test_final_terminator_depends_on_the_choice(choice: str, size: int) -> None:
     """A list ends with its last string, or with a terminator more (A18)."""
     assert sizes(driver({AmbiguityID.A18: choice}), GET, 100) == {0: {size}}
 
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
-def test_a_null_buffer_with_a_size() -> None:
-    """A NULL buffer with a size makes the call fail, and nothing is told."""
+def test_null_buffer_with_nonzero_size_fails() -> None:
+    """A NULL buffer with a nonzero size makes the call fail without output."""
     assert sizes(driver(), GET, 8, null=True) == {Status.UNSPECIFIED_FAILURE.value: set()}
 
 
-def test_a_list_changes_nothing() -> None:
-    """Whatever a list answers, the cluster is as before."""
+def test_get_does_not_change_the_state() -> None:
+    """A GET code leaves the cluster unchanged, whatever it returns."""
     cluster = driver()
     every = cluster.outcomes(ClusterResourceControl("A", GET))
 

@@ -74,8 +74,8 @@ def content(cluster: Driver, *, alternate: bool = False) -> str | None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
 @pytest.mark.parametrize(("choice", "answer"), [("fails", FAILS), ("succeeds-empty", ADDED)])
-def test_a_missing_key(choice: str, answer: set[Status]) -> None:
-    """The add of a key that is not there fails, or its copy is that of no tree (A6)."""
+def test_adding_missing_key_fails_or_stores_absent_tree(choice: str, answer: set[Status]) -> None:
+    """Adding a missing key fails, or stores a copy that records its absence (A6)."""
     cluster = driver({AmbiguityID.A6: choice})
     missing = "Software\\Missing"
 
@@ -86,7 +86,7 @@ def test_a_missing_key(choice: str, answer: set[Status]) -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY", "CKPT-DELETE-REGISTRY")
 @pytest.mark.parametrize(("choice", "answer"), [("fails", FAILS), ("stripped", ADDED)])
-def test_a_leading_backslash(choice: str, answer: set[Status]) -> None:
+def test_leading_backslash_fails_or_is_stripped(choice: str, answer: set[Status]) -> None:
     """A leading backslash makes an add and a delete fail, or is removed from both (A7)."""
     cluster = driver({AmbiguityID.A7: choice})
 
@@ -101,7 +101,7 @@ def test_a_leading_backslash(choice: str, answer: set[Status]) -> None:
     [KEY + "\\", "Software\\\\Acme", "HKLM\\" + KEY, "hkey_local_machine\\" + KEY + "\\\\"],
 )
 @pytest.mark.parametrize("choice", ["refused", "normalised", "stored-as-given"])
-def test_malformed_paths(choice: str, text: str) -> None:
+def test_malformed_path_on_add_depends_on_the_choice(choice: str, text: str) -> None:
     """A malformed path is refused, repaired, or listed as it is without a copy (A8)."""
     cluster = driver({AmbiguityID.A8: choice})
     expected = {"refused": FAILS, "normalised": ADDED, "stored-as-given": ADDED}[choice]
@@ -121,7 +121,7 @@ def test_malformed_paths(choice: str, text: str) -> None:
         ("stored-as-given", {Status.ERROR_FILE_NOT_FOUND}),
     ],
 )
-def test_malformed_paths_of_a_delete(choice: str, answer: set[Status]) -> None:
+def test_delete_handles_malformed_path_like_add(choice: str, answer: set[Status]) -> None:
     """A delete treats a malformed path as an add does, and then looks for it (A8)."""
     cluster = driver({AmbiguityID.A8: choice})
     add(cluster)
@@ -144,7 +144,9 @@ def test_malformed_paths_of_a_delete(choice: str, answer: set[Status]) -> None:
         (encode_string(KEY + "\ud800"), (FAILS, FAILS, FAILS)),
     ],
 )
-def test_malformed_buffers(data: bytes | None, answers: tuple[set[Status], ...]) -> None:
+def test_malformed_buffer_handling_depends_on_the_choice(
+    data: bytes | None, answers: tuple[set[Status], ...]
+) -> None:
     """Buffers that hold no proper string are refused, repaired or taken as they are (A8).
 
     Half a surrogate pair cannot be repaired; taken as it is, it names a key that is not there.
@@ -159,7 +161,7 @@ def test_malformed_buffers(data: bytes | None, answers: tuple[set[Status], ...])
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
 @pytest.mark.parametrize("text", [TOO_LONG, TOO_DEEP])
 @pytest.mark.parametrize("choice", ["refused", "normalised", "stored-as-given"])
-def test_paths_that_no_key_can_have(text: str, choice: str) -> None:
+def test_path_beyond_registry_limits_always_fails(text: str, choice: str) -> None:
     """A path that is too long for the registry fails, whatever becomes of missing keys."""
     cluster = driver({AmbiguityID.A6: "succeeds-empty", AmbiguityID.A8: choice})
 
@@ -181,7 +183,9 @@ def test_a_path_keeps_its_spelling() -> None:
         ("case-sensitive", ADDED, {Status.ERROR_FILE_NOT_FOUND}),
     ],
 )
-def test_case(choice: str, answer: set[Status], unknown: set[Status]) -> None:
+def test_path_case_sensitivity_depends_on_the_choice(
+    choice: str, answer: set[Status], unknown: set[Status]
+) -> None:
     """A second spelling is the same checkpoint, or another one (A9)."""
     cluster = driver({AmbiguityID.A9: choice})
     add(cluster)
@@ -196,7 +200,9 @@ def test_case(choice: str, answer: set[Status], unknown: set[Status]) -> None:
     ("choice", "native_second"), [("common-namespace", KNOWN), ("native-first-only", ADDED)]
 )
 @pytest.mark.parametrize("native", [ADD, ADD_64])
-def test_one_path_in_both_registries(choice: str, native_second: set[Status], native: str) -> None:
+def test_adding_path_in_both_views_depends_on_order(
+    choice: str, native_second: set[Status], native: str
+) -> None:
     """The alternate after the native one is refused; the other order is, or is not (A10)."""
     first_native, first_alternate = (
         driver({AmbiguityID.A10: choice}),
@@ -211,7 +217,7 @@ def test_one_path_in_both_registries(choice: str, native_second: set[Status], na
 
 
 @pytest.mark.rule("CKPT-GET-REGISTRY", "CKPT-DELETE-REGISTRY")
-def test_one_path_listed_twice() -> None:
+def test_path_added_in_both_views_is_listed_twice() -> None:
     """A path of both registries has two copies, is listed twice, and one delete takes either."""
     cluster = driver({AmbiguityID.A10: "native-first-only"})
     add(cluster, code=ADD_32)
@@ -233,7 +239,9 @@ def test_one_path_listed_twice() -> None:
     ("choice", "answer"), [("all-three-kinds", ADDED), ("plain-kind-only", FAILS)]
 )
 @pytest.mark.parametrize("code", [ADD_32, ADD_64])
-def test_deleting_the_other_kinds(choice: str, answer: set[Status], code: str) -> None:
+def test_deleting_view_specific_roots_depends_on_the_choice(
+    choice: str, answer: set[Status], code: str
+) -> None:
     """The one delete code removes all three kinds, or fails for all but the plain one (A11)."""
     cluster, plain = driver({AmbiguityID.A11: choice}), driver({AmbiguityID.A11: choice})
     add(cluster, code=code)
@@ -249,7 +257,7 @@ def test_deleting_the_other_kinds(choice: str, answer: set[Status], code: str) -
     ("choice", "names"),
     [("union-of-kinds", {KEY, "Software", "System"}), ("plain-kind-only", {KEY})],
 )
-def test_listing_the_other_kinds(choice: str, names: set[str]) -> None:
+def test_listing_view_specific_roots_depends_on_the_choice(choice: str, names: set[str]) -> None:
     """A list has the roots of all three add codes, or those of the plain one (A12)."""
     cluster = driver({AmbiguityID.A12: choice})
     cluster.write("N1", "System", "x")
@@ -269,7 +277,7 @@ def test_listing_the_other_kinds(choice: str, names: set[str]) -> None:
         ("caller-view", "64", "native"),
     ],
 )
-def test_the_view_of_the_plain_code(choice: str, caller: str | None, copied: str) -> None:
+def test_plain_add_uses_native_or_caller_view(choice: str, caller: str | None, copied: str) -> None:
     """The plain code means the native view, or the view of a 32-bit caller (A13)."""
     cluster = driver({AmbiguityID.A13: choice})
     add(cluster, caller=caller)
@@ -278,7 +286,7 @@ def test_the_view_of_the_plain_code(choice: str, caller: str | None, copied: str
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
-def test_the_view_of_a_caller_that_is_not_known() -> None:
+def test_unknown_caller_view_allows_either_root() -> None:
     """Where the view of the caller counts and was not seen, either root may be added (A13)."""
     cluster = driver({AmbiguityID.A13: "caller-view"})
     roots = {
@@ -292,7 +300,7 @@ def test_the_view_of_a_caller_that_is_not_known() -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY-32BIT")
 @pytest.mark.parametrize(("choice", "answer"), [("same-as-plain", ADDED), ("refused", FAILS)])
-def test_the_32bit_code_on_a_32bit_windows(choice: str, answer: set[Status]) -> None:
+def test_32bit_add_on_x86_is_plain_add_or_fails(choice: str, answer: set[Status]) -> None:
     """Without a second view the 32-bit code is the plain one, or is refused (A14)."""
     cluster, wide = on_x86({AmbiguityID.A14: choice}), driver({AmbiguityID.A14: choice})
 
@@ -303,7 +311,7 @@ def test_the_32bit_code_on_a_32bit_windows(choice: str, answer: set[Status]) -> 
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY-64BIT")
-def test_the_64bit_code_on_a_32bit_windows() -> None:
+def test_64bit_add_on_x86_uses_the_default_registry() -> None:
     """The 64-bit code means the default registry, which a 32-bit Windows has ([MS-CMRP])."""
     cluster = on_x86()
 
@@ -314,8 +322,8 @@ def test_the_64bit_code_on_a_32bit_windows() -> None:
 @pytest.mark.parametrize(
     ("choice", "names"), [("list-unchanged", set[str]()), ("listed-without-copy", {"Software\\X"})]
 )
-def test_a_failed_add(choice: str, names: set[str]) -> None:
-    """An add that fails for want of the key leaves nothing behind, or an entry alone (A41)."""
+def test_failed_add_leaves_nothing_or_entry_without_copy(choice: str, names: set[str]) -> None:
+    """Adding a missing key leaves nothing, or a list entry without a copy (A41)."""
     cluster = driver({AmbiguityID.A41: choice})
 
     assert add(cluster, "Software\\X") == FAILS

@@ -107,8 +107,8 @@ def listed(driver: webdriver.Chrome) -> list[str]:
     return [code.text for code in found if code.is_displayed()]
 
 
-def test_a_click_on_a_conflict_tells_it(opened: Open) -> None:
-    """The panel beside the map has the finding, and its run can be read below."""
+def test_clicking_a_conflict_shows_its_details(opened: Open) -> None:
+    """The panel beside the map shows the finding, and its witness appears below."""
     driver = opened(three_findings())
     assert one(driver, ".map .panel").text.startswith("✖ A and B share")
 
@@ -124,7 +124,7 @@ def test_a_click_on_a_conflict_tells_it(opened: Open) -> None:
     assert "overwrote the data of C, which was online there" in article.text
 
 
-def test_findings_are_chosen_with_the_keyboard(opened: Open) -> None:
+def test_keyboard_selects_findings(opened: Open) -> None:
     """Arrow keys on the map go from finding to finding, and Enter goes to the text."""
     driver = opened(three_findings())
     one(driver, ".drawing").send_keys(Keys.ARROW_DOWN)
@@ -135,8 +135,8 @@ def test_findings_are_chosen_with_the_keyboard(opened: Open) -> None:
     assert driver.switch_to.active_element == one(driver, "details:nth-of-type(2) summary")
 
 
-def test_a_finding_is_chosen_in_the_list(opened: Open) -> None:
-    """A click on a finding opens it, and chooses it on the map."""
+def test_clicking_a_finding_selects_it_on_the_map(opened: Open) -> None:
+    """A click in the list expands the finding and selects it on the map."""
     driver = opened(three_findings())
     third = one(driver, "details:nth-of-type(3)")
     third.find_element(By.CSS_SELECTOR, "summary").click()
@@ -145,7 +145,7 @@ def test_a_finding_is_chosen_in_the_list(opened: Open) -> None:
     assert third.get_attribute("open") == "true"
 
 
-def test_filters(opened: Open) -> None:
+def test_filters_hide_findings_in_list_and_map(opened: Open) -> None:
     """Findings are left out by severity, by node and by text, in the list and on the map."""
     driver = opened(three_findings())
     assert listed(driver) == [r"Software\Now", r"Software\Then", r"Software\Never"]
@@ -160,8 +160,8 @@ def test_filters(opened: Open) -> None:
     assert one(driver, ".filters output").text == "0 of 3 findings"
 
 
-def test_what_if_a_node_fails(opened: Open) -> None:
-    """Choosing a node tells where its groups go, and how much can be lost then."""
+def test_selecting_a_node_shows_effect_of_its_failure(opened: Open) -> None:
+    """The report shows where the node's groups move and how much data can be lost."""
     driver = opened(three_findings())
     one(driver, "[name=failure][value='1']").click()
 
@@ -170,7 +170,7 @@ def test_what_if_a_node_fails(opened: Open) -> None:
     )
 
 
-def test_hostile_names_do_nothing(opened: Open) -> None:
+def test_script_in_a_name_is_not_executed(opened: Open) -> None:
     """A name that looks like a script is a name on the map, in the panel and in the text."""
     driver = opened(hostile(HOSTILE))
 
@@ -200,7 +200,7 @@ def test_long_names_stay_in_their_boxes(opened: Open, width: int, name: str) -> 
     assert driver.execute_script(LEAVING) == []
 
 
-def test_a_text_that_leaves_its_box_is_noticed(opened: Open) -> None:
+def test_overflow_check_detects_overflowing_text(opened: Open) -> None:
     """The check above can fail: for text, for the map and for a picture."""
     driver = opened(three_findings())
     driver.execute_script(

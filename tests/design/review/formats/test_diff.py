@@ -143,8 +143,8 @@ FORMS = (
 
 @pytest.mark.parametrize("owners", [False, True])
 @pytest.mark.parametrize("form", FORMS)
-def test_a_patched_file_is_the_repaired_design(form: str, *, owners: bool, tmp_path: Path) -> None:
-    """Once `patch` is through, the design is repaired, and only changed lines are others."""
+def test_patched_file_is_the_repaired_design(form: str, *, owners: bool, tmp_path: Path) -> None:
+    """After `patch`, the design is repaired and all other lines are unchanged."""
     file = tmp_path / "our design.yaml"
     file.write_bytes(contents(BLOCK, form))
     before, lines = load_cluster(file), set(file.read_bytes().split(b"\n"))
@@ -160,8 +160,8 @@ def test_a_patched_file_is_the_repaired_design(form: str, *, owners: bool, tmp_p
     assert diff(file) == ""
 
 
-def test_what_is_told() -> None:
-    """Beside each change stands what is around it, comments and all."""
+def test_diff_includes_context_lines_and_comments() -> None:
+    """Each change is shown with its surrounding lines."""
     Path("design.yaml").write_text(BLOCK.partition("    -   name: D")[0], encoding="utf-8")
 
     assert diff(Path("design.yaml")).replace("\t\n", "\n") == CHANGED
@@ -175,8 +175,8 @@ def test_what_is_told() -> None:
         ("export.json",),
     ],
 )
-def test_a_design_that_is_no_file_of_ours(names: tuple[str, ...]) -> None:
-    """Where there is no text that `patch` could change, it is said how to come by one."""
+def test_unpatchable_input_gets_a_hint(names: tuple[str, ...]) -> None:
+    """If there is no design file to patch, the output explains how to create one."""
     Path("design.yaml").write_text(BLOCK, encoding="utf-8")
     Path("again.yaml").write_text(BLOCK, encoding="utf-8")
     Path("utf-16.yaml").write_text(BLOCK, encoding="utf-16")
@@ -193,8 +193,8 @@ def test_a_design_that_is_no_file_of_ours(names: tuple[str, ...]) -> None:
 
 @given(cluster=clusters())
 @settings(max_examples=30, suppress_health_check=[HealthCheck.function_scoped_fixture])
-def test_any_design(cluster: Cluster) -> None:
-    """Whatever a design looks like, `patch` makes the repaired one of it."""
+def test_diff_repairs_any_design(cluster: Cluster) -> None:
+    """Applying the diff gives the repaired design, however the file is written."""
     file = Path("any.json")
     file.write_text(dump_cluster(cluster), encoding="utf-8")
     before = load_cluster(file)
@@ -205,7 +205,7 @@ def test_any_design(cluster: Cluster) -> None:
     assert load_cluster(file) == repaired_cluster(before, repairs)
 
 
-def test_a_key_with_its_hive_is_found() -> None:
+def test_key_with_hive_prefix_is_patched() -> None:
     """A design may name a key as PowerShell does, and is repaired all the same."""
     checkpoint = "possible_owners: [N1, N2], registry_checkpoints: [{key: 'HKLM:\\Software\\X'}]"
     Path("design.yaml").write_text(

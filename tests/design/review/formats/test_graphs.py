@@ -25,7 +25,7 @@ def drawn(of: Reviewed) -> dict[str, str]:
     return {one["label"]: one["shape"] for one in json.loads(done.stdout)["objects"]}
 
 
-def test_graphml_has_everything() -> None:
+def test_graphml_has_nodes_resources_keys_and_findings() -> None:
     """Nodes, resources and keys are there with their names, and the finding they belong to."""
     of = sql_server()
     graph = nx.read_graphml(BytesIO(graphml(of.document, of.cluster).encode()))
@@ -42,7 +42,7 @@ def test_graphml_has_everything() -> None:
     }
 
 
-def test_dot_has_what_is_shared() -> None:
+def test_dot_has_nodes_and_resources_and_keys_of_findings() -> None:
     """Graphviz draws the nodes, and the resources and keys of findings."""
     assert drawn(three_findings()) == {
         "N1": "box3d",
@@ -59,8 +59,8 @@ LIKE_ESCAPES = ["R&D <b>", "a&amp;b", "&#65;", 'a\\nb\\N\\"', "\\G", "<<b>a</b>>
 
 
 @pytest.mark.parametrize("name", LIKE_ESCAPES)
-def test_a_label_shows_the_name(name: str) -> None:
-    """Nothing in a name is an entity, an escape or a tag to Graphviz."""
+def test_dot_label_shows_the_name_literally(name: str) -> None:
+    """Graphviz interprets no part of a name as an entity, an escape or a tag."""
     of = hostile(name)
     done = subprocess.run(  # noqa: S603 - our own graph
         [program("dot"), "-Tsvg"],
@@ -74,8 +74,8 @@ def test_a_label_shows_the_name(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", [HOSTILE, '"', "\\", 'a" [shape=star]; b [label="', "\x01\ufffe"])
-def test_hostile_names(name: str) -> None:
-    """Any name is a name to Graphviz and to a reader of XML."""
+def test_hostile_names_are_escaped_in_dot_and_graphml(name: str) -> None:
+    """Graphviz and an XML parser read any name as plain text."""
     of = hostile(name)
     graph = nx.read_graphml(BytesIO(graphml(of.document, of.cluster).encode()))
 

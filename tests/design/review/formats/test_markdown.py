@@ -60,7 +60,7 @@ CROWD = r"""# Checkpoint review of `Example`
 """  # noqa: E501 - Markdown as it is written
 
 
-def test_whole_text() -> None:
+def test_report_has_verdict_findings_repairs_and_advice() -> None:
     """The verdict, each finding with its repair, advice, and what is proved."""
     assert markdown(sql_server().document) == WHOLE
 
@@ -81,7 +81,7 @@ def test_whole_text() -> None:
         "&lt;",
     ],
 )
-def test_names_are_code(name: str) -> None:
+def test_names_are_rendered_as_code_spans(name: str) -> None:
     """A Markdown reader finds one code span with the name, and no other markup."""
     (inline,) = (one for one in MarkdownIt().parse(f"a {code(name)} b") if one.type == "inline")
     kinds = [(one.type, one.content) for one in inline.children or []]
@@ -111,8 +111,8 @@ def test_accepted_findings_are_left_out() -> None:
     assert finding.fingerprint not in markdown(reviewed(*resources, accepted=accepted).document)
 
 
-def test_long_lists_are_counted() -> None:
-    """A comment on a pull request has a limit: of many entries some are told."""
+def test_long_lists_are_truncated_with_a_count() -> None:
+    """A pull request comment has a size limit."""
     document = msgspec.structs.replace(
         sql_server().document, free=tuple(f"R{place}" for place in range(1000))
     )
@@ -127,15 +127,15 @@ def test_long_lists_are_counted() -> None:
     assert "For the complete lists" not in markdown(sql_server().document)
 
 
-def test_one_key_on_many_instances() -> None:
-    """Many resources are told by the node that has them, and some of their new names are shown."""
+def test_many_resources_are_summarized_by_node() -> None:
+    """Resources are grouped by owner node, and only some new names are shown."""
     resources = [resource(f"I{at}", f"N{at % 2 + 1}", r"Software\X") for at in range(12)]
 
     assert markdown(reviewed(*resources).document).startswith(CROWD)
 
 
-def test_many_findings() -> None:
-    """Of many findings the first have their repair, and each other is told on its own."""
+def test_only_the_first_findings_include_a_repair() -> None:
+    """The remaining findings are still listed individually."""
     pairs = [resource(f"{name}{at}", "N1", rf"S\{at}") for at in range(30) for name in "AB"]
     told = markdown(reviewed(*pairs).document)
 

@@ -45,7 +45,7 @@ def read() -> HtmlReader:
     return HtmlReader(html(sql_server()))
 
 
-def test_verdict_then_map_then_finding() -> None:
+def test_sections_are_ordered_verdict_map_finding() -> None:
     """The verdict comes first, then the map, then the finding with its run, repair and rule."""
     text = read().text
     order = [
@@ -59,7 +59,7 @@ def test_verdict_then_map_then_finding() -> None:
     assert places == sorted(places)
 
 
-def test_a_finding_is_complete() -> None:
+def test_finding_shows_loss_witness_rule_and_source() -> None:
     """Whose data are lost, the run, why there is no repair, the rule and its source."""
     told = " ".join(read().text)
 
@@ -72,7 +72,7 @@ def test_a_finding_is_complete() -> None:
     assert 'MsCS "Checkpointing"' in told
 
 
-def test_a_repair_is_complete() -> None:
+def test_repair_shows_new_name_impact_and_commands() -> None:
     """The new name, what it costs, the commands, and the script that is better than typing them."""
     of = reviewed(resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X"))
     told = " ".join(HtmlReader(html(of)).text)
@@ -85,7 +85,7 @@ def test_a_repair_is_complete() -> None:
     assert "Do not type these commands on a production cluster. Generate a script" in told
 
 
-def test_the_page_stands_alone() -> None:
+def test_report_loads_no_external_resources() -> None:
     """Nothing is loaded: no element names another file, and the policy forbids it."""
     loaded = [one[name] for _, one in read().elements for name in ("src", "data") if name in one]
     links = [one["href"] or "" for _, one in read().elements if "href" in one]
@@ -99,7 +99,7 @@ def test_the_page_stands_alone() -> None:
 
 
 @pytest.mark.parametrize("of", [sql_server, three_findings])
-def test_ids_are_unique_and_references_lead_somewhere(of: Callable[[], Reviewed]) -> None:
+def test_ids_are_unique_and_references_resolve(of: Callable[[], Reviewed]) -> None:
     """Every element is closed, no id is there twice, and every label and link has its target."""
     reader = HtmlReader(html(of()))
     ids = [one["id"] for _, one in reader.elements if "id" in one]
@@ -111,7 +111,7 @@ def test_ids_are_unique_and_references_lead_somewhere(of: Callable[[], Reviewed]
     assert reader.open == []
 
 
-def test_hostile_names_are_text() -> None:
+def test_hostile_names_are_escaped() -> None:
     """Names that look like markup, script or template come out as the text that they are."""
     text = html(hostile(HOSTILE))
     reader = HtmlReader(text)
@@ -125,8 +125,8 @@ def test_hostile_names_are_text() -> None:
     assert hidden == {"\n"}
 
 
-def test_hostile_names_on_the_map() -> None:
-    """What the scripts read is JSON, in which no name can end the element that it stands in."""
+def test_hostile_names_are_escaped_in_embedded_json() -> None:
+    """No name can close the element that contains the JSON data."""
     text = html(hostile(HOSTILE))
     start = text.index('<script type="application/json"')
     data = text[text.index(">", start) + 1 : text.index("</script>", start)]
@@ -135,13 +135,13 @@ def test_hostile_names_on_the_map() -> None:
     assert json.loads(data)["nodes"][0] == f"1{HOSTILE}".replace("\u202e", "\\u202e")
 
 
-def test_long_names_do_not_make_a_long_page() -> None:
-    """A name of 10,000 characters is told by its beginning, wherever it stands."""
+def test_long_names_are_truncated() -> None:
+    """A name of 10,000 characters is truncated wherever it appears."""
     assert len(html(hostile(LONG))) - len(html(hostile("L"))) < 100_000
 
 
-def test_what_stands_beside_findings() -> None:
-    """Advice, logs, what the next online overwrites, and what is open have their sections."""
+def test_advice_logs_overwrites_and_unknowns_have_sections() -> None:
+    """Advice, log events, pending overwrites and open questions each have a section."""
     of = sql_server()
     root = of.document.findings[0].conflicts[0].roots[0]
     told = msgspec.structs.replace(
@@ -185,8 +185,8 @@ def test_a_design_without_findings_has_no_map() -> None:
     assert "No key collision" in reader.text
 
 
-def test_what_is_not_on_the_page_is_counted(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Of very many findings some are on the page, and the others are counted."""
+def test_omitted_findings_are_counted(monkeypatch: pytest.MonkeyPatch) -> None:
+    """With very many findings, the report shows some and counts the rest."""
     monkeypatch.setattr("clusckpt.design.review.formats.page.MAX_FINDINGS", 1)
     text = " ".join(HtmlReader(html(three_findings())).text)
 

@@ -93,8 +93,8 @@ def _run_by(node: Node) -> Iterator[str]:
         yield from _run_by(child)
 
 
-def test_nothing_is_changed_unasked() -> None:
-    """Whatever changes something is in a step, which is done with -Apply only."""
+def test_script_changes_nothing_without_apply() -> None:
+    """Every changing command is in a step that runs only with -Apply."""
     source = script(production())
 
     assert commands(source) >= CHANGING
@@ -103,24 +103,24 @@ def test_nothing_is_changed_unasked() -> None:
     assert unasked(source.replace('Step "bring ', '& "bring ')) >= {"Start-ClusterResource"}
 
 
-def test_cmdlets_take_what_they_are_given() -> None:
-    """The script holds against the published parameters of every cmdlet that it uses."""
+def test_script_matches_the_cmdlet_reference() -> None:
+    """The script is validated against the published parameters of each cmdlet it uses."""
     source = script(production())
 
     assert faults(source) == []
     assert faults(source.replace("$pattern -Force", "$pattern")) != []
 
 
-def test_data_of_a_group() -> None:
-    """What was reviewed and what is to change stands there as text, whatever the names are."""
+def test_group_data_is_embedded_as_literal_text() -> None:
+    """The reviewed state and the planned changes are literals, whatever the names are."""
     source = script(production())
 
     assert BILLING in source
     assert source.endswith(" else { Invoke-Repair $Plans $Unrepaired }\n")
 
 
-def test_what_it_costs() -> None:
-    """Before the data stands what is offline, and what people have to do."""
+def test_script_lists_downtime_and_manual_steps_first() -> None:
+    """The impact of the repair appears before the data."""
     source = script(production())
 
     assert COSTS in source
@@ -168,7 +168,7 @@ def test_every_format_with_a_repair_shows_the_backup(
         assert ("First back up the cluster database" in output) is is_needed
 
 
-def test_one_plan_for_a_group() -> None:
+def test_findings_of_a_group_share_one_plan() -> None:
     """A group goes offline once for all of its findings, and has its nodes to move to."""
     shared = [resource(name, "N1", rf"Software\{name}") for name in "AB"]
     both = resource("C", "N1", r"Software\A", r"Software\B")
@@ -193,7 +193,7 @@ def test_one_plan_for_a_group() -> None:
         '`"}; Remove-Item C:\\; {',
     ],
 )
-def test_hostile_names_are_not_obeyed(name: str) -> None:
+def test_hostile_names_do_not_inject_commands(name: str) -> None:
     """Whatever a name says, the script has the same commands and no syntax error."""
     source = script(hostile(name))
 
@@ -202,8 +202,8 @@ def test_hostile_names_are_not_obeyed(name: str) -> None:
     assert all(one.isprintable() for one in source.splitlines())
 
 
-def test_names_that_a_script_cannot_have() -> None:
-    """What nobody could read, or reg.exe would lose, is left to a person."""
+def test_unsafe_names_are_left_for_manual_repair() -> None:
+    """The script skips names that are unreadable or that reg.exe would corrupt."""
     told = "N1/B: repair it manually, because a name has an unprintable character"
 
     for key, found in ((r'Software\"X"', True), (r"Software\“X”", False)):
@@ -212,8 +212,8 @@ def test_names_that_a_script_cannot_have() -> None:
         assert (told in source) is found
 
 
-def test_what_it_does_not_repair() -> None:
-    """A finding without a repair is told with its reason, and with what can be done instead."""
+def test_unrepaired_finding_gets_reason_and_alternatives() -> None:
+    """The script reports why a finding has no repair and what to do instead."""
     source = script(sql_server())
 
     assert "# - This script does not repair it: SOFTWARE\\Microsoft\\SQL Server Crypto" in source
@@ -222,7 +222,7 @@ def test_what_it_does_not_repair() -> None:
     assert "$Unrepaired = @('finding " in source
 
 
-def test_without_findings() -> None:
+def test_script_without_findings_reports_nothing_to_do() -> None:
     """There is a script all the same, and it says that there is nothing to do."""
     source = script(reviewed(resource("A", "N1", r"Software\X")))
 
@@ -230,8 +230,8 @@ def test_without_findings() -> None:
     assert "Invoke-Repair" not in unasked(source)
 
 
-def test_owners_that_are_not_known() -> None:
-    """A node on which a resource was seen is no list of possible owners to compare with."""
+def test_partial_owner_list_is_left_out_of_the_script() -> None:
+    """A node on which a resource was seen is not a complete list of possible owners."""
     seen = [
         replace(resource(name, "N1", "Software\\X", owners=("N1",)), not_known=("possible_owners",))
         for name in "AB"

@@ -47,7 +47,7 @@ def test_levels_follow_severity() -> None:
     assert [one["level"] for one in run(three_findings())["results"]] == ["error", "error", "note"]
 
 
-def test_a_place_is_a_line() -> None:
+def test_location_is_the_line_of_the_checkpoint() -> None:
     """Each resource is placed on the line of the file that has its checkpoint."""
     of = sql_server()
     (only,) = json.loads(sarif(of.document, find_origins(of.given)))["runs"]
@@ -63,7 +63,7 @@ def test_a_place_is_a_line() -> None:
         assert places[0] != places[1]
 
 
-def test_an_unknown_line_is_the_first() -> None:
+def test_unknown_line_defaults_to_the_first_line() -> None:
     """GitHub shows no result without a line, so one that is not known is the first of the file."""
     result, advice = run(sql_server())["results"]
 
@@ -94,8 +94,8 @@ def artifact(of: Reviewed) -> object:
     return result["locations"][0]["physicalLocation"]["artifactLocation"]
 
 
-def test_a_finding_is_known_again() -> None:
-    """The fingerprint is that of every other form, also in the only one that GitHub compares."""
+def test_fingerprint_matches_other_formats() -> None:
+    """The fingerprint also appears in the only field that GitHub compares."""
     result, _ = run(sql_server())["results"]
 
     assert result["partialFingerprints"] == {
@@ -104,8 +104,8 @@ def test_a_finding_is_known_again() -> None:
     }
 
 
-def test_results_on_one_line_are_told_apart() -> None:
-    """Each result has a hash of its own, even if two say the same of one file."""
+def test_results_on_one_line_have_distinct_hashes() -> None:
+    """This holds even for two identical messages about one file."""
     unread = (Unread("t.txt", "cut off", line, "A...") for line in (3, 9))
     document = msgspec.structs.replace(three_findings().document, unreadable=tuple(unread))
     hashes = [
@@ -117,8 +117,8 @@ def test_results_on_one_line_are_told_apart() -> None:
     assert hashes[-2].removesuffix(":1") == hashes[-1].removesuffix(":2")
 
 
-def test_rules_explain_themselves() -> None:
-    """Each rule has all that GitHub shows of it, and no text is longer than it takes."""
+def test_rules_have_the_fields_that_github_shows() -> None:
+    """Each rule has every field that GitHub shows, within its length limits."""
     log = run(sql_server())
     rules = log["tool"]["driver"]["rules"]
     texts = [one[part]["text"] for one in rules for part in ("shortDescription", "fullDescription")]
@@ -134,8 +134,8 @@ def test_rules_explain_themselves() -> None:
     assert max(len(one.reason) for one in ALL_ADVICE) <= 1024
 
 
-def test_other_places_are_linked() -> None:
-    """GitHub shows a related place if the message links it; no name is a link by itself."""
+def test_message_links_related_locations() -> None:
+    """GitHub shows a related location only if the message links it. Names form no links."""
     names = "A](1)", "B"
     (result,) = run(reviewed(*(resource(one, "N1", r"Software\X") for one in names)))["results"]
     text = result["message"]["text"]
@@ -147,7 +147,7 @@ def test_other_places_are_linked() -> None:
     ]
 
 
-def test_the_witness_is_a_flow() -> None:
+def test_witness_is_a_code_flow() -> None:
     """The steps of the run are the steps of a code flow."""
     result, _ = run(sql_server())["results"]
     (flow,) = result["codeFlows"]
@@ -178,8 +178,8 @@ def test_accepted_findings_open_no_alert() -> None:
     assert len(run(reviewed(*resources))["results"]) == 1
 
 
-def test_what_is_not_known_is_a_note() -> None:
-    """What is undecided or was not read is there to be seen, and no error."""
+def test_undecided_and_unreadable_items_are_notes() -> None:
+    """They are visible, but are not errors."""
     of, reason = sql_server(), "owners are not known"
     roots = of.document.findings[0].conflicts[0].roots
     told = msgspec.structs.replace(
@@ -211,8 +211,8 @@ def test_what_is_not_known_is_a_note() -> None:
     assert results[2]["locations"][0]["physicalLocation"]["region"] == {"startLine": 3}
 
 
-def test_large_reviews_fit() -> None:
-    """Of very many results the worst are there, and each is short however much it is about."""
+def test_large_review_keeps_the_most_severe_results() -> None:
+    """The most severe results are kept, and each result stays short."""
     of = three_findings()
     unread = tuple(Unread("t.txt", LONG, at, LONG) for at in range(6_000))
     many = msgspec.structs.replace(of.document, unreadable=unread)
@@ -229,12 +229,12 @@ def test_large_reviews_fit() -> None:
     assert "The repair has 46 more changes." in shared["message"]["text"]
 
 
-def test_hostile_names() -> None:
+def test_hostile_names_keep_the_log_valid() -> None:
     """Any name leaves the log valid, and hides nothing."""
     assert "\u202e" not in json.dumps(run(hostile(HOSTILE)), ensure_ascii=False)
 
 
-def test_the_schema_refuses_what_is_wrong() -> None:
+def test_schema_check_rejects_an_unknown_level() -> None:
     """The check above can fail: a level that SARIF does not know is refused."""
     log = json.loads(sarif(sql_server().document, {}))
     log["runs"][0]["results"][0]["level"] = "fatal"

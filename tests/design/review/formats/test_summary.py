@@ -7,8 +7,8 @@ from clusckpt_spec.formats.review import Acceptance, Overwritten, Restore, Seen,
 from tests.design.review.formats.designs import resource, reviewed, sql_server, three_findings
 
 
-def test_one_finding() -> None:
-    """One finding is told with its resources and its key, and with its repair if it has one."""
+def test_single_finding_is_shown_with_resources_and_key() -> None:
+    """The summary names its resources, its key and its repair, if any."""
     shared = (
         "SQL Server (A) and SQL Server (B) checkpoint the same registry key, "
         "SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider. When they run on the same "
@@ -23,8 +23,8 @@ def test_one_finding() -> None:
     )
 
 
-def test_one_repair() -> None:
-    """A repair is told by what it changes."""
+def test_single_repair_is_described_by_its_change() -> None:
+    """The summary says what the repair changes."""
     summary = summary_of(
         reviewed(resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")).document
     )
@@ -32,7 +32,7 @@ def test_one_repair() -> None:
     assert summary.sentences[1:] == ("Repair: give B its own registry key.",)
 
 
-def test_several_findings() -> None:
+def test_worst_of_several_findings_gives_the_verdict() -> None:
     """Several findings are counted, and the worst gives the verdict."""
     summary = summary_of(three_findings().document)
 
@@ -45,8 +45,8 @@ def test_several_findings() -> None:
     )
 
 
-def test_nested_keys() -> None:
-    """Of keys that lie in one another, none is called the same."""
+def test_nested_keys_are_described_as_nested() -> None:
+    """The summary does not call nested keys the same key."""
     summary = summary_of(
         reviewed(resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X\Y")).document
     )
@@ -54,8 +54,8 @@ def test_nested_keys() -> None:
     assert summary.sentences[0].startswith("A and B checkpoint nested registry keys.")
 
 
-def test_nothing_found() -> None:
-    """Without a finding the design holds, or something is open."""
+def test_no_findings_means_pass_or_inconclusive() -> None:
+    """Without findings, the design passes unless something is undecided."""
     document = reviewed(resource("A", "N1", r"Software\X")).document
     unread = msgspec.structs.replace(document, unreadable=(Unread("a.txt", "cut off"),))
 
@@ -64,8 +64,8 @@ def test_nothing_found() -> None:
     assert summary_of(unread).sentences[0] == "1 part of the files could not be read."
 
 
-def test_what_exports_of_a_running_cluster_add() -> None:
-    """What the next online would change, and what logs tell, is counted."""
+def test_pending_overwrites_and_log_events_are_counted() -> None:
+    """The summary counts what the next online would change and what the logs report."""
     change = Overwritten("K", "v", "old", "new")
     document = msgspec.structs.replace(
         reviewed(resource("A", "N1", r"Software\X")).document,

@@ -24,7 +24,7 @@ def picture(of: Reviewed) -> Picture:
     return picture_of(of.document, of.cluster)
 
 
-def test_resources_stand_in_their_nodes() -> None:
+def test_resources_are_drawn_inside_their_owner_node() -> None:
     """Each node has a box around the resources that it owns."""
     (part,) = picture(three_findings()).parts
     inside = {
@@ -39,7 +39,7 @@ def test_resources_stand_in_their_nodes() -> None:
     assert inside == {"N1": ["A", "B", "C", "E"], "N2": ["D", "F"]}
 
 
-def test_of_many_resources_some_of_each_node_are_drawn() -> None:
+def test_truncated_map_shows_resources_of_every_node() -> None:
     """No node looks empty because the others took all the room."""
     resources = [resource(f"R{at}", f"N{at // 10 + 1}", r"Software\X") for at in range(30)]
     (part,) = picture(reviewed(*resources)).parts
@@ -49,7 +49,7 @@ def test_of_many_resources_some_of_each_node_are_drawn() -> None:
     ]
 
 
-def test_only_what_can_be_lost_now_has_thick_lines() -> None:
+def test_only_live_conflicts_have_thick_lines() -> None:
     """Resources that are on one node have other lines than those that are not yet."""
     (part,) = picture(three_findings()).parts
 
@@ -63,7 +63,7 @@ def test_only_what_can_be_lost_now_has_thick_lines() -> None:
     ]
 
 
-def test_many_resources_are_drawn_finding_by_finding() -> None:
+def test_large_design_gets_one_map_per_finding() -> None:
     """Where one map could not be read, there is one for each of the first findings."""
     resources = [
         resource(name, "N1", rf"Software\{name[:2]}{at // 2}") for at, name in enumerate(NAMES)
@@ -88,7 +88,7 @@ def test_boxes_do_not_touch() -> None:
 
 
 @pytest.mark.parametrize("name", [HOSTILE, LONG, "\x01\x1b"])
-def test_hostile_names(name: str) -> None:
+def test_hostile_names_keep_the_svg_valid_and_inert(name: str) -> None:
     """The picture stays XML, with nothing that loads or runs."""
     of = hostile(name)
     root = ET.fromstring(svg(of.document, of.cluster))  # noqa: S314 - we wrote it

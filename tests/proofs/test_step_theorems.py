@@ -20,15 +20,15 @@ from clusckpt_spec.system.terms import Term
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-TREE-REPLACED", "CKPT-OFFLINE-OVERWRITTEN")
 @pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED], ids=lambda one: one.name)
-def test_they_hold_for_every_action(reading: Reading) -> None:
-    """No action copies a mixture, changes a stranger's key, or skips a state."""
+def test_step_theorems_hold_for_every_action(reading: Reading) -> None:
+    """Every step theorem obligation holds under the reading."""
     verdicts = [one.verdict() for one in step_theorem_obligations(CHECKPOINTS, reading)]
 
     assert verdicts
     assert [one.name for one in verdicts if one.result is not Result.HOLDS] == []
 
 
-def test_each_speaks_of_every_action_but_its_exceptions() -> None:
+def test_step_theorem_covers_all_but_its_exempt_actions() -> None:
     """An action is left out of a theorem only if the theorem names it."""
     names = {one.name for one in step_theorem_obligations(CHECKPOINTS, LIVE_PAIR)}
     actions = {one.name for one in CHECKPOINTS.actions_under(LIVE_PAIR)}
@@ -80,8 +80,8 @@ def jumped(s: State, resource: Term) -> Transition:
         (jumped, "states_follow_one_another"),
     ],
 )
-def test_a_faulty_action_breaks_them(faulty: Action, theorem: str) -> None:
-    """An action that does what none may do is found by the theorem that says so."""
+def test_faulty_action_violates_a_step_theorem(faulty: Action, theorem: str) -> None:
+    """Each faulty action is detected by the expected theorem."""
     claim = next(one for one in CHECKPOINTS.step_theorems if one.name == theorem)
     specification = replace(CHECKPOINTS, actions=(faulty,))
     system = TransitionSystem(specification, MSCS_PAGE, unbounded())
@@ -93,8 +93,8 @@ def test_a_faulty_action_breaks_them(faulty: Action, theorem: str) -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 @pytest.mark.parametrize(("one", "expected"), [(join, Result.HOLDS), (mixed_up, Result.FAILS)])
-def test_what_a_copy_depends_on(one: Action, expected: Result) -> None:
-    """A copy that takes a key from any node depends on a node that is not the owner."""
+def test_copy_from_a_non_owner_fails_the_independence_check(one: Action, expected: Result) -> None:
+    """A stored copy may depend only on the owner node."""
     state = declare(State, unbounded(), MSCS_PAGE)
     axioms = CHECKPOINTS.axioms(state).values()
 

@@ -18,7 +18,7 @@ MEMBERS = (Resource("A", group="GA"), Resource("B", group="GA"))
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
-def test_only_the_pending_ones_come_online() -> None:
+def test_only_pending_resources_come_online() -> None:
     """A resource that has not begun to come online stays as it is."""
     cluster = Driver(MSCS_PAGE_RULES, *MEMBERS)
     (end,) = all_online(cluster.rules, begin_online(Transition(cluster.state), A), [A, B])
@@ -28,8 +28,8 @@ def test_only_the_pending_ones_come_online() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_every_end_is_followed() -> None:
-    """Where the order of one resource's restores is open, all ends reach the next resource."""
+def test_every_restore_outcome_carries_to_the_next_resource() -> None:
+    """Each outcome of one resource's restores is carried on to the next resource."""
     cluster = Driver(MSCS_PAGE_RULES, *MEMBERS)
     cluster.write("N1", INNER, "outer")
     cluster.control("A", ADD, KEY)
@@ -43,7 +43,7 @@ def test_every_end_is_followed() -> None:
 
 
 @pytest.mark.rule("CKPT-KB-SAVE-AT-OFFLINE", "CKPT-OFFLINE-STATES")
-def test_all_go_offline_in_good_order() -> None:
+def test_running_resources_go_offline_with_required_saves() -> None:
     """Running resources go offline with every save that the reading asks for (A2, A3)."""
     rules = rules_with({AmbiguityID.A2: "saved", AmbiguityID.A3: "either"})
     cluster = Driver(rules, *MEMBERS)

@@ -46,8 +46,8 @@ def planted(module: str, name: str) -> set[str]:
         return {f"small cluster {one}" for one in getattr(import_module(module), name)}
 
 
-def test_there_are_enough() -> None:
-    """At least 40 bugs and 10 oddities, of which 8 and 3 over real processes."""
+def test_gallery_has_enough_bugs_and_valid_variants() -> None:
+    """The model has at least 40 bugs and 10 variants; the small cluster 8 and 3."""
     assert len(exhibits(Kind.BUG, OVER_MODEL)) >= 40
     assert len(exhibits(Kind.BUG, OVER_CLUSTER)) >= 8
     assert len(exhibits(Kind.ODD, OVER_MODEL)) >= len(VALID_VARIANTS) >= 10
@@ -55,15 +55,15 @@ def test_there_are_enough() -> None:
 
 
 def test_every_rule_has_a_bug() -> None:
-    """No rule is without an exhibit that breaks it, and no oddity breaks one."""
+    """Each rule is violated by a planted bug, and by no valid variant."""
     assert {one.rule for one in GALLERY_CASES.values() if one.kind is Kind.BUG} == set(RuleID)
     assert [one.right_rules for one in GALLERY_CASES.values() if one.kind is Kind.ODD] == [
         frozenset() for one in GALLERY_CASES.values() if one.kind is Kind.ODD
     ]
 
 
-def test_what_cannot_be_seen_is_said() -> None:
-    """Every planted bug is exhibited, or it is said why it cannot be seen from outside."""
+def test_every_bug_is_included_or_listed_as_unobservable() -> None:
+    """Each unobservable bug has a reason."""
     shown = {one.name for one in MODEL_BUGS}
 
     assert shown | UNOBSERVABLE_BUGS.keys() == {one.name for one in GALLERY}
@@ -71,8 +71,8 @@ def test_what_cannot_be_seen_is_said() -> None:
     assert all(UNOBSERVABLE_BUGS.values())
 
 
-def test_every_ambiguity_has_an_exhibit() -> None:
-    """A bug chooses wrongly, or every choice is allowed, or it is said why none shows."""
+def test_every_ambiguity_has_a_case_or_is_unobservable() -> None:
+    """Each has a planted bug, a valid variant, or a reason why it is unobservable."""
     wrong, allowed = (
         {
             one
@@ -89,8 +89,8 @@ def test_every_ambiguity_has_an_exhibit() -> None:
     assert all(UNOBSERVABLE_CHOICES.values())
 
 
-def test_lists_of_further_rules_are_short() -> None:
-    """A verdict may name few further rules, none of them twice, each with a reason."""
+def test_also_broken_lists_are_short() -> None:
+    """A case that is not generated lists at most two rules besides its own."""
     assert {name: GALLERY_CASES[name].also_broken for name in ALSO_BROKEN} == {
         name: tuple(rules) for name, rules in ALSO_BROKEN.items()
     }
@@ -106,11 +106,11 @@ def test_lists_of_further_rules_are_short() -> None:
         (Kind.ODD, "small_cluster.oddities", "ODDITIES"),
     ],
 )
-def test_all_that_can_be_planted_is_exhibited(kind: Kind, module: str, name: str) -> None:
-    """The exhibits over the small cluster are what its own table has."""
+def test_gallery_includes_every_small_cluster_variant(kind: Kind, module: str, name: str) -> None:
+    """The gallery cases match the small cluster's own tables."""
     assert {one.name for one in exhibits(kind, OVER_CLUSTER)} == planted(module, name)
 
 
 def test_descriptions_are_sentences() -> None:
-    """Every exhibit says what it does."""
+    """Every description ends with a period."""
     assert [one.name for one in GALLERY_CASES.values() if not one.description.endswith(".")] == []

@@ -40,36 +40,36 @@ def free(*resources: Resource, every_resource: bool = True) -> tuple[str, ...]:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_known_design() -> None:
-    """Whole lists without a common key prove every resource free."""
+def test_complete_design_without_overlap_is_collision_free() -> None:
+    """With complete lists and no shared key, no resource has a key collision."""
     assert free(resource("A", "Software\\A"), resource("B", "Software\\B")) == ("A", "B")
 
 
-def test_list_that_may_lack_something() -> None:
-    """A resource of which not all checkpoints are known is not free, nor is whom it may meet."""
+def test_partial_checkpoint_list_prevents_a_proof() -> None:
+    """Neither the resource nor any that may share a node with it is proved collision-free."""
     assert free(resource("A", "Software\\A"), resource("B", lacks=True)) == ()
 
 
-def test_no_common_node() -> None:
-    """What is not known of a resource does not matter to one that no node can host with it."""
+def test_partial_list_is_irrelevant_without_common_node() -> None:
+    """Missing data about a resource does not affect one that never shares a node with it."""
     one = resource("A", "Software\\A", owners=("N1",))
 
     assert free(one, resource("B", lacks=True, owners=("N2",))) == ("A",)
     assert free(one, resource("B", lacks=True, owners=None)) == ()
 
 
-def test_nothing_to_lose() -> None:
-    """A resource that is known to have no checkpoints is free, whatever others have."""
+def test_resource_without_checkpoints_is_collision_free() -> None:
+    """The checkpoints of other resources do not matter."""
     assert free(resource("A"), resource("B", lacks=True), every_resource=False) == ("A",)
 
 
-def test_other_resources() -> None:
-    """If there may be other resources, none with a checkpoint is free."""
+def test_partial_resource_list_prevents_a_proof() -> None:
+    """If resources may be missing, only those without checkpoints are collision-free."""
     assert free(resource("A", "Software\\A"), resource("B"), every_resource=False) == ("B",)
 
 
-def test_possible_owners_that_are_known_in_part() -> None:
-    """Nodes that can host both make a conflict, even if there may be more of them."""
+def test_partial_owner_lists_can_show_a_conflict() -> None:
+    """One known common node is enough, even if there may be more."""
     known: tuple[UnknownOfResource, ...] = ("possible_owners",)
     pair = tuple(
         Resource(

@@ -23,15 +23,15 @@ def test_only_the_two_resources_are_drawn() -> None:
     assert [len(lane.columns) for lane in run.chart.lanes] == [3, 3, 2]
 
 
-def test_without_a_conflict_there_is_no_run() -> None:
-    """What only possible owners keep apart has no witness."""
+def test_finding_without_a_conflict_has_no_witness() -> None:
+    """Resources that possible owners keep apart have no witness."""
     assert witness_figure(three_findings().document.findings[-1], MSCS_PAGE_RULES) is None
 
 
 @settings(max_examples=25)
 @given(clusters(known=True))
-def test_every_run_ends_with_the_loss(cluster: Cluster) -> None:
-    """Whatever is shared, the last step puts the data of another there.
+def test_every_witness_ends_with_the_data_loss(cluster: Cluster) -> None:
+    """The last step overwrites the shared data with that of another resource.
 
     Those of a container are not lost for good: its stored copy still has its keys.
     """

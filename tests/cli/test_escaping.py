@@ -69,13 +69,13 @@ def trace() -> str:
         ([HOSTILE], 2),
     ],
 )
-def test_nothing_hides_in_text(
+def test_text_output_is_printable_and_keeps_markup_literal(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     command: list[str],
     status: int,
 ) -> None:
-    """Every character that is printed can be seen, and markup is what it was."""
+    """Control characters are escaped, and Rich markup is not interpreted."""
     monkeypatch.chdir(tmp_path)
     Path("a [red].json").write_text(json.dumps(design()), encoding="utf-8")
     Path("a [red].jsonl").write_text(trace(), encoding="utf-8")
@@ -95,8 +95,8 @@ class Terminal(StringIO):
 
 
 @pytest.mark.parametrize(("file", "shown"), [(StringIO(), HOSTILE), (Terminal(), SHOWN)])
-def test_a_format_is_exact_but_for_terminals(file: StringIO, shown: str) -> None:
-    """Programs get every character; on a terminal JSON says the same without obeyed ones."""
+def test_verbatim_output_is_escaped_only_on_a_terminal(file: StringIO, shown: str) -> None:
+    """JSON decodes to the same value in both cases."""
     console = Console(file=file)
     write_json(console, {"name": HOSTILE})
     written = file.getvalue()

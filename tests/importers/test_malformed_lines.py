@@ -84,7 +84,7 @@ def check(folder, name, place, line):
     place=st.integers(0, 40),
     line=st.sampled_from(ODD_LINES) | st.text(st.characters(min_codepoint=32, max_codepoint=126)),
 )
-def test_odd_line_anywhere(tmp_path, name, place, line):
+def test_malformed_line_never_hides_a_collision(tmp_path, name, place, line):
     """The file is still read, and a collision never becomes a clean verdict."""
     check(tmp_path, name, place, line)
 
@@ -108,12 +108,12 @@ def test_wrapped_list_is_joined():
         WRAPPED.replace("RegistryCheckpoints :", "RegistryCheckpoints ="),
     ],
 )
-def test_dropped_field_with_checkpoints(tmp_path, text):
+def test_dropped_checkpoint_field_blocks_clean_verdict(tmp_path, text):
     """It blocks a clean verdict, although the design lists the resource completely."""
     assert review(BIRCH, saved(tmp_path, text))[0] == 3
 
 
-def test_bad_line_after_a_listing():
+def test_invalid_key_after_listing_has_its_own_reason():
     """The line with the invalid key is listed with its own reason."""
     status, _, unreadable = review(BIRCH, DESIGNS / "list-then-add.txt")
 
@@ -125,14 +125,14 @@ def test_bad_line_after_a_listing():
     "prefix", ["HKLM:\\", "Computer\\HKEY_LOCAL_MACHINE\\", "Registry::HKLM\\"]
 )
 @pytest.mark.parametrize("name", ["table", "csv", "list", "batch", "wmi-list-wrapped.txt"])
-def test_key_with_a_hive(tmp_path, name, prefix):
+def test_every_reader_removes_the_hive_prefix(tmp_path, name, prefix):
     """Every reader removes the hive from a key."""
     text = SAMPLES[name].replace("SOFTWARE", f"{prefix}SOFTWARE")
 
     assert review(BIRCH, saved(tmp_path, text))[0] == 1
 
 
-def test_reg_query_without_its_command(tmp_path):
+def test_reg_query_without_command_is_assumed_complete(tmp_path):
     """The output of two nodes is compared, and the assumption of completeness is stated."""
     printed = SAMPLES["reg-query-without-command.txt"]
     design = BIRCH.read_text().replace(

@@ -32,7 +32,7 @@ def row(resource: str, group: str, node: str = "N1") -> str:
         ("SQL Network Name (DBVS1)", "SQL Server (MSSQLSERVER)"),
     ],
 )
-def test_long_names(resource: str, group: str) -> None:
+def test_cells_shifted_by_long_names_are_read(resource: str, group: str) -> None:
     """Each cell is found, in doubt with the groups that other lines name."""
     facts = read(TABLE + row(resource, group) + row("IP", "SQL Server (MSSQLSERVER)"))
 
@@ -40,8 +40,8 @@ def test_long_names(resource: str, group: str) -> None:
     assert facts.unread == ()
 
 
-def test_doubtful_names() -> None:
-    """If no other line names the group, the line is reported and nothing is whole."""
+def test_ambiguous_row_is_reported() -> None:
+    """If no other line names the group, the row is reported and no list is complete."""
     doubtful = row("SQL Network Name (DBVS1)", "SQL Server (MSSQLSERVER)")
     facts = read(ALL + TABLE + row("IP", "G") + doubtful)
 
@@ -51,7 +51,7 @@ def test_doubtful_names() -> None:
     assert not facts.every_resource
 
 
-def test_every_listing() -> None:
+def test_listing_is_complete_if_its_heading_says_so() -> None:
     """Resources, groups and nodes are all there are if the line above says so."""
     groups = (
         "Group                Node            Status\n-------------------- --------------- ------\n"
@@ -70,24 +70,24 @@ def test_every_listing() -> None:
     assert (facts.platform, facts.assumed, facts.whole) == (None, (), frozenset())
 
 
-def test_without_the_line_above() -> None:
-    """Several resources without a command are taken for all, which is said; one is not."""
+def test_listing_without_command_is_assumed_complete() -> None:
+    """This applies to several resources but not to one, and the assumption is reported."""
     assert not read(TABLE + row("A", "G")).every_resource
     assert read(TABLE + row("A", "G") + row("B", "G")).assumed == (
         "a.txt:3: no command is shown, so these lists are assumed to be complete: resources",
     )
 
 
-def test_any_language() -> None:
-    """The widths of the columns tell what they are, whatever they are called."""
+def test_localized_columns_are_identified_by_width() -> None:
+    """Column widths identify the columns in any language."""
     resources = f"Ressource            Gruppe               Knoten          Status\n{TABLE[65:]}"
 
     assert read(resources + row("IP", "G")) == read(TABLE + row("IP", "G"))
 
 
 @pytest.mark.parametrize("quote", ["", "'"])
-def test_checkpoints(quote: str) -> None:
-    """Keys in a table of resources and checkpoints are read; that there are no more is not."""
+def test_checkpoint_table_is_read_as_incomplete(quote: str) -> None:
+    """The keys are read, but the list is not considered complete."""
     key = f"{quote}SOFTWARE\\Microsoft\\SQL Server\\A{quote}"
     table = f"Resource             Registry Checkpoint\n{'-' * 20} {'-' * 50}\n"
     facts = read(
@@ -106,7 +106,7 @@ def test_checkpoints(quote: str) -> None:
     assert (facts.unread, facts.platform) == ((), None)
 
 
-def test_owners() -> None:
+def test_listowners_gives_possible_or_preferred_owners() -> None:
     """The one column below /listowners can host a resource, or are preferred by a group."""
     table = "\nPossible Owner Nodes\n--------------------\nN1\nN2\n\n"
     facts = read(

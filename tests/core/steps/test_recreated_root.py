@@ -41,8 +41,8 @@ def made_anew(
     ("rules", "copied"),
     [(WINDOWS_OBSERVED_RULES, "first"), (FOLLOWED, "second"), (EITHER, "first")],
 )
-def test_what_has_to_be_captured(rules: Rulebook, copied: str) -> None:
-    """The new key has to be captured in time, and saved at an offline, only if it is followed."""
+def test_recreated_root_must_be_captured_only_if_monitored(rules: Rulebook, copied: str) -> None:
+    """The delay and the offline save capture the recreated root only if it is monitored."""
     cluster = made_anew(rules)
     cluster.do(CaptureDelayPasses())
     after_the_delay = cluster.copied("A", ROOT)
@@ -56,8 +56,10 @@ def test_what_has_to_be_captured(rules: Rulebook, copied: str) -> None:
     ("rules", "copied", "logged"),
     [(WINDOWS_OBSERVED_RULES, "first", [1080]), (EITHER, "second", [])],
 )
-def test_what_may_be_captured(rules: Rulebook, copied: str, logged: list[int]) -> None:
-    """A try fails as it did without the root; where both is allowed, it may succeed each time."""
+def test_capture_attempt_on_recreated_root_depends_on_choice(
+    rules: Rulebook, copied: str, logged: list[int]
+) -> None:
+    """A capture attempt fails as for a missing root, or may succeed if the choice allows."""
     cluster = made_anew(rules)
     outcome = cluster.do(CaptureCheckpoint("A", ROOT))
 
@@ -71,7 +73,9 @@ def test_what_may_be_captured(rules: Rulebook, copied: str, logged: list[int]) -
     ("root", "deleted", "copied"),
     [(f"{ROOT}\\Sub", ROOT, "first"), (ROOT, f"{ROOT}\\Sub", "second")],
 )
-def test_which_deletions_count(root: str, deleted: str, copied: str) -> None:
+def test_deleting_ancestor_but_not_subkey_deletes_the_root(
+    root: str, deleted: str, copied: str
+) -> None:
     """A key above the root takes the root with it; a key below the root does not."""
     cluster = Driver(WINDOWS_OBSERVED_RULES)
     cluster.write("N1", f"{ROOT}\\Sub", "first")
@@ -86,8 +90,8 @@ def test_which_deletions_count(root: str, deleted: str, copied: str) -> None:
 
 
 @pytest.mark.rule("CKPT-ROOT-DELETED", "CKPT-OFFLINE-OVERWRITTEN")
-def test_followed_again_after_an_online() -> None:
-    """The next online restores the last good copy, and its key is followed."""
+def test_monitoring_resumes_after_next_online() -> None:
+    """The next online restores the last good copy and monitors its key again."""
     cluster = made_anew()
     cluster.do(OfflineClusterResource("A"))
     cluster.do(OnlineClusterResource("A"))
@@ -99,8 +103,8 @@ def test_followed_again_after_an_online() -> None:
 
 
 @pytest.mark.rule("CKPT-ROOT-DELETED", "CKPT-ADD-REGISTRY")
-def test_a_checkpoint_that_is_added_again_is_a_new_one() -> None:
-    """An add opens the key that is there: its copy is new, and the key is followed."""
+def test_re_adding_checkpoint_resumes_monitoring() -> None:
+    """Adding the checkpoint again takes a new copy and monitors the current key."""
     cluster = made_anew()
     cluster.control("A", DELETE, ROOT)
     cluster.control("A", ADD, ROOT)
@@ -112,7 +116,7 @@ def test_a_checkpoint_that_is_added_again_is_a_new_one() -> None:
 
 
 @pytest.mark.rule("CKPT-ROOT-DELETED", "CKPT-KB-CAPTURE-AT-ADD")
-def test_the_recovery_tool_copies_what_is_there() -> None:
+def test_recovery_tool_copies_the_recreated_root() -> None:
     """The tool reads the key by its name; the service goes on to hold the deleted one."""
     cluster = made_anew()
     cluster.do(RecreateCheckpoints("A"))
@@ -124,8 +128,8 @@ def test_the_recovery_tool_copies_what_is_there() -> None:
 
 
 @pytest.mark.rule("CKPT-ROOT-DELETED")
-def test_only_an_online_resource_loses_its_root() -> None:
-    """A key that is deleted at rest, or on another node, is nothing that the service holds."""
+def test_deletion_stops_monitoring_only_on_the_online_owner() -> None:
+    """Deleting the root while stopped, or on another node, does not affect monitoring."""
     cluster = with_root(WINDOWS_OBSERVED_RULES)
     cluster.do(RegDeleteTree("N1", ROOT))
     cluster.do(OnlineClusterResource("A"))

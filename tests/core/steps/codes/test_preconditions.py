@@ -37,7 +37,7 @@ def fitting(code: ControlCode, cluster: Driver, **fields: str) -> ClusterResourc
 
 
 @pytest.mark.parametrize("code", [*CHANGES, *LISTS])
-def test_the_usual_call_is_carried_out(code: ControlCode) -> None:
+def test_every_code_succeeds_when_preconditions_hold(code: ControlCode) -> None:
     """With All access, on a server in the read/write state, by the owner, every code succeeds."""
     cluster = driver()
 
@@ -66,7 +66,9 @@ def test_lists_need_read_access(code: ControlCode) -> None:
 
 @pytest.mark.parametrize("code", CHANGES)
 @pytest.mark.parametrize(("choice", "answer"), [("may-refuse", EITHER), ("must-refuse", FAILS)])
-def test_changes_on_a_read_only_server(code: ControlCode, choice: str, answer: set[Status]) -> None:
+def test_read_only_server_may_or_must_reject_changes(
+    code: ControlCode, choice: str, answer: set[Status]
+) -> None:
     """A server in the read-only state may refuse a change, or must (A38)."""
     cluster = driver({AmbiguityID.A38: choice})
 
@@ -75,8 +77,8 @@ def test_changes_on_a_read_only_server(code: ControlCode, choice: str, answer: s
 
 @pytest.mark.parametrize("code", LISTS)
 @pytest.mark.parametrize("choice", ["may-refuse", "must-refuse"])
-def test_lists_on_a_read_only_server(code: ControlCode, choice: str) -> None:
-    """A server in the read-only state SHOULD accept a list, which leaves it a refusal (A38)."""
+def test_read_only_server_may_accept_or_reject_get(code: ControlCode, choice: str) -> None:
+    """A read-only server SHOULD accept a GET code, so it may also reject it (A38)."""
     cluster = driver({AmbiguityID.A38: choice})
 
     assert cluster.statuses(fitting(code, cluster, server="read-only")) == EITHER
@@ -84,7 +86,7 @@ def test_lists_on_a_read_only_server(code: ControlCode, choice: str) -> None:
 
 @pytest.mark.parametrize("choice", ["all-codes", "since-2008", "before-2008"])
 @pytest.mark.parametrize("code", CHANGES)
-def test_codes_of_a_version(choice: str, code: ControlCode) -> None:
+def test_view_codes_require_windows_server_2008(choice: str, code: ControlCode) -> None:
     """Before Windows Server 2008 there were no codes for the 32-bit and 64-bit views (A43)."""
     cluster = driver({AmbiguityID.A43: choice})
     missing = choice == "before-2008" and code.name.endswith("BIT")
@@ -93,7 +95,7 @@ def test_codes_of_a_version(choice: str, code: ControlCode) -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO-EX")
-def test_the_extended_code_came_later() -> None:
+def test_extended_code_requires_windows_server_2012_r2() -> None:
     """The extended add code is one of Windows Server 2012 R2 (A43)."""
     early, late = driver({AmbiguityID.A43: "before-2008"}), driver()
     code = ControlCode.ADD_CRYPTO_CHECKPOINT_EX
@@ -103,16 +105,16 @@ def test_the_extended_code_came_later() -> None:
 
 
 @pytest.mark.parametrize("code", [ADD, GET])
-def test_the_owner_can_be_named(code: str) -> None:
-    """A host node that is the owner, in any case, is as good as none."""
+def test_owner_as_host_node_equals_no_host_node(code: str) -> None:
+    """Passing the owner, in any case, as the host node is the same as passing none."""
     event = ClusterResourceControl("A", code, KEY, output_size=64, host_node="n1")
 
     assert driver().statuses(event) == DONE
 
 
 @pytest.mark.parametrize("code", [ADD, GET])
-def test_another_host_node(code: str) -> None:
-    """Another node that is asked for may carry the code out or refuse; nothing is published."""
+def test_non_owner_host_node_may_execute_or_reject(code: str) -> None:
+    """A host node other than the owner may execute or reject the code; this is undocumented."""
     cluster = driver()
     cluster.write("N2", KEY, "second")
     event = ClusterResourceControl("A", code, KEY, output_size=64, host_node="N2")
@@ -121,7 +123,7 @@ def test_another_host_node(code: str) -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
-def test_another_host_node_copies_what_it_has() -> None:
+def test_add_copies_the_tree_of_the_host_node() -> None:
     """The copy of an add is that of the node that carried it out; a refusal changes nothing."""
     cluster = driver()
     cluster.write("N2", KEY, "second")
@@ -135,7 +137,7 @@ def test_another_host_node_copies_what_it_has() -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
-def test_another_host_node_without_the_key() -> None:
+def test_add_requires_the_key_on_the_host_node() -> None:
     """The key must be on the node that carries the add out."""
     event = ClusterResourceControl("A", ADD, KEY, host_node="N2")
 
@@ -144,16 +146,16 @@ def test_another_host_node_without_the_key() -> None:
 
 @pytest.mark.parametrize("code", [ADD, DELETE, GET])
 @pytest.mark.parametrize("node", ["N3", "N2"])
-def test_a_host_node_that_cannot(code: str, node: str) -> None:
-    """A node that is not of the cluster, or is down, carries nothing out."""
+def test_unknown_or_down_host_node_fails(code: str, node: str) -> None:
+    """A host node that is down or not in the cluster cannot execute a code."""
     cluster = driver()
     cluster.do(NodeCrash("N2"))
 
     assert cluster.statuses(ClusterResourceControl("A", code, KEY, host_node=node)) == FAILS
 
 
-def test_the_strictest_gate_decides() -> None:
-    """A call that one gate must refuse is refused, whatever another gate would allow."""
+def test_any_failed_precondition_rejects_the_call() -> None:
+    """A call that must fail one precondition is rejected regardless of the others."""
     cluster = driver()
     event = ClusterResourceControl("A", ADD, KEY, access="Read", server="read-only")
 

@@ -18,8 +18,8 @@ def as_a_crowd(cluster: Cluster) -> Analysis:
 
 
 @given(clusters())
-def test_nobody_is_missed(cluster: Cluster) -> None:
-    """The same resources are in conflict, and the same are free, as if every pair were judged."""
+def test_pair_subset_classifies_resources_like_all_pairs(cluster: Cluster) -> None:
+    """The conflicting and collision-free resources match those of an all-pairs analysis."""
     few, every = as_a_crowd(cluster), find_conflicts(cluster)
 
     assert {name for one in few.conflicts for name in one.resources} == {
@@ -39,8 +39,8 @@ def bound_to_n2(*owners: str | None) -> Cluster:
 @given(clusters(known=True))
 @example(bound_to_n2("N1", None, None))
 @example(bound_to_n2("N1", "N3", "N3"))
-def test_nearest_conflict_is_found(cluster: Cluster) -> None:
-    """No conflict of the crowd is nearer to being live than the nearest one that is judged."""
+def test_pair_subset_includes_the_nearest_conflict(cluster: Cluster) -> None:
+    """No skipped conflict is closer to being live than the nearest analyzed one."""
     owners = owners_of_groups(cluster)
     few, every = (
         min((failures_until_live(one, owners) for one in found.conflicts), default=None)
@@ -50,7 +50,7 @@ def test_nearest_conflict_is_found(cluster: Cluster) -> None:
     assert few == every
 
 
-def test_few_pairs() -> None:
+def test_key_shared_by_1000_resources_needs_few_pairs() -> None:
     """A key of 1,000 instances takes some thousand pairs instead of half a million."""
     root = (RegistryCheckpoint(r"Software\X"),)
     nodes = ("N1", "N2")

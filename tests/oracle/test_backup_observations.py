@@ -32,7 +32,9 @@ GUID = "3f0d9f0e-6b0e-4f0e-9b3c-0a6a3f1d2c11"
         ("", GUID, VerdictKind.CONFORMS),
     ],
 )
-def test_folders_of_a_backup(known: str, folder: str, expected: VerdictKind) -> None:
+def test_backup_folder_must_match_the_resource_guid(
+    known: str, folder: str, expected: VerdictKind
+) -> None:
     """The folder of a resource is its GUID; where the design gives none, it may have any name."""
     roots = (RegistryCheckpoint(KEY),)
     resource = Resource("R", group="G", id=known, registry_checkpoints=roots)
@@ -44,8 +46,8 @@ def test_folders_of_a_backup(known: str, folder: str, expected: VerdictKind) -> 
     assert replay(header, [line], MSCS_PAGE_RULES).kind is expected
 
 
-def test_a_folder_of_any_name_beside_a_known_one() -> None:
-    """A resource without a GUID leaves the files of another one to that one."""
+def test_backup_of_resources_with_and_without_a_guid_conforms() -> None:
+    """A resource without a GUID does not claim the files of another resource."""
     roots = (RegistryCheckpoint(KEY),)
     known = Resource("SQL", group="G", id=GUID, registry_checkpoints=roots)
     unknown = Resource("Web", group="G", registry_checkpoints=roots)

@@ -33,13 +33,13 @@ def value_at(key: str) -> Observation:
         (RegSetValueEx("N1", r"System\CurrentControlSet\A", "v", 1), r"System\ControlSet001\A"),
     ],
 )
-def test_keys(write: RegSetValueEx, seen: str) -> None:
-    """What is written under one name of a key is seen under another, and under no other key's."""
+def test_write_is_visible_under_an_equivalent_key_name(write: RegSetValueEx, seen: str) -> None:
+    """It is not visible under the name of a different key."""
     assert judged(write, value_at(seen)) is VerdictKind.CONFORMS
     assert judged(write, value_at(seen + "0")) is VerdictKind.VIOLATES
 
 
-def test_x86() -> None:
+def test_x86_does_not_redirect_to_wow6432node() -> None:
     """On x86 the 32-bit view is the only one."""
     write = RegSetValueEx("N1", r"Software\A", "v", 1, "32")
 
@@ -47,7 +47,7 @@ def test_x86() -> None:
     assert judged(write, value_at(r"Software\Wow6432Node\A"), "x86") is VerdictKind.VIOLATES
 
 
-def test_containers() -> None:
+def test_keys_are_visible_under_an_equivalent_container_name() -> None:
     """Keys generated under one name of a container are seen under the other."""
     event = CryptGenKey("N1", r"1\\K", "keys")
     seen, other = (

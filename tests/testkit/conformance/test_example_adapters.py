@@ -111,7 +111,7 @@ def command(language: str, folder: Path, examples: Path = FOLDER) -> tuple[str |
 
 @pytest.mark.parametrize("language", ["node", "perl", "c"])
 def test_adapters_in_other_languages_conform(language: str, start: Start, tmp_path: Path) -> None:
-    """Each follows the page; what it does not support is left out, and told."""
+    """Each conforms to `mscs-page`; unsupported calls are skipped and reported."""
     result = result_of(start(*command(language, tmp_path)), Plan((MSCS_PAGE,), Budget(12)))
     document = report(result)
     exercised = {one.rule for one in document.rules if one.verdict == "conforms"}
@@ -130,7 +130,7 @@ def test_adapters_in_other_languages_conform(language: str, start: Start, tmp_pa
 
 
 @pytest.mark.parametrize("language", ["node", "perl", "c"])
-def test_they_violate_the_page_once_they_forget_to_capture(
+def test_adapters_without_capture_violate_mscs_page(
     language: str, start: Start, tmp_path: Path
 ) -> None:
     """The same run finds an example whose writes are not captured."""
@@ -159,8 +159,8 @@ def test_the_small_cluster_conforms(start: Start) -> None:
     assert result.tested[RuleID.FAILOVER] > 0
 
 
-def test_the_small_cluster_violates_the_page(start: Start) -> None:
-    """Its timer captures later than the page says: that is what the run tells, in two calls."""
+def test_small_cluster_violates_mscs_page(start: Start) -> None:
+    """Its timer captures too late, which a program of two calls shows."""
     system = start(sys.executable, FOLDER / "small_cluster" / "adapter.py", "--delay", "3")
     result = result_of(
         system, Plan((MSCS_PAGE,), Budget(8), rules=frozenset({RuleID.CAPTURE_ONLINE}))
@@ -173,8 +173,8 @@ def test_the_small_cluster_violates_the_page(start: Start) -> None:
     assert any("Whenever anything changes on the checkpointed" in line for line in finding.story)
 
 
-def test_what_is_not_supported_is_left_out() -> None:
-    """The program goes on without the call, without containers, and without what it creates."""
+def test_unsupported_calls_are_skipped() -> None:
+    """The program continues without the call, containers, or what the call creates."""
     system = NarrowParty("OfflineClusterResource", "CreateClusterResource", "reset")
     events = (
         OnlineClusterResource("R"),
@@ -196,8 +196,8 @@ def test_what_is_not_supported_is_left_out() -> None:
     assert made.skipped == 1
 
 
-def test_a_start_that_is_not_supported_is_no_fault() -> None:
-    """An implementation that sets up no such cluster is asked for no calls on it."""
+def test_unsupported_initial_cluster_is_not_a_fault() -> None:
+    """The implementation receives no calls for that cluster."""
 
     class Unable(NarrowParty):
         def reset(self, start: ResetParams) -> None:
@@ -223,8 +223,8 @@ def test_other_refusals_are_faults() -> None:
     assert +made.unsupported == {}
 
 
-def test_a_party_that_supports_nothing_is_not_judged() -> None:
-    """No call was answered, so nothing conforms."""
+def test_adapter_that_supports_nothing_is_undecided() -> None:
+    """No call succeeded, so there is no evidence of conformance."""
     system = NarrowParty(*party_calls())
     result = result_of(system, Plan((MSCS_PAGE,), Budget(4)))
 

@@ -236,13 +236,15 @@ def listed_statuses(cell: str) -> set[int]:
 
 
 @pytest.mark.parametrize(("before", "event", "expected"), [*SITUATIONS, *CODES])
-def test_each_situation_is_answered_so(before: Before, event: AnyEvent, expected: set[int]) -> None:
-    """The program answers these statuses and no others."""
+def test_model_returns_the_documented_statuses(
+    before: Before, event: AnyEvent, expected: set[int]
+) -> None:
+    """The model returns exactly these statuses in each situation."""
     assert statuses(before, event) == expected
 
 
 @pytest.mark.parametrize("name", CALLABLE)
-def test_every_call_stands_on_the_page(name: str) -> None:
+def test_every_call_is_documented(name: str) -> None:
     """A row has the parameters of its call, and the statuses of all situations."""
     _, parameters, does, returned = row(name)
     shown = [expected for _, event, expected in SITUATIONS if type(event).__name__ == name]
@@ -253,7 +255,7 @@ def test_every_call_stands_on_the_page(name: str) -> None:
 
 
 @pytest.mark.parametrize("code", [one for one in ControlCode if "_TYPE_" not in one.published_name])
-def test_every_control_code_stands_on_the_page(code: ControlCode) -> None:
+def test_every_control_code_is_documented(code: ControlCode) -> None:
     """A row has the number of its code and the statuses of all situations; one code has no page."""
     if code is ControlCode.ADD_CRYPTO_CHECKPOINT_EX:
         assert code.published_name not in PAGE
@@ -271,8 +273,8 @@ def test_every_control_code_stands_on_the_page(code: ControlCode) -> None:
 
 
 @pytest.mark.parametrize("event", REQUESTS)
-def test_nothing_is_known_of_a_deleted_resource(event: AnyEvent) -> None:
-    """Every request about it answers 5007."""
+def test_requests_for_a_deleted_resource_return_5007(event: AnyEvent) -> None:
+    """A deleted resource is not found."""
     assert statuses(DELETED, event) == {Status.ERROR_RESOURCE_NOT_FOUND}
 
 
@@ -286,12 +288,12 @@ def test_nothing_is_known_of_a_deleted_resource(event: AnyEvent) -> None:
         RESTORE,
     ],
 )
-def test_nobody_answers_without_a_node(event: AnyEvent) -> None:
+def test_requests_fail_when_all_nodes_are_down(event: AnyEvent) -> None:
     """While no node is up, every request fails."""
     assert statuses(ALL_DOWN, event) == {FAILS}
 
 
-def test_a_copy_is_looked_at_by_whole_paths() -> None:
+def test_stored_copy_is_observed_by_full_paths() -> None:
     """They begin with the root as it was added, in the 32-bit view as well."""
     system = ModelSystem(MSCS_PAGE)
     system.reset(msgspec.convert(START, ResetParams))
@@ -311,13 +313,15 @@ def test_a_copy_is_looked_at_by_whole_paths() -> None:
         ((), e.QuorumChange("online"), -32000),
     ],
 )
-def test_what_cannot_be_asked_is_an_error(before: Before, event: AnyEvent, code: int) -> None:
-    """A control code of something else, and what has happened already, have no status."""
+def test_unsupported_or_impossible_call_is_a_protocol_error(
+    before: Before, event: AnyEvent, code: int
+) -> None:
+    """An unrelated control code or an event that already happened has no status."""
     assert answered(before, event)["error"]["code"] == code
 
 
-def test_the_names_of_statuses_are_right() -> None:
-    """Every number that a table has stands with its name, and no other does."""
+def test_documented_status_names_match_their_numbers() -> None:
+    """Exactly the status numbers in the tables are listed, each with its name."""
     found = re.findall(r"^\| (\d+) \| `(\w+)` \|$", PAGE, re.MULTILINE)
     names = {int(number): name for number, name in found}
     used = set().union(*(expected for _, _, expected in (*SITUATIONS, *CODES))) - {FAILS}

@@ -26,8 +26,8 @@ BEGINNINGS = {
 
 
 @pytest.mark.parametrize("form", ReviewFormat)
-def test_every_form(form: ReviewFormat, tmp_path: Path) -> None:
-    """Each form is written whole, and the exit status says that something was found."""
+def test_every_format_is_written_to_the_output_file(form: ReviewFormat, tmp_path: Path) -> None:
+    """The exit status is 1 because the design has a finding."""
     output = tmp_path / "review"
     arguments = ["review", str(DESIGN), "--format", form, "--output", str(output)]
     result = CliRunner().invoke(app, arguments)
@@ -36,16 +36,16 @@ def test_every_form(form: ReviewFormat, tmp_path: Path) -> None:
     assert output.read_text(encoding="utf-8").startswith(BEGINNINGS[form])
 
 
-def test_the_page_has_runs_unasked() -> None:
-    """The page shows the run of each finding, with or without --witness."""
+def test_html_report_shows_runs_without_the_witness_option() -> None:
+    """The report shows a run that loses data."""
     result = CliRunner().invoke(app, ["review", str(DESIGN), "--format", "html"])
 
     assert "A run that loses data" in result.output
 
 
 @pytest.mark.parametrize("reading", READINGS)
-def test_every_reading(reading: str) -> None:
-    """The page comes out under every reading; where nothing is restored, it has no run."""
+def test_html_report_is_generated_under_every_reading(reading: str) -> None:
+    """Under live-pair, which restores nothing, the report has no run that loses data."""
     arguments = ["review", str(DESIGN), "--format", "html", "--reading", reading]
     result = CliRunner().invoke(app, arguments)
 

@@ -41,8 +41,8 @@ ANSWERS = {
 
 
 @pytest.mark.parametrize("name", ANSWERS, ids=[kind for kind, _ in ANSWERS.values()])
-def test_kind(name: str) -> None:
-    """A review says what the file shows, and nothing more."""
+def test_each_export_kind_gives_the_expected_review(name: str) -> None:
+    """The status and the counts match the expected values for the file."""
     _, right = ANSWERS[name]
     review = review_design(read_design([FOLDER / name]))
 
@@ -55,6 +55,6 @@ def test_kind(name: str) -> None:
     )
 
 
-def test_every_file_has_an_answer() -> None:
-    """No file is there without its right answer."""
+def test_every_sample_has_an_expected_result() -> None:
+    """No sample file is missing from the table of expected results."""
     assert {path.name for path in FOLDER.iterdir()} == ANSWERS.keys() | {"README.md"}

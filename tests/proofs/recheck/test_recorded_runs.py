@@ -32,7 +32,7 @@ def runs() -> dict[str, Run]:
     return {one.name.split("/", 2)[2]: _as_read(one.discharge().run) for one in every}
 
 
-def test_every_run_shows_what_it_says(runs: dict[str, Run]) -> None:
+def test_every_recorded_run_demonstrates_its_claim(runs: dict[str, Run]) -> None:
     """Nothing is wrong with the runs that the engine recorded."""
     assert {type(run.shows) for run in runs.values()} == {Happens, Met, Applies, Breaks, Stuck}
     assert {name: execution_fault(run) for name, run in runs.items()} == dict.fromkeys(runs)
@@ -88,7 +88,7 @@ def _number_for_truth(run: Run) -> Run:
         (_number_for_truth, "the table of 'runs' has the wrong shape"),
     ],
 )
-def test_what_is_no_run_is_told(
+def test_invalid_run_is_rejected_with_the_cause(
     runs: dict[str, Run], change: Callable[[Run], Run], message: str
 ) -> None:
     """A run with a wrong state, step, element or table is refused, and the fault is named."""
@@ -114,13 +114,15 @@ def test_what_is_no_run_is_told(
         ),
     ],
 )
-def test_what_is_not_shown_is_told(runs: dict[str, Run], name: str, shows: Happens) -> None:
-    """A run that can be executed, and shows something else than it says, is no evidence."""
+def test_run_that_misses_its_claim_is_rejected(
+    runs: dict[str, Run], name: str, shows: Happens
+) -> None:
+    """The run can be executed, but it demonstrates something else."""
     assert execution_fault(replace(runs[name], shows=shows)) == NOT_SHOWN
 
 
-def test_a_theorem_of_another_system_is_not_met(runs: dict[str, Run]) -> None:
-    """A theorem that the specification does not have cannot be met in a run of it."""
+def test_run_cannot_witness_an_unknown_theorem(runs: dict[str, Run]) -> None:
+    """The theorem is not in the specification of the run."""
     shows = Applies(theorem="restore_brings_the_copy", step=1)
 
     assert execution_fault(replace(runs["witness/pass_on"], shows=shows)) == (
@@ -128,8 +130,8 @@ def test_a_theorem_of_another_system_is_not_met(runs: dict[str, Run]) -> None:
     )
 
 
-def test_a_state_that_breaks_a_promise_is_no_start(runs: dict[str, Run]) -> None:
-    """A counterexample begins where all that is promised holds."""
+def test_counterexample_must_start_in_a_valid_state(runs: dict[str, Run]) -> None:
+    """The first state must satisfy every guaranteed invariant."""
     run = runs["needed/checkpoint_code_is_answerable/checkpoint code"]
     passed = [[True, True], [True, True]]
 

@@ -45,7 +45,7 @@ def filled(host, line):
 
 @pytest.mark.parametrize("host", HOSTS)
 @pytest.mark.parametrize("line", BLOCKING)
-def test_line_that_could_change_the_list(tmp_path, host, line):
+def test_possible_checkpoint_edit_blocks_clean_verdict(tmp_path, host, line):
     """It is reported, and not even a complete file gives a clean verdict."""
     text = filled(host, line).replace("PS C:\\> #", "#")
 
@@ -57,7 +57,7 @@ def test_line_that_could_change_the_list(tmp_path, host, line):
 
 @pytest.mark.parametrize("host", HOSTS)
 @pytest.mark.parametrize("line", ["The checkpoint did not help", "VM checkpoint created"])
-def test_other_mention(tmp_path, host, line):
+def test_harmless_mention_is_reported_without_blocking(tmp_path, host, line):
     """It is reported and leaves the verdict as it is."""
     status, _, unreadable = review_beside_complete_lists(tmp_path, filled(host, line))
 
@@ -73,7 +73,7 @@ def test_other_mention(tmp_path, host, line):
         HEALTHY.removesuffix("\n") + "{}\n",
     ],
 )
-def test_line_directly_below_an_object(tmp_path, text):
+def test_mention_directly_below_an_object_is_reported(tmp_path, text):
     """Prose is not lost as the rest of a value or as a damaged row."""
     status, _, unreadable = review_beside_complete_lists(tmp_path, text.replace("{}", BLOCKING[0]))
 
@@ -81,7 +81,7 @@ def test_line_directly_below_an_object(tmp_path, text):
     assert BLOCKING[0] in [part["text"] for part in unreadable]
 
 
-def test_text_in_no_format(tmp_path):
+def test_unrecognized_file_with_a_mention_never_passes(tmp_path):
     """A file of which only a mention is known never passes."""
     status, _, unreadable = review(DESIGN, saved(tmp_path, "Hello,\nour checkpoint is odd.\n"))
 
@@ -102,12 +102,12 @@ def test_text_in_no_format(tmp_path):
         f"[=== System ===]\n[System] {STAMP} INFO  The role is online.\n",
     ],
 )
-def test_healthy_input(tmp_path, text):
+def test_valid_input_has_no_unparsed_mentions(tmp_path, text):
     """Names, titles, comments of a design and the collector's output are understood."""
     assert read_facts(saved(tmp_path, text)).unread == ()
 
 
-def test_unknown_property_of_an_object(tmp_path):
+def test_unknown_checkpoint_property_is_not_dropped(tmp_path):
     """A property that may list checkpoints is not dropped with the other unknown ones."""
     resource = {"Name": "App Service", "OwnerGroup": "App", "Checkpoints": ["Software\\B"]}
 
@@ -125,7 +125,7 @@ def test_unknown_property_of_an_object(tmp_path):
         ("\\Checkpoints]", 0),
     ],
 )
-def test_cluster_database(tmp_path, data, status):
+def test_only_checkpoint_like_database_data_blocks_verdict(tmp_path, data, status):
     """Only data that may list checkpoints leaves the lists unknown."""
     blocks = (EVIDENCE / "27-checkpoints-key.reg").read_text().split("\n\n")
     text = "\n\n".join(block for block in blocks if "Checkpoints" not in block)
