@@ -43,8 +43,8 @@ PLAIN = st.recursive(
 @given(PLAIN, st.booleans(), st.sampled_from([None, 2]))
 def test_tokenizer_agrees_with_standard_library(
     content: object,
-    ascii_only: bool,
-    indent: int | None,  # noqa: FBT001
+    ascii_only: bool,  # noqa: FBT001
+    indent: int | None,
 ) -> None:
     """The standard library and our own tokens read the same from every document."""
     text = json.dumps(content, ensure_ascii=ascii_only, indent=indent)
