@@ -146,7 +146,7 @@ def test_lock_names_no_host() -> None:
 
 def test_every_test_listed_as_thorough_exists() -> None:
     """Every name in `THOROUGH` is an existing test."""
-    tests = (path for path in (REPOSITORY / "tests").rglob("test_*.py"))
+    tests = (path for path in (REPOSITORY / "tests").rglob("*.py"))
     written = "\n".join(path.read_text(encoding="utf-8") for path in tests)
     names = {name.partition("[")[0] for name in THOROUGH}
 

@@ -81,7 +81,7 @@ def test_explain_states_facts_and_lists_questions():
     text = run("explain", "--setting", "Port", "--online", "no", "--then", "start").stdout
     items = text.partition("Open questions\n")[2].split("  - ")[1:]
 
-    assert "  - The service was stopped when the setting was changed.\n" in text
+    assert "  - The service was not running when the setting was changed.\n" in text
     assert len(items) > 1
     assert {item.count("?") for item in items} == {1}
 

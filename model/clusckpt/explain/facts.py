@@ -138,7 +138,7 @@ STATEMENTS: Final = {
     **{
         field: {"yes": text.format(yes), "no": text.format(no)}
         for field, text, yes, no in (
-            ("online", "The service was {} when the setting was changed", "running", "stopped"),
+            ("online", "The service was {} when the setting was changed", "running", "not running"),
             ("on_owner", "The change {} made on the node that owned the service", "was", "was not"),
             ("starts", "The service {} now", "starts", "does not start"),
             ("owner_right", "The setting is {} on the node that owns it now", "right", "wrong"),

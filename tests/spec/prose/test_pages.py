@@ -48,7 +48,8 @@ def written() -> Mapping[str, str]:
 @cache
 def anchors(page: str) -> list[str]:
     """What links can lead to on a page."""
-    return [anchor(one) for one in headings(written()[page])]
+    text = written().get(page) or (SPECIFICATION / page).read_text(encoding="utf-8")
+    return [anchor(heading) for heading in headings(text)]
 
 
 def prose(page: str) -> str:
