@@ -38,7 +38,7 @@ from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.readings import Product, UnknownReading, departures, reading
 
 RELEASED = Path(__file__).parent / "data" / "released"
-RELEASES = (RELEASED, RELEASED / "0.2.0", RELEASED / "0.3.0")
+RELEASES = (RELEASED, RELEASED / "0.2.0", RELEASED / "0.3.0", RELEASED / "0.4.0")
 NAMES = [
     line
     for release in RELEASES
@@ -72,6 +72,8 @@ MODULES = (
     "tests.hives",
     "tests.hives.against_hivex",
     "tests.installations",
+    "tests.mutants",
+    "tests.oracle.factored.campaign",
     "tests.powershell",
     "tests.quick_gallery",
     "tests.rule_links",
@@ -91,6 +93,10 @@ DOCUMENTS = {
     "0.3.0/cluster.yaml": "clusckpt_spec.formats.cluster:Cluster",
     "0.3.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "0.3.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.4.0/check-lost.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.4.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.4.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.4.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -110,6 +116,8 @@ DATA = sorted(
     for path in (*RELEASED.glob("*"), *RELEASED.glob("fleet/*"), *RELEASED.glob("0.2.0/*"))
     if path.suffix in {".json", ".jsonl", ".toml", ".yaml"} and path.stem != "explain"
 ) + [name for name in DOCUMENTS if name.startswith("0.3.0/")]
+DATA += [name for name in DOCUMENTS if name.startswith("0.4.0/")]
+DATA += sorted(f"0.4.0/{path.name}" for path in RELEASED.glob("0.4.0/trace*.jsonl"))
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
 ROOT = "Software\\Acme"
