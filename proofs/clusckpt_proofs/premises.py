@@ -16,7 +16,7 @@ from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
 from clusckpt_proofs.unbounded import TIMEOUT_MILLISECONDS
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.clause import Action, Invariant
-from clusckpt_spec.system.solver import check_interruptibly
+from clusckpt_spec.system.solver import check_interruptibly, new_context
 from clusckpt_spec.system.symbols import Scope, enumerated
 from clusckpt_spec.system.system import Specification, TransitionSystem
 from clusckpt_spec.system.terms import Term, ground
@@ -39,7 +39,7 @@ class FiniteSystem:
 
     @cached_property
     def _context(self) -> z3.Context:
-        return z3.Context()
+        return new_context()
 
     @cached_property
     def assumptions(self) -> Term:
@@ -96,7 +96,7 @@ class FiniteSystem:
 
     def _new_solver(self, *terms: Term) -> tuple[z3.Solver, tuple[Term, ...]]:
         """Return a fresh solver with the assumptions and `terms`, and the asserted terms."""
-        solver = z3.Solver(ctx=z3.Context())
+        solver = z3.Solver(ctx=new_context())
         solver.set("timeout", TIMEOUT_MILLISECONDS)
         grounded = tuple(_ground_and_simplify(term, solver.ctx) for term in terms)
         solver.add(self.assumptions.translate(solver.ctx), *grounded)

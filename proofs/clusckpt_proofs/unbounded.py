@@ -17,7 +17,7 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
 from clusckpt_spec.system.independence import INDEPENDENCE, RULES, independent, twin
-from clusckpt_spec.system.solver import check_interruptibly
+from clusckpt_spec.system.solver import check_interruptibly, new_context
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Scope, Sorts, declare, enumerated, unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
@@ -159,7 +159,7 @@ def check_unsat(refutation: list[Term]) -> Answer:
     # has seen, so each retry has a new one of both.
     short = min(RESTART_MILLISECONDS, TIMEOUT_MILLISECONDS)
     for seed, milliseconds in enumerate((short, short, short, TIMEOUT_MILLISECONDS)):
-        context = z3.Context() if seed else z3.main_ctx()
+        context = new_context() if seed else z3.main_ctx()
         solver = z3.Solver(ctx=context)
         solver.set("timeout", milliseconds, "random_seed", seed)
         solver.add(*(term.translate(context) if seed else term for term in refutation))

@@ -7,6 +7,7 @@ import z3
 
 from clusckpt_proofs.mutation.clause import Clause, Context, open_quantifier
 from clusckpt_proofs.mutation.operators import OPERATORS
+from clusckpt_spec.system.solver import new_context
 from clusckpt_spec.system.symbols import declarations
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
@@ -105,7 +106,7 @@ def _numbered(where: str, clause: Clause, candidates: Iterator[Candidate]) -> It
     """Yield the mutants of one term, numbered and without duplicates."""
     original = clause.guard if where == GUARD else clause.by_name[where].body
     # Z3 orders subterms by ID, so a fresh context makes the result independent of earlier work.
-    context = z3.Context()
+    context = new_context()
     known = {_normal(original, context)}
     numbers: dict[str, int] = {}
     for change, mutated in candidates:

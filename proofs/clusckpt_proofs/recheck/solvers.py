@@ -10,7 +10,7 @@ from functools import lru_cache
 import cvc5
 import z3
 
-from clusckpt_spec.system.solver import check_interruptibly
+from clusckpt_spec.system.solver import check_interruptibly, new_context
 
 SolverResult = str
 """`sat`, `unsat`, or the reason why the solver gave neither."""
@@ -22,7 +22,7 @@ def z3_answer(text: str, milliseconds: int) -> SolverResult:
     >>> z3_answer("(declare-fun a () Bool)(assert (not (= a a)))(check-sat)", 1000)
     'unsat'
     """
-    context = z3.Context()
+    context = new_context()
     solver = z3.Solver(ctx=context)
     solver.set("timeout", milliseconds)
     try:

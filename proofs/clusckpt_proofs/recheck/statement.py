@@ -16,6 +16,7 @@ from clusckpt_proofs.recheck.execution import execute
 from clusckpt_proofs.recheck.records import Run
 from clusckpt_proofs.recheck.solvers import declares
 from clusckpt_spec.system.compiler import Table
+from clusckpt_spec.system.solver import new_context
 from clusckpt_spec.system.symbols import Declaration, Sorts, declarations
 from clusckpt_spec.system.terms import Sort, Term, elements
 
@@ -42,7 +43,7 @@ class FormulaMatcher:
             return False
         keys = [_key(line, declared, term) for line, term in zip(asserted, terms, strict=True)]
         if any(key not in self._known for key in keys):
-            parsed = z3.parse_smt2_string(text, ctx=z3.Context())
+            parsed = z3.parse_smt2_string(text, ctx=new_context())
             for key, actual, term in zip(keys, parsed, terms, strict=True):
                 if key not in self._known:
                     self._known[key] = term, same_structure(actual, term)
@@ -59,7 +60,7 @@ def same_structure(term: Term, other: Term) -> bool:
     """Return whether two terms, possibly from different contexts, are structurally equal.
 
     >>> flag = z3.Bool("flag")
-    >>> same_structure(z3.Not(flag), z3.Not(flag).translate(z3.Context()))
+    >>> same_structure(z3.Not(flag), z3.Not(flag).translate(new_context()))
     True
     >>> same_structure(flag, z3.Not(flag))
     False

@@ -1,7 +1,7 @@
-"""Run a Z3 check that Ctrl-C can interrupt."""
+"""Z3 contexts that are safe beside other threads, and a check that Ctrl-C can interrupt."""
 
 import signal
-from concurrent.futures import Future
+from concurrent.futures import Future, wait
 from threading import Thread
 from typing import Final
 
@@ -11,31 +11,55 @@ POLL_INTERVAL_S: Final = 0.1
 """The polling interval in seconds. On Windows, Ctrl-C does not interrupt a blocking wait."""
 
 
+def allow_release_from_any_thread(context: z3.Context) -> z3.Context:
+    """Make Z3 queue the terms that Python releases, and return the context.
+
+    Any thread can start a garbage collection. Without the queue, it would free terms while another
+    thread is inside Z3, which corrupts the memory of the context.
+    """
+    z3.Z3_enable_concurrent_dec_ref(context.ref())
+    return context
+
+
+def new_context() -> z3.Context:
+    """Return a fresh context, whose terms any thread may release."""
+    return allow_release_from_any_thread(z3.Context())
+
+
 def check_interruptibly(solver: z3.Solver | z3.Optimize) -> z3.CheckSatResult:
     """Check a solver's assertions and return the result.
 
     By default Z3 swallows Ctrl-C and returns unknown. The check therefore runs in its own thread,
     and this thread interrupts it and re-raises `KeyboardInterrupt`.
     """
+    allow_release_from_any_thread(solver.ctx)
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         return solver.check()  # the parent process handles Ctrl-C
     solver.set(ctrl_c=False)
     result: Future[z3.CheckSatResult] = Future()
 
     def check() -> None:
-        try:
-            result.set_result(solver.check())
-        except Exception as error:  # noqa: BLE001 - re-raised below, or the wait never ends
-            result.set_exception(error)
+        if result.set_running_or_notify_cancel():
+            try:
+                result.set_result(solver.check())
+            except Exception as error:  # noqa: BLE001 - re-raised below, or the wait never ends
+                result.set_exception(error)
 
-    thread = Thread(target=check)
-    thread.start()
+    # Wait for the result, not the thread: an interrupted `join` marks a running thread as stopped.
     try:
-        while thread.is_alive():
-            thread.join(POLL_INTERVAL_S)
-    except KeyboardInterrupt:
-        while thread.is_alive():  # repeat: Z3 ignores an interrupt sent before the check starts
-            solver.ctx.interrupt()
-            thread.join(POLL_INTERVAL_S)
-        raise
+        Thread(target=check).start()
+        while not result.done():
+            wait([result], POLL_INTERVAL_S)
+    finally:
+        _stop(solver.ctx, result)
     return result.result()
+
+
+def _stop(context: z3.Context, result: Future[z3.CheckSatResult]) -> None:
+    """Return only when the check is over, because the caller will use the context again."""
+    while not result.cancel() and not result.done():
+        try:
+            context.interrupt()  # repeated: Z3 ignores an interrupt sent before the check starts
+            wait([result], POLL_INTERVAL_S)
+        except KeyboardInterrupt:
+            continue  # the first exception is still on its way to the caller

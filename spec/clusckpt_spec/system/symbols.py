@@ -18,7 +18,10 @@ from typing import Any, Self, TypeVar
 import z3
 
 from clusckpt_spec.readings import Reading
+from clusckpt_spec.system.solver import allow_release_from_any_thread
 from clusckpt_spec.system.terms import Sort, Term, memoized
+
+allow_release_from_any_thread(z3.main_ctx())  # a progress bar, for one, runs in another thread
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+from pathlib import Path
 from typing import Final
 
 import pytest
@@ -23,8 +24,44 @@ try:
     print(check_interruptibly(solver))
 except KeyboardInterrupt:
     print("interrupted")
+solver = z3.Solver()
+solver.add(first == 2)
+print(check_interruptibly(solver))
+for thread in set(threading.enumerate()) - {{threading.main_thread()}}:
+    thread.join(10)
+print(threading.active_count())
 """
 """A question for which z3 needs far longer than the test may take."""
+
+RELEASES: Final = """
+import threading, z3
+from clusckpt_spec.system.solver import check_interruptibly
+
+context = {context}
+garbage = [z3.Int(f"x{{number}}", context) * number for number in range(2_000)]
+solver, check = z3.Solver(ctx=context), z3.Solver.check
+
+def release_while_checking(solver):
+    before = z3.Z3_get_estimated_alloc_size()
+    collector = threading.Thread(target=garbage.clear)
+    collector.start()
+    collector.join()
+    print("queued" if z3.Z3_get_estimated_alloc_size() >= before else "freed")
+    return check(solver)
+
+garbage.append(z3.And(*[z3.Bool("b", context)] * 200_000))  # large enough to be measured
+z3.Solver.check = release_while_checking
+print(check_interruptibly(solver))
+"""
+"""Releases terms in another thread during a check, as a garbage collection does."""
+
+
+def run(program: str) -> tuple[str, str]:
+    """Return what a Python program prints."""
+    finished = subprocess.run(  # noqa: S603 - our own
+        [sys.executable, "-c", program], capture_output=True, text=True, check=False, timeout=60
+    )
+    return finished.stdout, finished.stderr
 
 
 def test_check_returns_the_solver_result() -> None:
@@ -39,13 +76,21 @@ def test_check_returns_the_solver_result() -> None:
 
 @pytest.mark.parametrize("kind", ["Solver", "Optimize"])
 def test_ctrl_c_interrupts_the_solver(kind: str) -> None:
-    """Ctrl-C stops the check without waiting for a result."""
-    finished = subprocess.run(  # noqa: S603 - our own
-        [sys.executable, "-c", FACTORS.format(kind=kind)],
-        capture_output=True,
-        text=True,
-        check=False,
-        timeout=60,
-    )
+    """Ctrl-C stops the check without waiting for a result, and leaves the context usable."""
+    assert run(FACTORS.format(kind=kind)) == ("interrupted\nsat\n1\n", "")
 
-    assert (finished.stdout, finished.stderr) == ("interrupted\n", "")
+
+@pytest.mark.parametrize("context", ["z3.main_ctx()", "z3.Context()"])
+def test_no_term_is_freed_during_a_check(context: str) -> None:
+    """Terms that another thread releases are queued, in any context that is checked."""
+    assert run(RELEASES.format(context=context)) == ("queued\nsat\n", "")
+
+
+def test_contexts_are_created_in_one_place() -> None:
+    """A context from `z3.Context()` would not be safe before its first check."""
+    root = Path(__file__).parents[3]
+    sources = (path for part in ("spec", "model", "proofs") for path in (root / part).rglob("*.py"))
+
+    assert [path.name for path in sources if "z3.Context(" in path.read_text("utf-8")] == [
+        "solver.py"
+    ]

@@ -118,10 +118,10 @@ def cheapest_changes(
 
     import z3
 
-    from clusckpt_spec.system.solver import check_interruptibly
+    from clusckpt_spec.system.solver import check_interruptibly, new_context
 
     # Use a fresh context: earlier solving affects which of the cheapest solutions z3 picks.
-    context = z3.Context()
+    context = new_context()
     solver = z3.Optimize(ctx=context)
     solver.set("rlimit", most_steps)
     made = {change: z3.Bool(f"change {index}", context) for index, change in enumerate(costs)}
