@@ -77,7 +77,7 @@ def prove(
 def check_rule_formulas(
     readings: Sequence[Reading] = PROVED_READINGS, only: RuleID | None = None
 ) -> Iterator[Verdict]:
-    """Execute the runs that must violate the seven formulas. They have no certificates."""
+    """Execute the runs that must violate the page or its theorem. They have no certificates."""
     for reading in readings:
         yield from (
             check.verdict() for check in rule_checks(reading) if only in {None, *check.rules}

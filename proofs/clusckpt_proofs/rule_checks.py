@@ -1,237 +1,299 @@
-"""Runs that violate the formulas of the seven rules, and so show what those formulas exclude.
+"""Runs that violate the formulas of the page or its theorem, and so show what those exclude.
 
-A *broken cluster* changes a few actions of `mscs-page`, and must violate its rule's own formula.
-A *departure* is a run of another reading that violates a rule which that reading does not satisfy.
-Both are executed from an initial state, on the compiled clauses.
+A *broken cluster* must violate its formula. A *departure* is a run of another reading that violates
+a formula which that reading does not satisfy. For each exception of the theorem, a run loses a
+setting through that exception alone. All are executed from an initial state, on the compiled
+clauses.
 """
 
-from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, replace
-from functools import partial
-from itertools import pairwise, product
-from typing import Any, Final
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property, partial
+from itertools import product
+from typing import Final, cast
 
-from z3 import And, BoolVal, If, Or
-
+from clusckpt_proofs.broken_clusters import (
+    ABSENT,
+    ADDED,
+    BROKEN_CLUSTERS,
+    DATABASE_RESTORE,
+    EDITED,
+    EMPTY,
+    INSTANCES,
+    KEY,
+    MOVED_WITHOUT_A_COPY,
+    N1,
+    N2,
+    NEW,
+    OLD,
+    ONLINE,
+    R1,
+    STOPPED,
+    SUBKEY,
+    WITHOUT_ONE_PREMISE,
+    WRITTEN,
+    Change,
+    start,
+)
 from clusckpt_proofs.counterexamples import first_state
 from clusckpt_proofs.decode import instance_name
 from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
 from clusckpt_proofs.witness_run import Schedule, call_program, run
-from clusckpt_spec.readings import MSCS_PAGE, Reading
+from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
+from clusckpt_spec.register.record import RuleID
+from clusckpt_spec.system import survival
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.clause import Action, Transition
-from clusckpt_spec.system.compiler import Program
+from clusckpt_spec.system.clause import Action
+from clusckpt_spec.system.compiler import Concrete, Program
 from clusckpt_spec.system.departures import departure
-from clusckpt_spec.system.rule_theorems import PUBLISHED, PublishedRule
+from clusckpt_spec.system.events import in_step_of
+from clusckpt_spec.system.rule_theorems import PAGE, PUBLISHED, PageFormula
+from clusckpt_spec.system.seven_rules import setting_survives
+from clusckpt_spec.system.state import State
+from clusckpt_spec.system.step_property import Guarantee
 from clusckpt_spec.system.symbols import Scope
+from clusckpt_spec.system.terms import Term
 
-N1, N2 = R1, R2 = KEY, SUBKEY = range(2)
-OLD, NEW = 2, 3
+THEOREM: Final = setting_survives.__name__
 
-Change = Callable[..., Transition]
-"""Takes the real transition, the state and the action's arguments; returns the broken one."""
-
-
-def _keeps(*symbols: str) -> Change:
-    """The action leaves these symbols as they were."""
-    return lambda step, s, *_: replace(
-        step, after=step.after.updated(**{name: getattr(s, name) for name in symbols})
-    )
-
-
-def _sets(**symbols: Callable[..., Any]) -> Change:
-    """The action sets these symbols. Each function takes both states, and the symbol's own."""
-    return lambda step, s, *_: replace(
-        step,
-        after=step.after.updated(
-            **{name: partial(value, s, step.after) for name, value in symbols.items()}
-        ),
-    )
-
-
-def _unguarded(step: Transition, *_: object) -> Transition:
-    return replace(step, guard=BoolVal(val=True))
-
-
-def _start(resource: int) -> Schedule:
-    return (
-        ("begin_online", (resource,)),
-        ("restore", (resource, KEY)),
-        ("complete_online", (resource,)),
-    )
-
-
-_ADDED: Final[Schedule] = (("write", (N1, KEY, OLD)), ("add_checkpoint", (R1, KEY)))
-_ONLINE: Final[Schedule] = (*_ADDED, *_start(R1))
-_EDITED: Final[Schedule] = (*_ADDED, ("write", (N1, KEY, NEW)))
-_MOVED: Final[Schedule] = (*_ADDED, ("move", (R1, N2)))
-_INSTANCES: Final[Schedule] = (
-    *_ONLINE,
-    ("move", (R2, N2)),
-    ("write", (N2, KEY, NEW)),
-    ("add_checkpoint", (R2, KEY)),
-    ("move", (R2, N1)),
-    *_start(R2),
-)
-_CODE: Final[Schedule] = (("call_entry_point", (R1,)), ("issue_checkpoint_code", (R1, R1)))
-
-
-@dataclass(frozen=True)
-class BrokenCluster:
-    """The number of the rule that a cluster breaks, how it does, and a run that shows it."""
-
-    rule: int
-    name: str
-    changes: Mapping[str, Change]
-    schedule: Schedule
-
-
-BROKEN_CLUSTERS: Final = (
-    BrokenCluster(
-        1, "never_captures", {"write": _keeps("copy")}, (*_ONLINE, ("write", (N1, KEY, NEW)))
-    ),
-    BrokenCluster(
-        1,
-        "captures_no_subkeys",
-        {"write": _sets(copy=lambda s, t, r, p, k: If(k == p, t.copy(r, p, k), s.copy(r, p, k)))},
-        (*_ONLINE, ("write", (N1, SUBKEY, NEW))),
-    ),
-    BrokenCluster(
-        2,
-        "captures_while_offline",
-        {"write": _sets(copy=lambda s, t, r, _, k: t.registry(s.owner(r), k))},
-        _EDITED,
-    ),
-    BrokenCluster(
-        2, "keeps_an_offline_edit", {"restore": _keeps("registry")}, _EDITED + _start(R1)
-    ),
-    BrokenCluster(
-        2,
-        "merges",
-        {
-            "restore": _sets(
-                registry=lambda s, t, n, k: If(
-                    t.registry(n, k) == s.absent(), s.registry(n, k), t.registry(n, k)
-                )
-            )
-        },
-        (*_ADDED, ("write", (N1, SUBKEY, NEW)), *_start(R1)),
-    ),
-    BrokenCluster(3, "never_restores", {"restore": _keeps("registry")}, _MOVED + _start(R1)),
-    BrokenCluster(
-        3, "comes_online_first", {"complete_online": _unguarded}, _MOVED + _start(R1)[::2]
-    ),
-    BrokenCluster(3, "moves_while_online", {"move": _unguarded}, (*_ONLINE, ("move", (R1, N2)))),
-    BrokenCluster(
-        4, "keeps_the_copy", {"delete": _keeps("stored", "copy")}, (*_ADDED, ("delete", (R1,)))
-    ),
-    BrokenCluster(
-        4, "keeps_the_list", {"delete": _keeps("checkpoint")}, (*_ADDED, ("delete", (R1,)))
-    ),
-    BrokenCluster(
-        5,
-        "makes_an_empty_backup",
-        {"backup": _keeps("backup_checkpoint", "backup_stored", "backup_copy")},
-        (*_ADDED, ("backup", ())),
-    ),
-    BrokenCluster(
-        5, "backs_up_no_data", {"backup": _keeps("backup_copy")}, (*_ADDED, ("backup", ()))
-    ),
-    BrokenCluster(
-        5, "never_backs_up", {"backup": lambda step, s: replace(step, after=s)}, (("backup", ()),)
-    ),
-    BrokenCluster(6, "keeps_the_first_instance", {"restore": _keeps("registry")}, _INSTANCES),
-    BrokenCluster(6, "shields_the_other_copy", {"restore": _keeps("copy")}, _INSTANCES),
-    BrokenCluster(7, "forwards_codes", {"pass_on": _unguarded}, (*_CODE, ("pass_on", (R1, R1)))),
-    BrokenCluster(
-        7,
-        "sends_codes_straight_to_the_dll",
-        {
-            "issue_checkpoint_code": _sets(
-                passed=lambda s, t, r, x: Or(
-                    s.passed(r, x), And(t.request(r, x), t.checkpoint_code(r))
-                )
-            )
-        },
-        _CODE,
-    ),
-)
-
-_BLOCKED: Final[Schedule] = (
+_EDIT: Final[Schedule] = (("write", (N1, KEY, OLD)),)
+_FAILED_RESTORE: Final[Schedule] = (
     ("block", (N1, KEY)),
     ("begin_online", (R1,)),
     ("fail_restore", (R1, KEY, KEY)),
     ("complete_online", (R1,)),
 )
+_CRASH: Final[Schedule] = (*WRITTEN, ("crash", (N1,)), ("failover", (R1, N2)), *start(R1))
+
 _DEPARTURES: Final[Mapping[str, Schedule]] = {
-    "delayed capture": (*_ONLINE, ("write", (N1, KEY, NEW))),
-    "failed restore": _EDITED + _BLOCKED,
-    "change while pending": (*_ONLINE[:-1], ("write", (N1, KEY, NEW)), _ONLINE[-1]),
-    "no restore at online": _EDITED + _start(R1),
-    "restore not captured": _INSTANCES,
+    "delayed capture": WRITTEN,
+    "failed restore": EDITED + _FAILED_RESTORE,
+    "change while pending": (*ONLINE[:-1], WRITTEN[-1], ONLINE[-1]),
+    "no restore at online": EDITED + start(R1),
+    "restore not captured": INSTANCES,
+    "replication": (*ADDED, ("replicate", (R1, KEY, N2))),
+    "late store": (*WRITTEN, ("take_snapshot", (R1, KEY)), *_EDIT, ("store_snapshot", (R1, KEY))),
+    "crash before capture": _CRASH,
 }
 """A run for each cause that `clusckpt_spec.system.departures` names."""
 
+EXCEPTIONS: Final[Mapping[str, Schedule]] = {
+    "collision": (*ONLINE, ("write", (N1, KEY, EMPTY)), *INSTANCES[len(ONLINE) :]),
+    "nested root": (
+        *ONLINE,
+        ("write", (N1, SUBKEY, NEW)),
+        *STOPPED[-2:],
+        ("write", (N1, SUBKEY, OLD)),
+        ("add_checkpoint", (R1, SUBKEY)),
+        *start(R1)[:2],
+        ("restore", (R1, SUBKEY)),
+        ("complete_online", (R1,)),
+    ),
+    "removal": (*STOPPED, ("remove_checkpoint", (R1, KEY)), *MOVED_WITHOUT_A_COPY),
+    "database restore": (
+        *ONLINE,
+        ("backup", ()),
+        *STOPPED[len(ONLINE) :],
+        *DATABASE_RESTORE,
+        *start(R1),
+    ),
+    "lost copy": (*STOPPED, ("lose_copy", (R1, KEY)), *MOVED_WITHOUT_A_COPY),
+    "edit while pending": (*STOPPED, *start(R1)[:2], *_EDIT, ("complete_online", (R1,))),
+    "failed restore": STOPPED + _EDIT + _FAILED_RESTORE,
+    "early stop": _CRASH,
+    "deleted root": (
+        *ONLINE,
+        ("delete_tree", (N1, KEY)),
+        ("write", (N1, KEY, NEW)),
+        ("begin_offline", (R1,)),
+        ("complete_offline", (R1,)),
+        *start(R1),
+    ),
+}
+"""For each exception of `setting_survives` and of its weaker form, a run that loses a setting."""
 
-def _program(reading: Reading, changes: Mapping[str, Change], *, of_calls: bool) -> Program:
-    """Compile two nodes and two resources that may checkpoint one key, which has a subkey."""
+_THEOREMS: Final[Mapping[Reading, tuple[str, Callable[..., Guarantee]]]] = {
+    MSCS_PAGE: (THEOREM, setting_survives),
+    WINDOWS_OBSERVED: (survival.captured_setting_survives.name, survival.delayed_guarantee),
+}
+"""The reading under which the exceptions of each theorem are shown to be necessary."""
 
-    def changed(action: Action) -> Action:
-        if action.name not in changes:
+
+@dataclass(frozen=True)
+class Execution:
+    """A run of two nodes and two resources, which may both checkpoint the keys in `roots`.
+
+    There are three keys: `KEY`, its `SUBKEY`, and `OTHER_KEY`. Steps of actions that the reading
+    does not have are skipped. Reading `states` raises ValueError if another step is not enabled.
+    """
+
+    reading: Reading
+    given: Schedule
+    changes: Mapping[str, Change] = field(default_factory=dict)
+    roots: Sequence[int] = (KEY,)
+    of_calls: bool = False
+
+    @cached_property
+    def program(self) -> Program:
+        """The compiled system, with the changed actions."""
+        real = CALLS if self.of_calls else CHECKPOINTS
+        actions = tuple(map(self._changed, real.actions))
+        specification = replace(real, actions=actions) if self.changes else real
+        if self.of_calls:
+            return replace(call_program(self.reading)[0], specification=specification)
+        rigid = {
+            "under": ((True, True, False), (False, True, False), (False, False, True)),
+            "possible": ((True, True),) * 2,
+            "claims": (tuple(key in self.roots for key in range(3)),) * 2,
+            "covers": ((True, True, True),) * 2,
+            "alone": (False, False),
+            "absent": ABSENT,
+            "empty": EMPTY,
+        }
+        return Program(specification, self.reading, Scope(2, 2, 3, 4), rigid)
+
+    def _changed(self, action: Action) -> Action:
+        if action.name not in self.changes:
             return action
-        change = changes[action.name]
+        change = self.changes[action.name]
         return replace(action, clause=lambda *given: change(action.clause(*given), *given))
 
-    real = CALLS if of_calls else CHECKPOINTS
-    specification = replace(real, actions=tuple(map(changed, real.actions))) if changes else real
-    if of_calls:
-        return replace(call_program(reading)[0], specification=specification)
-    everything = ((True, True), (True, True))
-    rigid = {
-        "under": ((True, True), (False, True)),
-        "possible": everything,
-        "claims": ((True, False), (True, False)),
-        "covers": everything,
-        "alone": (False, False),
-        "absent": 0,
-        "empty": 1,
-    }
-    return Program(specification, reading, Scope(2, 2, 2, 4), rigid, history=True)
+    @cached_property
+    def _actions(self) -> Mapping[str, Action]:
+        return {
+            entry.name: entry for entry in self.program.specification.actions_under(self.reading)
+        }
+
+    @cached_property
+    def schedule(self) -> Schedule:
+        """The steps that are executed."""
+        return tuple(step for step in self.given if step[0] in self._actions)
+
+    @cached_property
+    def states(self) -> list[Concrete]:
+        """The states of the run, starting with an initial one."""
+        first = call_program(self.reading)[1] if self.of_calls else first_state(self.program)
+        return run(self.program, first, self.schedule)
+
+    def _in_each_step(
+        self, formula: Term, variables: Mapping[str, str]
+    ) -> list[Callable[..., bool]]:
+        """Return the formula for each step, as a function of the values of its variables."""
+        compiled = {}
+        for action in (self._actions[name] for name in dict(self.schedule)):
+            term = in_step_of(action, self.program.state, formula)
+            names = [name for name, _ in action.parameters]
+            compiled[action.name] = self.program.step_predicate(term, *names, *variables)
+        return [
+            partial(compiled[name], *self.states[number : number + 2], *arguments)
+            for number, (name, arguments) in enumerate(self.schedule)
+        ]
+
+    def _choices(self, variables: Mapping[str, str]) -> list[tuple[int, ...]]:
+        return [*product(*(range(self.program.size(sort)) for sort in variables.values()))]
+
+    def violates(self, entry: PageFormula) -> bool:
+        """Return whether some step violates a formula."""
+        formula, program = entry.formula, self.program
+        steps = self._in_each_step(
+            formula.body(program.state, program.next_state), formula.variables
+        )
+        choices = self._choices(formula.variables)
+        return not all(holds(*chosen) for holds in steps for chosen in choices)
+
+    def violated(self) -> list[int]:
+        """Return the numbers of the formulas about checkpoints that some step violates."""
+        return [
+            number
+            for number, entry in enumerate(PAGE, 1)
+            if entry is not PUBLISHED[-1] and self.violates(entry)
+        ]
+
+    def guarantee(self, statement: Callable[..., Guarantee]) -> Guarantee:
+        """Return a form of the theorem over the symbols of this run."""
+        state = cast("State", self.program.state)
+        return statement(state, self.program.next_state, *survival.elements(state))
+
+    def losses(self, guarantee: Guarantee) -> set[frozenset[str]]:
+        """For each setting that the run loses, return the exceptions between write and loss."""
+        compile_ = partial(self._in_each_step, variables=survival.VARIABLES)
+        starts, concludes, superseded, captured = map(
+            compile_,
+            (guarantee.start, guarantee.conclusion, guarantee.superseded, guarantee.captured),
+        )
+        exceptions = {name: compile_(term) for name, term in guarantee.all_exceptions.items()}
+        found = set()
+        for chosen, first in product(self._choices(survival.VARIABLES), range(len(starts))):
+            seen: set[str] = set()
+            counted = guarantee.all_exceptions
+            for step in range(first, len(starts)) if starts[first](*chosen) else ():
+                if superseded[step](*chosen):
+                    break
+                seen |= {name for name in counted if exceptions[name][step](*chosen)}
+                if not concludes[step](*chosen):
+                    found.add(frozenset(seen))
+                if captured[step](*chosen):
+                    counted = guarantee.exceptions
+        return found
 
 
-def violation(
-    rule: PublishedRule, reading: Reading, changes: Mapping[str, Change], schedule: Schedule
-) -> Answer:
-    """Return `holds` if a run is possible and one of its steps violates the rule's formula."""
-    of_calls = rule is PUBLISHED[-1]
-    program = _program(reading, changes, of_calls=of_calls)
-    start = call_program(reading)[1] if of_calls else first_state(program)
-    # A reading that replicates continuously has no restore steps.
-    existing = {action.name for action in program.specification.actions_under(reading)}
-    schedule = tuple(step for step in schedule if step[0] in existing)
+def _answer(execution: Execution, is_counterexample: Callable[[Execution], bool]) -> Answer:
     try:
-        states = run(program, start, schedule)
+        _ = execution.states
     except ValueError as error:
         return Answer(Result.FAILS, (str(error),))
-    variables, excluded = rule.formula.variables, {action.name for action in rule.except_for}
-    holds = program.step_predicate(rule.formula.body(program.state, program.next_state), *variables)
-    choices = [*product(*(range(program.size(sort)) for sort in variables.values()))]
-    for (action, _), (before, after) in zip(schedule, pairwise(states), strict=True):
-        if action not in excluded and not all(holds(before, after, *chosen) for chosen in choices):
-            return Answer(Result.HOLDS, tuple(instance_name(program, step) for step in schedule))
-    return Answer(Result.FAILS, (f"no step of the run violates {rule.formula.name}",))
+    if not is_counterexample(execution):
+        return Answer(Result.FAILS, ("the run is not a counterexample",))
+    steps = (instance_name(execution.program, step) for step in execution.schedule)
+    return Answer(Result.HOLDS, tuple(steps))
+
+
+def _loses_through(
+    statement: Callable[..., Guarantee], exceptions: set[str], execution: Execution
+) -> bool:
+    return exceptions in execution.losses(execution.guarantee(statement))
+
+
+def _needs(number: int, execution: Execution) -> bool:
+    return execution.violated() == [number] and _loses_through(setting_survives, set(), execution)
 
 
 def rule_checks(reading: Reading) -> Iterator[Obligation]:
-    """Yield the broken clusters for `mscs-page`, and the departures for another reading."""
+    """Yield the departures of a reading, and the other runs for the reading that they are about."""
+
+    def check(
+        name: str, rules: tuple[RuleID, ...], run: Execution, test: Callable[[Execution], bool]
+    ) -> Obligation:
+        name = f"{reading.name}/rules/counterexample/{name}"
+        return Obligation(name, Kind.COUNTEREXAMPLE, rules, partial(_answer, run, test))
+
+    def departing(name: str) -> Execution:
+        return Execution(reading, _DEPARTURES[departure(name, reading)])
+
     for broken in BROKEN_CLUSTERS if reading == MSCS_PAGE else ():
-        rule = PUBLISHED[broken.rule - 1]
-        check = partial(violation, rule, reading, broken.changes, broken.schedule)
-        name = f"{reading.name}/rules/counterexample/{rule.formula.name}/{broken.name}"
-        yield Obligation(name, Kind.COUNTEREXAMPLE, (rule.id,), check)
-    for rule in PUBLISHED:
-        if not rule.holds_under(reading):
-            check = partial(violation, rule, reading, {}, _DEPARTURES[departure(rule, reading)])
-            name = f"{reading.name}/rules/counterexample/{rule.formula.name}"
-            yield Obligation(name, Kind.COUNTEREXAMPLE, (rule.id,), check)
+        entry = PAGE[broken.number - 1]
+        of_calls = entry is PUBLISHED[-1]
+        execution = Execution(reading, broken.schedule, broken.changes, of_calls=of_calls)
+        violates = partial(Execution.violates, entry=entry)
+        yield check(f"{entry.formula.name}/{broken.name}", entry.rules, execution, violates)
+    for broken in WITHOUT_ONE_PREMISE if reading == MSCS_PAGE else ():
+        execution = Execution(reading, broken.schedule, broken.changes)
+        name = f"{THEOREM}/without_{PAGE[broken.number - 1].formula.name}/{broken.name}"
+        yield check(name, survival.RULES, execution, partial(_needs, broken.number))
+    for entry in PAGE:
+        if not entry.holds_under(reading):
+            name = entry.formula.name
+            yield check(
+                name, entry.rules, departing(name), partial(Execution.violates, entry=entry)
+            )
+    if not survival.satisfies_premises(reading):
+        loses = partial(_loses_through, setting_survives, set())
+        yield check(THEOREM, survival.RULES, departing(THEOREM), loses)
+    if reading in _THEOREMS:
+        theorem, statement = _THEOREMS[reading]
+        for name in Execution(reading, ()).guarantee(statement).all_exceptions:
+            roots = (KEY, SUBKEY) if name == "nested root" else (KEY,)
+            execution = Execution(reading, EXCEPTIONS[name], roots=roots)
+            loses = partial(_loses_through, statement, {name})
+            yield check(f"{theorem}/{name.replace(' ', '_')}", survival.RULES, execution, loses)

@@ -16,7 +16,9 @@ from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
+from clusckpt_spec.system.events import in_step_of
 from clusckpt_spec.system.independence import INDEPENDENCE, RULES, independent, twin
+from clusckpt_spec.system.page_goals import page_goals
 from clusckpt_spec.system.solver import check_interruptibly, new_context
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Scope, Sorts, declare, enumerated, unbounded
@@ -175,7 +177,7 @@ def check_unsat(refutation: list[Term]) -> Answer:
 def step_theorem_obligations(
     specification: Specification, reading: Reading
 ) -> Iterator[Obligation]:
-    """Yield an obligation for each step theorem and action, then those of noninterference."""
+    """Yield an obligation for each step theorem and action, noninterference, and the page."""
     system = TransitionSystem(specification, reading, unbounded())
     prefix = f"{reading.name}/{specification.name}/theorem"
     for theorem in specification.step_theorems_under(reading):
@@ -184,13 +186,16 @@ def step_theorem_obligations(
     if specification is CHECKPOINTS:
         for action in specification.actions_under(reading):
             yield _noninterference(system, action, f"{prefix}/{INDEPENDENCE}/{action.name}")
+        for name, rules, refutation in page_goals(system):
+            yield proof(f"{prefix}/{name}", Kind.THEOREM, rules, refutation)
 
 
 def _step_theorem(
     system: TransitionSystem, theorem: StepTheorem, action: Action, name: str
 ) -> Obligation:
     def build(over: TransitionSystem) -> list[Term]:
-        return after_action(over, action, theorem.claim(over.before, over.after).formula())
+        goal = theorem.goal(over.before, over.after)
+        return after_action(over, action, in_step_of(action, over.before, goal))
 
     return step_obligation(system, action, (name, Kind.THEOREM, theorem.rules), build)
 

@@ -359,7 +359,8 @@ def test_demo_prints_proved_rules_within_two_screens() -> None:
     result = _run("demo")
 
     assert result.exit_code == 0
-    assert result.stdout.count("\n   proved  ") == 7
+    assert result.stdout.count("\n   proved  ") == 8
+    assert "\n   proved  Theorem setting_survives\n" in result.stdout
     assert len(result.stdout.splitlines()) <= 48
 
 

@@ -36,6 +36,32 @@ def test_verdicts_do_not_depend_on_the_number_of_jobs() -> None:
     assert _verdicts(*ONE_RULE, "--jobs", "2") == alone
 
 
+@pytest.mark.parametrize(
+    ("reading", "verdict"),
+    [("mscs-page", "proved as published"), ("windows-observed", "false as published ")],
+)
+def test_summary_starts_with_the_verdict_on_the_rule(reading: str, verdict: str) -> None:
+    """All obligations hold under both readings, but the rule is true under only one."""
+    status, out, _ = _run("--only", "CKPT-CAPTURE-ONLINE", "--reading", reading, "--summary")
+
+    assert status == 0
+    assert out.splitlines()[:2] == [
+        f"Under {reading}, for any cluster size:",
+        f"  {verdict}  1. Capture on change while online",
+    ]
+    assert ("(captured_while_online)" in out) == (reading == "windows-observed")
+
+
+def test_full_report_ends_with_the_verdict_on_the_rule() -> None:
+    """It also says that the proof of one rule assumes the invariants of the others."""
+    _, out, _ = _run(*ONE_RULE)
+
+    assert out.splitlines()[-2:] == [
+        "  proved as published  7. No checkpoint code reaches a resource DLL",
+        "These proofs assume the other rules' invariants. Omit --only to prove them.",
+    ]
+
+
 def test_zero_jobs_is_a_usage_error() -> None:
     """With no process nothing can be proved."""
     assert _run(*ONE_RULE, "--jobs", "0")[0] == 2

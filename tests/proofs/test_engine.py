@@ -17,12 +17,12 @@ from clusckpt_spec.system.terms import Term
 from tests.undecided import undecided
 
 COUNTS = {
-    "mscs-page": (58, 1203, 333, 0, 60, 0, 152, 109),
-    "kb174070": (58, 1203, 334, 0, 60, 0, 153, 109),
-    "ms-cmrp": (52, 1189, 299, 90, 60, 6, 147, 89),
-    "windows-observed": (53, 1225, 371, 90, 60, 6, 154, 97),
-    "vcs-regrep": (50, 1141, 347, 90, 60, 6, 150, 94),
-    "live-pair": (49, 1086, 306, 87, 52, 5, 143, 87),
+    "mscs-page": (58, 1203, 527, 0, 60, 0, 159, 109),
+    "kb174070": (58, 1203, 528, 0, 60, 0, 160, 109),
+    "ms-cmrp": (52, 1189, 495, 90, 60, 6, 153, 89),
+    "windows-observed": (53, 1225, 567, 90, 60, 6, 160, 97),
+    "vcs-regrep": (50, 1141, 543, 90, 60, 6, 156, 94),
+    "live-pair": (49, 1086, 441, 87, 52, 5, 147, 87),
 }
 """How many obligations each reading has of each kind, in the order of `Kind`."""
 

@@ -20,7 +20,6 @@ from clusckpt.design.review.descriptions import SEVERITY_TEXT
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.coverage import CoverageWarning
 from clusckpt_spec.readings import MSCS_PAGE
-from clusckpt_spec.register import rule
 
 DESIGN = "page-example.yaml"
 WIDTH = 100
@@ -32,7 +31,7 @@ def demo(
     quick: Quick = False,  # noqa: FBT002 - a command-line switch
     output: OutputOption = None,
 ) -> None:
-    """Find a key collision, find and shrink a bug, and prove the seven rules.
+    """Find a key collision, find and shrink a bug, and prove the seven rules and the theorem.
 
     The exit status is 0 if each step gives its expected result.
 
@@ -40,7 +39,7 @@ def demo(
     """
     steps = {"the collision was found": _review, "the bug was found and shrunk": _test}
     if not quick:
-        steps["the seven rules are proved"] = _prove
+        steps["the seven rules and the theorem are proved"] = _prove
     with open_output(output) as console:
         _print(
             console, "Steps 1 and 2 use faulty examples: a collision and a violation are expected."
@@ -106,21 +105,20 @@ def _test(console: Console) -> bool:
 
 
 def _prove(console: Console) -> bool:
-    from clusckpt_spec.system.rule_theorems import PUBLISHED  # noqa: PLC0415 - imports z3
+    from clusckpt_proofs.rule_verdicts import Truth, rule_verdicts  # noqa: PLC0415 - imports z3
 
     _print(console, "", "3. Proofs (Z3): Microsoft's seven rules, for a cluster of any size")
     verdicts = list(prove.run_proofs([MSCS_PAGE], None))
-    # Each rule's proof assumes the shared invariants, so it counts only if they all hold.
-    is_sound = prove.exit_status(verdicts) == 0
-    proved = [
-        is_sound and any(published.formula.name in verdict.name for verdict in verdicts)
-        for published in PUBLISHED
-    ]
-    for number, (published, is_proved) in enumerate(zip(PUBLISHED, proved, strict=True), 1):
-        result = "proved" if is_proved else "NOT PROVED"
-        _print(console, f"   {result}  {number}. {rule(published.id).title}")
+    holding = {verdict.name for verdict in verdicts if verdict.result == "holds"}
+    *formulas, theorem = rule_verdicts(MSCS_PAGE, None, holding)
+    for verdict in (*(formula for formula in formulas if formula.is_published), theorem):
+        _print(console, f"   {verdict.truth}  {verdict.title}")
     _print(
         console,
+        "     What a resource wrote under its root while online is there whenever it is online "
+        "again, on any node. The exceptions are a collision, a nested root, a removal, a database "
+        "restore and a lost copy.",
         "   This is for the rules as published. spec/README.md shows where field reports differ.",
     )
-    return all(proved)
+    is_proved = all(verdict.truth is Truth.PROVED for verdict in (*formulas, theorem))
+    return is_proved and prove.exit_status(verdicts) == 0

@@ -6,7 +6,7 @@
 import difflib
 import os
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass
 from itertools import count, product
 from pathlib import Path
@@ -23,6 +23,7 @@ from clusckpt.cli.progress import transient_bar
 from clusckpt.cli.prove_report import (
     Verdict,
     print_explanation,
+    print_rule_verdicts,
     print_totals,
     print_verdict,
     verdict_json,
@@ -60,7 +61,11 @@ Readings = Annotated[
     ),
 ]
 Summary = Annotated[
-    bool, typer.Option("--summary", help="Print only the totals, not one line per obligation.")
+    bool,
+    typer.Option(
+        "--summary",
+        help="Print only the verdict on each rule and the totals, not one line per obligation.",
+    ),
 ]
 
 Jobs = Annotated[
@@ -189,13 +194,17 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
 
     Example: clusckpt prove --only CKPT-CAPTURE-ONLINE
 
+    The report ends with a verdict on each rule and on the theorem setting_survives: proved, or
+    false under that reading, with the weaker claim that is proved.
+
     Each proof obligation has a kind. The invariants are inductive (initial, step), actions satisfy
     their theorems (theorem), pending changes are eventually captured (progress), and every key
     collision can lose data (collision). Executed runs show that the properties are not vacuous
     (witness), that induction fails without each premise (needed), and where a reading
     guarantees less than Microsoft's "Checkpointing" page (counterexample).
 
-    Exit status: 0 all obligations hold, 1 an obligation fails, 2 invalid input, 3 undecided.
+    Exit status: 0 all obligations hold (even if a rule is false under a reading), 1 an obligation
+    fails, 2 invalid input, 3 undecided.
     """
     if invariant is not None:
         if only or certificates or explain:
@@ -220,25 +229,39 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
             write_counterexamples(console, readings, counterexamples)
             status = 0
         else:
-            stream = run_proofs(readings, chosen, jobs, certificates)
-            status = print_verdicts(console, stream, form, summary=summary)
+            status = _prove(console, readings, chosen, jobs, certificates, form, summary=summary)
     raise typer.Exit(status)
 
 
-def print_verdicts(
-    console: Console, stream: Iterable[Verdict], form: Format, *, summary: bool
+def _prove(
+    console: Console,
+    readings: Sequence[Reading],
+    only: RuleID | None,
+    jobs: int | None,
+    certificates: Path | None,
+    form: Format,
+    *,
+    summary: bool,
 ) -> int:
-    """Print each verdict as it arrives, then the totals, and return the exit status."""
+    """Print each result as it arrives, the totals and the rules' verdicts; return the status."""
     began = perf_counter()
-    verdicts = []
-    for verdict in stream:
+    verdicts, listed = [], []
+    for verdict in run_proofs(readings, only, jobs, certificates):
         verdicts.append(verdict)
+        # These runs have no certificate, and the report must list what the manifest lists.
+        if certificates and "/rules/" in verdict.name and verdict.result == "holds":
+            continue
+        listed.append(verdict)
         if form is Format.TEXT and not summary:
             print_verdict(console, verdict)
     if form is Format.JSON:
-        write_json(console, [verdict_json(verdict) for verdict in verdicts])
+        write_json(console, [verdict_json(verdict) for verdict in listed])
+    elif summary:
+        print_rule_verdicts(console, readings, only, verdicts)
+        print_totals(console, listed, perf_counter() - began)
     else:
-        print_totals(console, verdicts, perf_counter() - began)
+        print_totals(console, listed, perf_counter() - began)
+        print_rule_verdicts(console, readings, only, verdicts)
     return exit_status(verdicts)
 
 
@@ -266,7 +289,6 @@ def run_proofs(
     from clusckpt_proofs import prove
     from clusckpt_proofs.certificates import certify
     from clusckpt_proofs.engine import check_rule_formulas
-    from clusckpt_proofs.obligation import Result
     from clusckpt_spec.system.workers import WorkerCrashed
 
     _require_covered(readings)
@@ -287,10 +309,7 @@ def run_proofs(
                 if certifying.failed:
                     verdicts = prove(readings, None, jobs=processes, done=done)
                     yield from (verdict for verdict in verdicts if verdict.name not in reported)
-            # These runs have no certificate, and the report must list what the manifest lists.
-            for verdict in check_rule_formulas(readings, only):
-                if certificates is None or verdict.result is not Result.HOLDS:
-                    yield verdict
+            yield from check_rule_formulas(readings, only)
     except WorkerCrashed as error:
         raise ProofsUnfinished(str(error)) from error
     except OSError as error:

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Sequence
 from itertools import product
 from pathlib import Path
+from textwrap import fill
 from typing import Any, Protocol
 
 import typer
@@ -102,6 +103,32 @@ def print_totals(
             console.print(f"[{colour}]{result:7}[/{colour}] {number:5}  {claim} ({kind})")
     seconds = sum(verdict.seconds for verdict in verdicts) if elapsed is None else elapsed
     console.print(f"{len(verdicts):13} obligations in {seconds:.1f} s")
+
+
+def print_rule_verdicts(
+    console: Console,
+    readings: Sequence[Reading],
+    only: RuleID | None,
+    verdicts: Sequence[Verdict],
+) -> None:
+    """Print the verdict on each rule. Readings with the same verdicts share one list."""
+    from clusckpt_proofs.rule_verdicts import RuleVerdict, rule_verdicts
+
+    holding = {verdict.name for verdict in verdicts if verdict.result == "holds"}
+    lists: dict[tuple[RuleVerdict, ...], list[str]] = {}
+    for reading in readings:
+        if found := tuple(rule_verdicts(reading, only, holding)):
+            lists.setdefault(found, []).append(reading.name)
+    for found, names in lists.items():
+        console.print(f"Under {' and '.join(names)}, for any cluster size:")
+        for rule in found:
+            colour = {"proved": "green", "false": "yellow"}.get(rule.truth, "red")
+            console.print(f"  [{colour}]{rule.words:19}[/{colour}]  {rule.title}", highlight=False)
+            for line in rule.details:
+                text = fill(" " * 6 + line, min(console.width, 100), subsequent_indent=" " * 8)
+                console.print(text, markup=False, highlight=False)
+    if lists and only is not None:
+        console.print("These proofs assume the other rules' invariants. Omit --only to prove them.")
 
 
 def verdict_json(verdict: Verdict) -> dict[str, Any]:

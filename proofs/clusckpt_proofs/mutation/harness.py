@@ -19,6 +19,7 @@ from clusckpt_proofs.mutation.finite import (
 )
 from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_spec.system.clause import Action, ActionTheorem, StepTheorem
+from clusckpt_spec.system.events import in_step_of
 from clusckpt_spec.system.symbols import bound, mutable_symbols
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
@@ -43,7 +44,10 @@ def claims(system: TransitionSystem, action: Action) -> dict[str, Term]:
         if action in specification.actions_for(entry, system.reading)
     ]
     for entry in about:
-        formula = entry.claim(system.before, after).formula()
+        if isinstance(entry, StepTheorem):
+            formula = in_step_of(action, system.before, entry.goal(system.before, after))
+        else:
+            formula = entry.claim(system.before, after).formula()
         elements = [bound(system.before, sort, name)[0] for name, sort in entry.variables]
         formulas[entry.name] = z3.ForAll(elements, formula) if elements else formula
     return formulas

@@ -21,6 +21,7 @@ from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
 from clusckpt_spec.system.containers import CONTAINERS
+from clusckpt_spec.system.events import in_step_of
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
@@ -153,7 +154,8 @@ def _theorem_terms(system: TransitionSystem, claim: ActionTheorem) -> list[Term]
 
 
 def _step_theorem_terms(system: TransitionSystem, action: Action, claim: StepTheorem) -> list[Term]:
-    return _step_terms(system, action, z3.Not(claim.claim(system.before, system.after).formula()))
+    goal = in_step_of(action, system.before, claim.goal(system.before, system.after))
+    return _step_terms(system, action, z3.Not(goal))
 
 
 def _step_terms(system: TransitionSystem, action: Action, negation: Term) -> list[Term]:

@@ -1,4 +1,4 @@
-"""Derive the required obligations for noninterference, liveness and the collision schedule.
+"""Derive the required obligations for noninterference, the page, liveness and collisions.
 
 This module also requires a counterexample for each invariant of `mscs-page` that a reading does not
 guarantee.
@@ -18,6 +18,7 @@ from clusckpt_spec.system.clause import Action, Invariant, Transition, equalitie
 from clusckpt_spec.system.collision import COLLISION_RULE, MOVERS, Collision
 from clusckpt_spec.system.independence import INDEPENDENCE, RULES, independent, twin
 from clusckpt_spec.system.invariants.published_rules import PUBLISHED_RULES
+from clusckpt_spec.system.page_goals import page_goals
 from clusckpt_spec.system.progress import PROGRESS, Progress
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import declare
@@ -31,6 +32,8 @@ def extra_obligations(system: TransitionSystem) -> NamedObligations:
     """Yield the extra obligations. Only the `checkpoints` system has any."""
     if system.specification is CHECKPOINTS:
         yield from _independence(system)
+        for name, rules, refutation in page_goals(system):
+            yield name, RequiredObligation("theorem", rules, refutation)
         for progress in PROGRESS:
             if progress.when(system.reading):
                 yield from _progress(system, progress)

@@ -135,15 +135,31 @@ def _matches(
     pattern: Term, term: Term, parameters: frozenset[int], bindings: dict[int, Term]
 ) -> bool:
     if pattern.get_id() in parameters:
+        if _has_variable(term):
+            return False  # it would leave the scope of its quantifier
         known: Term = bindings.setdefault(pattern.get_id(), term)
         return bool(known.eq(term))
-    if _root(pattern) is None or _root(pattern) != _root(term):
+    if z3.is_var(pattern):
+        return bool(pattern.eq(term))
+    if _root(pattern) != _root(term) or _binder(pattern) != _binder(term):
         return False
     expected, actual = _children(pattern), _children(term)
     return len(expected) == len(actual) and all(
         _matches(left, right, parameters, bindings)
         for left, right in zip(expected, actual, strict=True)
     )
+
+
+def _binder(term: Term) -> tuple[object, ...]:
+    """Return the kind of a quantifier and the sorts of its variables, or nothing."""
+    if not z3.is_quantifier(term):
+        return ()
+    return (term.is_forall(), *(term.var_sort(index) for index in range(term.num_vars())))
+
+
+@memoized
+def _has_variable(term: Term) -> bool:
+    return z3.is_var(term) or any(map(_has_variable, _children(term)))
 
 
 def _constants(term: Term) -> Iterator[str]:

@@ -7,12 +7,13 @@ only if its term differs from the one that `with_history` gives for that action.
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import chain
 from textwrap import wrap
 from typing import Final
 
 import z3
 
-from clusckpt_spec.prose.folding import Definition
+from clusckpt_spec.prose.folding import Definition, fold_definitions
 from clusckpt_spec.prose.formula import EQUAL, IFF, Formula, format_variables, formula
 from clusckpt_spec.prose.layout import WIDTH, equation, flat, indented, lines
 from clusckpt_spec.prose.predicates import (
@@ -21,12 +22,13 @@ from clusckpt_spec.prose.predicates import (
     fold_predicates,
     fold_updates,
     predicate_definitions,
+    primed_definitions,
 )
 from clusckpt_spec.readings import MSCS_PAGE, Reading
-from clusckpt_spec.system.actions import ACTIONS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Claim, Invariant, StepTheorem
 from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State
+from clusckpt_spec.system.step_property import Guarantee
 from clusckpt_spec.system.symbols import (
     Role,
     Symbols,
@@ -43,6 +45,8 @@ _ACTION_MARGIN: Final = len("then  ")
 _CLAIM_MARGIN: Final = len("for all   ")
 """The column at which the parts of a claim start."""
 
+_GUARANTEE_MARGIN: Final = len("  edit while pending  ")
+"""The column at which the parts of a guarantee start."""
 
 _HEADINGS: Final = ("", "after", "for all", "when", "if", "then", "holds", "history")
 """The headings of the parts of a clause, in order."""
@@ -122,12 +126,39 @@ def clause_of_terms(terms: Mapping[str, Term], state_type: type[Symbols]) -> str
     )
 
 
+def clause_of_guarantee(guarantee: Guarantee, variables: Mapping[str, str]) -> str:
+    """Format a guarantee: where it starts, what it concludes, and what ends it."""
+
+    def part(heading: str, term: Term) -> list[str]:
+        texts = lines(_formula_of(term, State), WIDTH - _GUARANTEE_MARGIN)
+        return _headed(heading, texts, _GUARANTEE_MARGIN)
+
+    named = format_variables((name, sort.capitalize()) for name, sort in variables.items())
+    ends = {"newer edit": guarantee.superseded, **guarantee.exceptions}
+    parts = [
+        [
+            *_headed("for all", [named], _GUARANTEE_MARGIN),
+            *part("from a step with", guarantee.start),
+            *part("every step has", guarantee.conclusion),
+        ],
+        ["until a step with", *(text for name in ends for text in part(f"  {name}", ends[name]))],
+    ]
+    if guarantee.until_captured:
+        early = (part(f"  {name}", term) for name, term in guarantee.until_captured.items())
+        before = part("up to the capture", guarantee.captured)
+        parts.append([*before, "also until a step with", *chain.from_iterable(early)])
+    return _text(*parts)
+
+
 def predicate_rows(state_type: type[Symbols]) -> tuple[tuple[str, str, str], ...]:
     """Return the head, description and formula of each helper predicate."""
-    return tuple(
-        (flat(formula(predicate.head)), predicate.purpose, flat(formula(predicate.body)))
-        for predicate in predicate_definitions(state_type)
-    )
+    rows = []
+    known = [*primed_definitions(state_type)]
+    for predicate in predicate_definitions(state_type):
+        body = fold_definitions(predicate.body, known)  # earlier predicates abbreviate later ones
+        rows.append((flat(formula(predicate.head)), predicate.purpose, flat(formula(body))))
+        known.append(predicate)
+    return tuple(rows)
 
 
 def usual_history() -> Mapping[str, Definition]:
@@ -197,9 +228,6 @@ def _claim_entries(
 def _actions(theorem: ActionTheorem | StepTheorem) -> str:
     if isinstance(theorem, ActionTheorem):
         return _signature(theorem.action)
-    others = [action for action in ACTIONS if action not in theorem.except_for]
-    if len(others) == 1:
-        return _signature(others[0])
     names = ", ".join(action.name for action in theorem.except_for)
     return f"any action except {names}" if names else "any action"
 

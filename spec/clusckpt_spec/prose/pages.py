@@ -5,8 +5,10 @@ test checks that the committed files are current.
 """
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
+from inspect import cleandoc
+from itertools import product
 from types import MappingProxyType
 from typing import Any, Final
 
@@ -22,16 +24,27 @@ from clusckpt_spec.prose.clauses import (
     every_clause,
     kind_of,
 )
+from clusckpt_spec.prose.formula import formula
+from clusckpt_spec.prose.layout import lines
 from clusckpt_spec.prose.lifecycle import picture
 from clusckpt_spec.prose.markdown import anchor, render_template
-from clusckpt_spec.prose.notation import clause_of_terms, clause_of_usual_history, predicate_rows
+from clusckpt_spec.prose.notation import (
+    clause_of_guarantee,
+    clause_of_terms,
+    clause_of_usual_history,
+    predicate_rows,
+)
 from clusckpt_spec.prose.predicates import PRIME
-from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
+from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RULES, Grade, Origin, Rule, RuleID
 from clusckpt_spec.register.checkpointing_page import PAGE_SOURCE
+from clusckpt_spec.system import seven_rules, survival
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.departures import COUNTEREXAMPLES, departure
-from clusckpt_spec.system.rule_theorems import PUBLISHED
+from clusckpt_spec.system.events import Event
+from clusckpt_spec.system.rule_theorems import PAGE, PUBLISHED
+from clusckpt_spec.system.state import State
+from clusckpt_spec.system.step_property import Guarantee
 from clusckpt_spec.system.symbols import (
     Declaration,
     Role,
@@ -46,12 +59,12 @@ OVERVIEW: Final = "README.md"
 """The introductory page. All other pages are for reference."""
 
 FORMULAS: Final[Mapping[RuleID, str]] = MappingProxyType(
-    {rule.id: rule.formula.name for rule in PUBLISHED}
+    {rule.rules[0]: rule.formula.name for rule in PUBLISHED}
 )
 """The name of the formula of each rule of the "Checkpointing" page."""
 
 SHOWN: Final = ("write", "restore", "complete_online", "begin_offline", "delete")
-"""The actions that the overview shows."""
+"""The actions that the introduction to the detailed model shows."""
 
 GRADES: Final[Mapping[Grade, str]] = MappingProxyType(
     {
@@ -144,10 +157,13 @@ def files() -> Mapping[str, str]:
     pages = {
         OVERVIEW: _render("README.md.j2", **content, **_overview(systems)),
         "reference/README.md": _render("reference.md.j2", **content),
-        "reference/model.md": _render("model.md.j2", **content, **_overview(systems)),
+        "reference/model.md": _render("model.md.j2", **content, **_model()),
         "reference/rules.md": _render("rules.md.j2", **content, source=_source),
         "reference/state.md": _render(
-            "state.md.j2", **content, usual_history=clause_of_usual_history()
+            "state.md.j2",
+            **content,
+            usual_history=clause_of_usual_history(),
+            events=list(map(_row, declarations(Event))),
         ),
         "reference/actions.md": _render("actions.md.j2", **content),
         "reference/claims.md": _render("claims.md.j2", **content),
@@ -199,36 +215,63 @@ def _resolve_links(pages: Mapping[str, str]) -> Mapping[str, str]:
 def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
     """Return the overview's formulas and departures, and the symbols that they use."""
     clauses = {item.name: item for system in SPECIFICATIONS for item in every_clause(system)}
-    formulas = {rule: clause_under(clauses[name], MSCS_PAGE) for rule, name in FORMULAS.items()}
-    actions = [
-        (clauses[name], clause_under(clauses[name], WINDOWS_OBSERVED, history=False))
-        for name in SHOWN
-    ]
-    shown = " ".join([*formulas.values(), *(text for _, text in actions)])
+    formulas = [_without_action(clauses[entry.formula.name]) for entry in PAGE]
+    theorem = _guarantee(seven_rules.setting_survives, MSCS_PAGE)
+    initial = lines(formula(seven_rules.initial(declare(State, unbounded(), MSCS_PAGE))))
+    texts = {"theorem": theorem, "initial": "\n".join(initial)}
+    shown = " ".join([*formulas, *texts.values()])
     words: dict[str, tuple[str, str, str]] = {}
-    for word in (word for system in systems for word in system.words):
-        words.setdefault(word[0], word)  # shared predicates mean the same in each system
+    for word in reversed([word for system in systems[:2] for word in system.words]):
+        if _mentions(shown, word[0]):  # a definition uses only earlier ones
+            words[word[0]] = word
+            shown += f" {word[2]}"
+    events = map(_row, declarations(Event))
+    symbols = [*(item for system in systems for item in system.symbols), *events]
     return {
-        "formulas": formulas,
-        "published": PUBLISHED,
-        "departures": [
-            (number, rule, names, COUNTEREXAMPLES[cause])
-            for number, rule in enumerate(PUBLISHED, 1)
-            for cause in COUNTEREXAMPLES
-            if (
-                names := [
-                    name
-                    for name, reading in READINGS.items()
-                    if not rule.holds_under(reading) and departure(rule, reading) == cause
-                ]
-            )
-        ],
+        **texts,
+        "page": list(zip(PAGE, formulas, strict=True)),
+        "published": len(PUBLISHED),
+        "theorem_purpose": cleandoc(seven_rules.setting_survives.__doc__ or ""),
+        "initial_purpose": seven_rules.initial.__doc__,
+        "premises": [at for at, entry in enumerate(PAGE, 1) if entry.formula in survival.PREMISES],
+        "survival": survival,
+        "departures": list(_departures()),
         "heading": lambda name: _heading(clauses[name]),
-        "actions": actions,
-        "symbols": [
-            item for system in systems for item in system.symbols if _mentions(shown, item.head)
+        "symbols": [item for item in symbols if _mentions(shown, item.head)],
+        "words": list(reversed(words.values())),
+    }
+
+
+def _without_action(clause: Clause) -> str:
+    """Format a formula of the page without its first line, which is "after any action"."""
+    return clause_under(clause, MSCS_PAGE).partition("\n")[2]
+
+
+def _guarantee(statement: Callable[..., Guarantee], reading: Reading) -> str:
+    s, t = (declare(State, unbounded(), reading, mark) for mark in ("", PRIME))
+    return clause_of_guarantee(statement(s, t, *survival.elements(s)), survival.VARIABLES)
+
+
+def _departures() -> Iterator[tuple[int, list[str], str, tuple[str, ...]]]:
+    """Yield the number of a formula, readings, their counterexample and the weaker claims."""
+    for (number, entry), cause in product(enumerate(PAGE, 1), COUNTEREXAMPLES):
+        if names := [
+            name
+            for name, reading in READINGS.items()
+            if not entry.holds_under(reading) and departure(entry.formula.name, reading) == cause
+        ]:
+            yield number, names, COUNTEREXAMPLES[cause], entry.weaker
+
+
+def _model() -> Mapping[str, Any]:
+    """Return the main actions, the weaker theorem, and the choices on which readings differ."""
+    actions = {action.name: action for action in SPECIFICATIONS[0].actions}
+    return {
+        "actions": [
+            (actions[name], clause_under(actions[name], WINDOWS_OBSERVED, history=False))
+            for name in SHOWN
         ],
-        "words": [word for head, word in words.items() if _mentions(shown, head)],
+        "weaker_theorem": _guarantee(survival.delayed_guarantee, WINDOWS_OBSERVED),
         "differing": [
             item
             for item in AMBIGUITIES

@@ -14,6 +14,7 @@ import z3
 
 from clusckpt_spec.prose.folding import Definition, Folding, fold_definitions
 from clusckpt_spec.readings import MSCS_PAGE
+from clusckpt_spec.system import seven_rules
 from clusckpt_spec.system import state as predicates
 from clusckpt_spec.system.call_state import CallState, answerable
 from clusckpt_spec.system.containers import state as containers
@@ -37,6 +38,12 @@ _PREDICATES: Final[Mapping[type[Symbols], tuple[Callable[..., Term], ...]]] = Ma
             predicates.exists,
             predicates.above,
             predicates.overlap,
+            seven_rules.comes_online,
+            seven_rules.keeps_copy,
+            seven_rules.copies_tree,
+            seven_rules.contested,
+            seven_rules.has_copy,
+            seven_rules.collides,
         ),
         CallState: (answerable,),
         ListState: (native_entry, registry_entry),
@@ -125,12 +132,16 @@ def _define_all(state_type: type[Symbols], suffix: str) -> tuple[Definition, ...
 
 def _define(state: Symbols, predicate: Callable[..., Term], suffix: str) -> Definition:
     names = list(inspect.signature(predicate).parameters)[1:]
+    states = [state]
+    if names[0] == "t":  # a predicate about a step
+        names.pop(0)
+        states = [declare(type(state), state.sorts, state.reading, mark) for mark in ("", PRIME)]
     sorts = [state.sorts.named(_SORTS[name]) for name in names]
     parameters = tuple(z3.Const(name, sort) for name, sort in zip(names, sorts, strict=True))
     return Definition(
         symbol=z3.Function(predicate.__name__ + suffix, *sorts, z3.BoolSort()),
         parameters=parameters,
-        body=predicate(state, *parameters),
+        body=predicate(*states, *parameters),
         purpose=cleandoc(predicate.__doc__ or ""),
     )
 

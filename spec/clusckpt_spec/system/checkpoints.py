@@ -9,6 +9,7 @@ from clusckpt_spec.system.invariants import INVARIANTS
 from clusckpt_spec.system.rule_theorems import CHECKPOINT_RULES, only_nested_roots_disagree
 from clusckpt_spec.system.state import State, exists, overlap
 from clusckpt_spec.system.step_theorems import STEP_THEOREMS
+from clusckpt_spec.system.survival import captured_setting_survives
 from clusckpt_spec.system.symbols import OFFLINE, bound
 from clusckpt_spec.system.system import Specification
 from clusckpt_spec.system.terms import Term
@@ -102,5 +103,5 @@ CHECKPOINTS = Specification(
     actions=ACTIONS,
     invariants=(*INVARIANTS, only_nested_roots_disagree),
     theorems=THEOREMS,
-    step_theorems=(*STEP_THEOREMS, *CHECKPOINT_RULES),
+    step_theorems=(*STEP_THEOREMS, *CHECKPOINT_RULES, captured_setting_survives),
 )

@@ -9,9 +9,10 @@ A claim keeps its premises separate from its conclusion. Each premise can then b
 satisfiable (by a witness) and necessary (dropping it yields a counterexample).
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from inspect import cleandoc
+from typing import Any
 
 import z3
 
@@ -163,6 +164,8 @@ class StepTheorem:
     except_for: tuple[Action, ...] = ()
     when: Callable[[Reading], bool] = always
     """Whether the theorem is claimed under a reading."""
+    lemmas: Callable[[Any], Sequence[Term]] = lambda _: ()
+    """Facts about the pre-state that the proof may use, besides the invariants."""
 
     @property
     def purpose(self) -> str:
@@ -173,6 +176,11 @@ class StepTheorem:
         """Return the claim over a pre-state and a post-state, with its variables free."""
         elements = tuple(bound(before, sort, name)[0] for name, sort in self.variables)
         return self.clause(before, after, *elements)
+
+    def goal(self, before: Symbols, after: Symbols) -> Term:
+        """Return the formula to prove for each action: the lemmas imply the claim."""
+        formula, lemmas = self.claim(before, after).formula(), self.lemmas(before)
+        return z3.Implies(z3.And(*lemmas), formula) if lemmas else formula
 
 
 def invariant(

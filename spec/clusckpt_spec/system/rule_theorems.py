@@ -1,36 +1,70 @@
-"""Which readings satisfy each of the seven rules, as theorems for the proof engine."""
+"""Which readings satisfy each formula of `seven_rules`, as theorems for the proof engine."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
-from z3 import Not, Or
+from z3 import And, Exists, ForAll, Implies, Not, Or
 
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system import seven_rules
-from clusckpt_spec.system.actions import ACTIONS
-from clusckpt_spec.system.actions.database import backup
+from clusckpt_spec.system.actions.restore import replicates
 from clusckpt_spec.system.capture import captures_immediately, keeps_copies_current
-from clusckpt_spec.system.clause import Action, Claim, StepTheorem, always, invariant
-from clusckpt_spec.system.state import State
+from clusckpt_spec.system.clause import Claim, StepTheorem, always, invariant, step_theorem
+from clusckpt_spec.system.state import State, above, exists, pending
 from clusckpt_spec.system.step_property import StepProperty
-from clusckpt_spec.system.symbols import Symbols
+from clusckpt_spec.system.symbols import Symbols, bound
 from clusckpt_spec.system.terms import Term
 
 
-@dataclass(frozen=True)
-class PublishedRule:
-    """A rule of the page, its formula, and the readings under which it holds as published.
+def restored_key_is_the_copy(s: State, r: Term, p: Term, k: Term) -> Term:
+    """Once every root that covers a key is restored, an uncontested key equals its copy.
 
-    `weaker` names the claims that are proved in its place under the other readings.
+    Rules 2, 3 and 6 need this invariant. It is not among those that every proof assumes: closed
+    over `k`, its inner quantifiers would put a cycle in the sort graph. It is proved by its own
+    induction, for one arbitrary `r`, `p` and `k`.
+    """
+    n, (i,) = s.owner(r), bound(s, "key", "i")
+    all_restored = ForAll([i], Implies(And(s.claims(r, i), s.under(i, k)), s.restored(r, i)))
+    not_deleted = Or(pending(s, r), exists(s, n, p))
+    return Implies(
+        And(seven_rules.has_copy(s, r, p, k), all_restored, not_deleted),
+        s.registry(n, k) == s.copy(r, p, k),
+    )
+
+
+@step_theorem(
+    RuleID.RESTORE_BEFORE_ONLINE,
+    RuleID.OFFLINE_OVERWRITTEN,
+    RuleID.INSTANCES,
+    when=keeps_copies_current,
+    r="resource",
+    p="key",
+    k="key",
+)
+def restored_key_stays_the_copy(s: State, t: State, r: Term, p: Term, k: Term) -> Claim:
+    """Once every root that covers a key is restored, an uncontested key equals its copy.
+
+    This is the induction step of a lemma for rules 2, 3 and 6.
+    """
+    before, after = (restored_key_is_the_copy(state, r, p, k) for state in (s, t))
+    return Claim({}, Implies(before, after))
+
+
+@dataclass(frozen=True)
+class PageFormula:
+    """A formula of the page, the rules that it cites, and the readings under which it holds.
+
+    `weaker` names the claims that are proved in its place under the other readings. The proof uses
+    `restored_key_is_the_copy` for each resource variable in `restored`.
     """
 
-    id: RuleID
     formula: StepProperty
+    rules: tuple[RuleID, ...]
     holds_under: Callable[[Reading], bool] = always
     weaker: tuple[str, ...] = ()
-    except_for: tuple[Action, ...] = ()
+    restored: str = ""
 
     def theorem(self) -> StepTheorem:
         """Return the formula as a claim about every action."""
@@ -38,52 +72,86 @@ class PublishedRule:
         def clause(s: Symbols, t: Symbols, *variables: Term) -> Claim:
             return Claim({}, self.formula.function(s, t, *variables))
 
+        def lemmas(s: State) -> list[Term]:
+            keys = bound(s, "key", "p k")
+            resources = bound(s, "resource", self.restored)
+            return [restored_key_is_the_copy(s, resource, *keys) for resource in resources]
+
         clause.__doc__ = self.formula.purpose
         variables = tuple(self.formula.variables.items())
         name = self.formula.name
-        return StepTheorem(name, (self.id,), variables, clause, self.except_for, self.holds_under)
+        return StepTheorem(name, self.rules, variables, clause, (), self.holds_under, lemmas)
 
 
 PUBLISHED: Final = (
-    PublishedRule(
-        RuleID.CAPTURE_ONLINE,
+    PageFormula(
         seven_rules.online_change_is_stored,
+        (RuleID.CAPTURE_ONLINE,),
         captures_immediately,
         ("captured_while_online",),
     ),
-    PublishedRule(
-        RuleID.OFFLINE_OVERWRITTEN,
+    PageFormula(
         seven_rules.offline_change_is_overwritten,
+        (RuleID.OFFLINE_OVERWRITTEN,),
         keeps_copies_current,
         ("copies_rest_with_their_resource", "restore_brings_the_copy"),
+        restored="r",
     ),
-    PublishedRule(
-        RuleID.RESTORE_BEFORE_ONLINE,
+    PageFormula(
         seven_rules.tree_is_restored_before_online,
+        (RuleID.RESTORE_BEFORE_ONLINE,),
         keeps_copies_current,
         ("restored_is_the_copy", "copies_rest_with_their_resource"),
+        restored="r",
     ),
-    PublishedRule(RuleID.DELETED_WITH_RESOURCE, seven_rules.checkpoint_is_deleted_with_resource),
-    PublishedRule(
-        RuleID.IN_BACKUP,
-        seven_rules.backup_includes_checkpoints,
-        except_for=tuple(action for action in ACTIONS if action is not backup),
-    ),
-    PublishedRule(
-        RuleID.INSTANCES,
+    PageFormula(seven_rules.checkpoint_is_deleted_with_resource, (RuleID.DELETED_WITH_RESOURCE,)),
+    PageFormula(seven_rules.backup_includes_checkpoints, (RuleID.IN_BACKUP,)),
+    PageFormula(
         seven_rules.instances_overwrite_each_other,
+        (RuleID.INSTANCES,),
         keeps_copies_current,
         ("restore_brings_the_copy", "tree_is_nobody_elses"),
+        restored="r q",
     ),
-    PublishedRule(RuleID.NOT_PASSED_TO_DLL, seven_rules.checkpoint_code_is_not_passed),
+    PageFormula(seven_rules.checkpoint_code_is_not_passed, (RuleID.NOT_PASSED_TO_DLL,)),
 )
-"""The seven rules, in the order of the page. The last is about the `calls` system."""
+"""Microsoft's seven rules, in the order of its page. The last is about the `calls` system."""
 
-*CHECKPOINT_RULES, CALL_RULE = (rule.theorem() for rule in PUBLISHED)
+OURS: Final = (
+    PageFormula(
+        seven_rules.add_stores_the_first_copy, (RuleID.KB_CAPTURE_AT_ADD, RuleID.ADD_REGISTRY)
+    ),
+    PageFormula(seven_rules.database_restore_brings_the_backup, (RuleID.RESTORE_DATABASE,)),
+    PageFormula(
+        seven_rules.registry_otherwise_stays,
+        (RuleID.KB_RESTORE_AT_ONLINE, RuleID.TREE_REPLACED),
+        lambda reading: not replicates(reading),
+        ("registry_changes_under_roots_only",),
+    ),
+    PageFormula(seven_rules.list_otherwise_stays, (RuleID.ADD_REGISTRY, RuleID.DELETE_REGISTRY)),
+    PageFormula(
+        seven_rules.copy_otherwise_stays,
+        (RuleID.KB_CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.ROOT_DELETED),
+        keeps_copies_current,
+        ("copy_is_some_past_tree", "copies_rest_with_their_resource"),
+    ),
+    PageFormula(seven_rules.backup_otherwise_stays, (RuleID.IN_BACKUP,)),
+)
+"""The formulas that close the specification. Each cites the sources for the changes it allows."""
+
+PAGE: Final = (*PUBLISHED, *OURS)
+"""All formulas, numbered from 1."""
+
+CALL_RULE: Final = PUBLISHED[-1].theorem()
+CHECKPOINT_RULES: Final = (
+    *(entry.theorem() for entry in (*PUBLISHED[:-1], *OURS)),
+    restored_key_stays_the_copy,
+)
 
 
 @invariant(RuleID.RESTORE_BEFORE_ONLINE, when=keeps_copies_current, r="resource")
 def only_nested_roots_disagree(s: State, r: Term) -> Claim:
     """The copies of a resource whose design has no nested roots never disagree."""
-    disagreed = Or(s.inconsistent(r), s.backup_inconsistent(r))
-    return Claim({}, Or(seven_rules.has_nested_roots(s, r), Not(disagreed)))
+    i, j = bound(s, "key", "i j")
+    has_nested_roots = Exists([i, j], And(s.claims(r, i), s.claims(r, j), above(s, i, j)))
+    return Claim({}, Or(has_nested_roots, Not(Or(s.inconsistent(r), s.backup_inconsistent(r)))))

@@ -1,35 +1,86 @@
-"""The seven rules of Microsoft's "Checkpointing" page, over what a user can observe.
+"""The one-page specification: Microsoft's seven rules, what else may change, and the main theorem.
 
-Each rule is a formula over a state `s` and its successor `t`. It mentions only registries,
-statuses, owners, checkpoint lists, stored copies and the backup. Every action of the detailed
-system is proved to satisfy all seven under the reading `mscs-page`, for any cluster size.
+A run starts in a state that satisfies `initial`. Each step, from a state `s` to its successor `t`,
+satisfies all the step properties. They mention only what a user can observe: registries, statuses,
+owners, checkpoint lists, stored copies, the backup, and the `event` of the step. The detailed
+system is proved to satisfy them under the reading `mscs-page`, for any cluster size.
 
 Throughout, `r` and `q` are resources, `p` is a checkpointed key (a root), and `k` is any key.
 """
 
-from z3 import And, Exists, Implies, Not, Or
+from z3 import And, Exists, ForAll, If, Implies, Not, Or
 
 from clusckpt_spec.system.call_state import CallState, answerable
-from clusckpt_spec.system.state import State, above, exists, online, resting, running
-from clusckpt_spec.system.step_property import step_property
-from clusckpt_spec.system.symbols import DELETED, bound
+from clusckpt_spec.system.events import event
+from clusckpt_spec.system.state import (
+    State,
+    above,
+    exists,
+    online,
+    overlap,
+    pending,
+    resting,
+    running,
+)
+from clusckpt_spec.system.step_property import Guarantee, step_property
+from clusckpt_spec.system.symbols import DELETED, OFFLINE, bound
 from clusckpt_spec.system.terms import Term
 
 
-def has_nested_roots(s: State, r: Term) -> Term:
-    """The design gives `r` one root below another; no source says which is restored last."""
-    i, j = bound(s, "key", "i j")
-    return Exists([i, j], And(s.claims(r, i), s.claims(r, j), above(s, i, j)))
+def initial(s: State) -> Term:
+    """Every resource is offline, there is no checkpoint or backup, and registries hold anything."""
+    (r,), (p, k) = bound(s, "resource", "r"), bound(s, "key", "p k")
+    nothing = Not(Or(s.checkpoint(r, p), s.stored(r, p), s.backed_up()))
+    return ForAll([r, p, k], And(s.status(r) == OFFLINE, nothing, s.copy(r, p, k) == s.absent()))
 
 
-def _comes_online(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
-    """Resource `r` comes online in this step, and key `k` is in its stored copy of `p`."""
-    starts = And(Not(online(s, r)), online(t, r))
-    return And(starts, s.stored(r, p), s.under(p, k), Not(has_nested_roots(s, r)))
+def comes_online(s: State, t: State, r: Term) -> Term:
+    """Resource `r` comes online in this step."""
+    return And(Not(online(s, r)), online(t, r))
 
 
-def _keeps_its_copy(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
+def keeps_copy(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
+    """The stored copy of root `p` of `r` neither appears, disappears nor changes at key `k`."""
     return And(t.stored(r, p) == s.stored(r, p), t.copy(r, p, k) == s.copy(r, p, k))
+
+
+def copies_tree(s: State, t: State, r: Term, p: Term) -> Term:
+    """The whole tree under `p` on the owner of `r`, and no other key, goes into the stored copy."""
+    (i,) = bound(s, "key", "i")
+    source = If(s.under(p, i), t.registry(s.owner(r), i), s.copy(r, p, i))
+    return And(t.stored(r, p), ForAll([i], t.copy(r, p, i) == source))
+
+
+def contested(s: State, r: Term, p: Term, k: Term) -> Term:
+    """A nested root of `r` may restore key `k` differently from `p`, or create it as a parent."""
+    (i,) = bound(s, "key", "i")
+    differs = Or(Not(s.stored(r, i)), s.copy(r, i, k) != s.copy(r, p, k))
+    creates = And(above(s, k, i), s.copy(r, p, k) == s.absent())
+    return Exists([i], And(s.claims(r, i), i != p, Or(And(s.under(i, k), differs), creates)))
+
+
+def has_copy(s: State, r: Term, p: Term, k: Term) -> Term:
+    """The stored copy of root `p` decides what a restore of `r` puts in key `k`."""
+    return And(s.stored(r, p), s.under(p, k), Not(contested(s, r, p, k)))
+
+
+def collides(s: State, r: Term, k: Term) -> Term:
+    """Another resource is coming online on the node of `r`, with a root at, above or below `k`."""
+    (x,), (i,) = bound(s, "resource", "x"), bound(s, "key", "i")
+    arrives = And(x != r, pending(s, x), s.owner(x) == s.owner(r))
+    return Exists([x, i], And(arrives, s.stored(x, i), overlap(s, i, k)))
+
+
+def _is_backup_of(backup: State, live: State, r: Term, p: Term, k: Term) -> Term:
+    return And(
+        backup.backed_up(),
+        backup.backup_checkpoint(r, p) == live.checkpoint(r, p),
+        backup.backup_stored(r, p) == live.stored(r, p),
+        backup.backup_copy(r, p, k) == live.copy(r, p, k),
+    )
+
+
+# Microsoft's rules: what must change.
 
 
 @step_property(r="resource", p="key", j="key", k="key")
@@ -52,18 +103,20 @@ def offline_change_is_overwritten(
 ) -> Term:
     """An offline change does not reach the copy, and the resource comes online with the copy."""
     is_offline_change = And(resting(s, r), t.registry(n, j) != s.registry(n, j))
+    starts = And(comes_online(s, t, r), has_copy(s, r, p, k))
     return And(
-        Implies(is_offline_change, _keeps_its_copy(s, t, r, p, k)),
-        Implies(_comes_online(s, t, r, p, k), t.registry(t.owner(r), k) == s.copy(r, p, k)),
+        Implies(is_offline_change, keeps_copy(s, t, r, p, k)),
+        Implies(starts, t.registry(t.owner(r), k) == s.copy(r, p, k)),
     )
 
 
 @step_property(r="resource", p="key", k="key")
 def tree_is_restored_before_online(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
     """A resource moves while stopped and keeps its copy. Before it is online, the tree is there."""
+    starts = And(comes_online(s, t, r), has_copy(s, r, p, k))
     return And(
-        Implies(t.owner(r) != s.owner(r), And(Not(running(t, r)), _keeps_its_copy(s, t, r, p, k))),
-        Implies(_comes_online(s, t, r, p, k), s.registry(t.owner(r), k) == s.copy(r, p, k)),
+        Implies(t.owner(r) != s.owner(r), And(Not(running(t, r)), keeps_copy(s, t, r, p, k))),
+        Implies(starts, s.registry(t.owner(r), k) == s.copy(r, p, k)),
     )
 
 
@@ -75,16 +128,8 @@ def checkpoint_is_deleted_with_resource(_s: State, t: State, r: Term, p: Term) -
 
 @step_property(r="resource", p="key", k="key")
 def backup_includes_checkpoints(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
-    """After a backup step, the backup has every checkpoint and every stored copy.
-
-    This rule alone names its action, because the state cannot show that a backup was requested.
-    """
-    return And(
-        t.backed_up(),
-        t.backup_checkpoint(r, p) == s.checkpoint(r, p),
-        t.backup_stored(r, p) == s.stored(r, p),
-        t.backup_copy(r, p, k) == s.copy(r, p, k),
-    )
+    """After a backup, the backup has every checkpoint and every stored copy."""
+    return Implies(event(s).backs_up(), _is_backup_of(t, s, r, p, k))
 
 
 @step_property(r="resource", q="resource", p="key", k="key")
@@ -94,15 +139,112 @@ def instances_overwrite_each_other(s: State, t: State, r: Term, q: Term, p: Term
     It does so in the registry and in the stored copy of `r`.
     """
     n = s.owner(r)
-    shares = And(online(s, r), s.stored(r, p), Not(has_nested_roots(s, r)), t.owner(q) == n)
+    shares = And(online(s, r), has_copy(s, r, p, k), exists(s, n, p), t.owner(q) == n)
     return Implies(
-        And(_comes_online(s, t, q, p, k), shares),
+        And(comes_online(s, t, q), has_copy(s, q, p, k), shares),
         And(t.registry(n, k) == s.copy(q, p, k), t.copy(r, p, k) == s.copy(q, p, k)),
     )
 
 
 @step_property(r="resource", x="resource")
 def checkpoint_code_is_not_passed(_s: CallState, t: CallState, r: Term, x: Term) -> Term:
-    """No step passes a checkpoint code from `r` on to the DLL of `x`; it can always return."""
+    """No step passes a checkpoint code from `r` on to the DLL of `x`; it can always return.
+
+    This rule alone is about a separate system, whose state is the calls in progress.
+    """
     is_issued = And(t.request(r, x), t.checkpoint_code(r))
     return Implies(is_issued, And(Not(t.passed(r, x)), answerable(t, r, x)))
+
+
+# Our formulas: two more effects, and a frame condition for each symbol.
+
+
+@step_property(r="resource", p="key")
+def add_stores_the_first_copy(s: State, t: State, r: Term, p: Term) -> Term:
+    """Only a root that is not listed can be added. Its first copy is the tree on the owner."""
+    is_new = Or(Not(s.checkpoint(r, p)), event(s).removes(r, p))
+    return Implies(event(s).adds(r, p), And(s.claims(r, p), is_new, copies_tree(s, t, r, p)))
+
+
+@step_property(r="resource", p="key", k="key")
+def database_restore_brings_the_backup(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
+    """A database restore stops every resource, and brings back the lists and the copies."""
+    restored = And(Not(running(t, r)), _is_backup_of(s, t, r, p, k))
+    return Implies(event(s).restores_database(), restored)
+
+
+@step_property(n="node", k="key")
+def registry_otherwise_stays(s: State, t: State, n: Term, k: Term) -> Term:
+    """A key changes only by an edit, or by a restore for a resource that is coming online there.
+
+    A restore writes the stored copy, and creates the missing parents of its root.
+    """
+    e, (r,), (p,) = event(s), bound(s, "resource", "r"), bound(s, "key", "p")
+    new = t.registry(n, k)
+    replaced = And(s.under(p, k), new == s.copy(r, p, k))
+    created = And(above(s, k, p), Not(exists(s, n, k)), new == s.empty())
+    arrives = And(pending(s, r), s.owner(r) == n, s.possible(r, n), s.stored(r, p))
+    restored = Exists([r, p], And(arrives, Or(replaced, created)))
+    return And(
+        Implies(e.edits(n, k), new == e.written()),
+        Implies(And(Not(e.edits(n, k)), new != s.registry(n, k)), restored),
+    )
+
+
+@step_property(r="resource", p="key")
+def list_otherwise_stays(s: State, t: State, r: Term, p: Term) -> Term:
+    """A checkpoint list changes only by an addition, a removal or a database restore."""
+    e = event(s)
+    listed = Or(e.adds(r, p), And(s.checkpoint(r, p), Not(e.removes(r, p))))
+    return Implies(Not(e.restores_database()), t.checkpoint(r, p) == listed)
+
+
+@step_property(r="resource", p="key", k="key")
+def copy_otherwise_stays(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
+    """A removal or a loss deletes a copy. Otherwise only a capture while online changes it."""
+    e = event(s)
+    drops = Or(e.removes(r, p), e.loses(r, p))
+    deleted = And(Not(t.stored(r, p)), t.copy(r, p, k) == s.absent())
+    watched = And(online(s, r), s.checkpoint(r, p), exists(t, s.owner(r), p))
+    kept = Or(keeps_copy(s, t, r, p, k), And(watched, copies_tree(s, t, r, p)))
+    return Implies(
+        Not(Or(e.adds(r, p), e.restores_database())),
+        And(Implies(drops, deleted), Implies(Not(drops), kept)),
+    )
+
+
+@step_property(r="resource", p="key", k="key")
+def backup_otherwise_stays(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
+    """Only the next backup changes the backup."""
+    same = And(
+        t.backup_checkpoint(r, p) == s.backup_checkpoint(r, p),
+        t.backup_stored(r, p) == s.backup_stored(r, p),
+        t.backup_copy(r, p, k) == s.backup_copy(r, p, k),
+    )
+    return Implies(Not(event(s).backs_up()), And(t.backed_up() == s.backed_up(), same))
+
+
+# The main theorem. `survival` proves it from the formulas above, and from nothing else.
+
+
+def setting_survives(s: State, t: State, r: Term, p: Term, k: Term, d: Term) -> Guarantee:
+    """What is written under a root while its resource is online is there whenever it is online.
+
+    That is so on any node, after any number of moves, crashes and failures, until the key is
+    edited again while the resource is online. The data may be `absent`: deletions survive too.
+    """
+    e, n = event(s), s.owner(r)
+    edited = And(online(s, r), e.edits(n, k))
+    changed = And(s.registry(n, k) != d, t.registry(n, k) == d)
+    return Guarantee(
+        start=And(edited, changed, s.checkpoint(r, p), s.under(p, k), exists(t, n, p)),
+        conclusion=Implies(online(t, r), t.registry(t.owner(r), k) == d),
+        superseded=And(edited, t.registry(n, k) != d),
+        exceptions={
+            "collision": And(online(s, r), collides(s, r, k)),
+            "nested root": And(comes_online(s, t, r), contested(s, r, p, k)),
+            "removal": e.removes(r, p),
+            "database restore": e.restores_database(),
+            "lost copy": e.loses(r, p),
+        },
+    )

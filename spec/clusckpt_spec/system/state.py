@@ -35,7 +35,7 @@ class State(Symbols):
     claims: Symbol = symbol(
         Role.RIGID,
         "resource key -> bool",
-        "claims(r, p): the design allows p as a root of r; used by the collision theorem",
+        "claims(r, p): the design allows p as a root of r, such as any root that r ever has",
     )
     covers: Symbol = symbol(
         Role.RIGID,

@@ -2,9 +2,11 @@
 
 from collections.abc import Callable, Mapping
 from contextvars import ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from inspect import cleandoc
 from typing import Final, overload
+
+from z3 import BoolVal, ForAll
 
 from clusckpt_spec.system.symbols import Symbols, bound
 from clusckpt_spec.system.terms import Term
@@ -34,6 +36,33 @@ class StepProperty:
         """Return the formula with its variables free."""
         free = {name: bound(before, sort, name)[0] for name, sort in self.variables.items()}
         return self.function(before, after, **free)
+
+    def closed(self, before: Symbols, after: Symbols) -> Term:
+        """Return the formula for all values of its variables."""
+        variables = [bound(before, sort, name)[0] for name, sort in self.variables.items()]
+        return ForAll(variables, self.body(before, after))
+
+
+@dataclass(frozen=True)
+class Guarantee:
+    """A property of runs, made of formulas over one step.
+
+    From a `start` step on, every step satisfies `conclusion`, up to the first step that satisfies
+    `superseded` or one of the `exceptions`. Those in `until_captured` count only up to the first
+    `captured` step.
+    """
+
+    start: Term
+    conclusion: Term
+    superseded: Term
+    exceptions: Mapping[str, Term]
+    until_captured: Mapping[str, Term] = field(default_factory=dict)
+    captured: Term = field(default_factory=lambda: BoolVal(val=False))
+
+    @property
+    def all_exceptions(self) -> Mapping[str, Term]:
+        """The exceptions of both kinds."""
+        return {**self.exceptions, **self.until_captured}
 
 
 _Decorator = Callable[[Callable[..., Term]], StepProperty]

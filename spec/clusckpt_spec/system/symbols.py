@@ -101,6 +101,8 @@ class Role(StrEnum):
     """A state variable for the contents of the cluster database backup."""
     HISTORY = "history"
     """A history variable, used only by invariants and theorems."""
+    EVENT = "event"
+    """Describes one step; it is not part of a state."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -91,6 +91,7 @@ def test_solver_state_satisfies_axioms_and_invariants() -> None:
     assert example.holding == (
         "deleted_leaves_no_checkpoint",
         "checkpoint_is_deleted_with_resource",
+        "list_otherwise_stays",
     )
     assert all(harness.rows.formula(term) is True for term in lawful)
 

@@ -143,7 +143,7 @@ after     any action except add_checkpoint, remove_checkpoint, lose_copy, recrea
           delete, restore_database
 for all   r : Resource, p, k : Key
 if        ¬running(r)   (at rest)
-then      (stored′(r, p) ↔ stored(r, p)) ∧ copy′(r, p, k) = copy(r, p, k)"""
+then      keeps_copy(r, p, k)"""
 
 OFFLINE_SAVES_EVERY_TREE = """\
 readings  kb174070

@@ -23,7 +23,7 @@ from clusckpt_spec.prose.clauses import (
     entries_by_reading,
     state_type_of,
 )
-from clusckpt_spec.prose.folding import Definition
+from clusckpt_spec.prose.folding import Definition, fold_definitions, open_quantifier
 from clusckpt_spec.prose.formula import (
     AND,
     FALSE,
@@ -76,6 +76,7 @@ from clusckpt_spec.system.clause import (
 )
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import OFFLINE, Symbols, declare, unbounded
+from clusckpt_spec.system.terms import mentioned
 from tests.spec.prose.printed import (
     BEGIN_OFFLINE,
     CAPTURE,
@@ -168,13 +169,22 @@ def _printed(name: str, term: Term, state_type: type[Symbols]) -> Printed:
 def unfolded(term: Term, definitions: tuple[Definition, ...]) -> Term:
     """The term with every defined symbol replaced by what it stands for."""
     for one in definitions:
-        places = [z3.Var(at, sort.sort()) for at, sort in enumerate(one.parameters)]
-        body = z3.substitute(one.body, *zip(one.parameters, places, strict=True))
-        if one.parameters:
-            term = z3.substitute_funs(term, (one.symbol, body))
-        else:
-            term = z3.substitute(term, (one.head, one.body))
+        if one.name in mentioned(term):
+            term = expanded(term, one)
     return term
+
+
+def expanded(term: Term, definition: Definition) -> Term:
+    """The term without one defined symbol, whose definition may have a quantifier."""
+    if definition.name not in mentioned(term):
+        return term
+    if z3.is_quantifier(term):
+        chosen, body = open_quantifier(term)
+        return (z3.ForAll if term.is_forall() else z3.Exists)([*chosen], expanded(body, definition))
+    arguments = [expanded(child, definition) for child in term.children()]
+    if term.decl().eq(definition.symbol):
+        return z3.substitute(definition.body, *zip(definition.parameters, arguments, strict=True))
+    return term.decl()(*arguments)
 
 
 def symbols_of(term: Term) -> Iterator[tuple[tuple[str, int], Any]]:
@@ -361,6 +371,18 @@ def test_wrong_definition_is_detected() -> None:
     wrong = Definition(online.symbol, online.parameters, z3.Not(online.body))
 
     assert not unfolded(printed.in_words, (wrong,)).eq(printed.term)
+
+
+def test_definition_with_a_quantifier_is_folded_only_where_it_occurs() -> None:
+    """The other quantifier does not match, and a bound variable is never an argument."""
+    n, m, other = z3.Ints("n m other")
+    less = z3.Function("less", z3.IntSort(), z3.IntSort(), z3.BoolSort())
+    least = z3.Function("least", z3.IntSort(), z3.BoolSort())
+    definitions = [Definition(least, (n,), z3.ForAll([m], less(n, m)))]
+    different = [z3.Exists([m], less(other, m)), z3.ForAll([m], less(m, m))]
+
+    assert fold_definitions(z3.ForAll([m], less(other, m)), definitions).eq(least(other))
+    assert all(fold_definitions(term, definitions).eq(term) for term in different)
 
 
 def test_clauses_use_definitions_where_possible() -> None:

@@ -117,6 +117,18 @@ def test_overview_explains_its_symbols() -> None:
     assert "\nhistory\n" not in formulas
 
 
+def test_overview_lists_no_unused_symbol() -> None:
+    """Every symbol in its tables occurs in a formula or in a definition."""
+    page = written()[OVERVIEW]
+    rows = re.findall(
+        r"^\| `(\w+)[^`]*` \| (.*) \|$", section(OVERVIEW, "The formal model"), re.MULTILINE
+    )
+    used = " ".join([*CODE.findall(page), *(text for _, text in rows if text.startswith("`"))])
+
+    assert {"runs", "has_copy", "edits"} <= dict(rows).keys()
+    assert [name for name, _ in rows if not re.search(rf"\b{name}\b", used)] == []
+
+
 def test_pages_are_deterministic() -> None:
     """Another process, in which sets have another order, writes the same pages."""
     program = "from clusckpt_spec.prose.pages import files; print(*files().values(), sep='')"

@@ -1,0 +1,142 @@
+"""The proof of `setting_survives`, and the weaker theorem for readings that delay captures.
+
+Both proofs are inductions over the steps of a run, for one arbitrary resource `r`, root `p`, key
+`k` and data `d`. The invariant starts to hold with the write, each later step preserves it unless
+that step is an exception, and it implies the conclusion.
+"""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Final
+
+from z3 import And, Implies, Not, Or
+
+from clusckpt_spec.readings import Reading
+from clusckpt_spec.register.record import RuleID
+from clusckpt_spec.system import seven_rules
+from clusckpt_spec.system.actions.lifecycle import can_be_saved, saves_while_pending
+from clusckpt_spec.system.actions.restore import restores
+from clusckpt_spec.system.capture import keeps_copies_current
+from clusckpt_spec.system.clause import Claim, step_theorem
+from clusckpt_spec.system.events import event
+from clusckpt_spec.system.rule_theorems import PAGE
+from clusckpt_spec.system.seven_rules import collides, contested, setting_survives
+from clusckpt_spec.system.state import (
+    NEVER,
+    State,
+    in_flight,
+    online,
+    pending,
+    running,
+    stopping,
+)
+from clusckpt_spec.system.step_property import Guarantee
+from clusckpt_spec.system.symbols import bound
+from clusckpt_spec.system.terms import Term
+
+RULES: Final = (RuleID.CAPTURE_ONLINE, RuleID.OFFLINE_OVERWRITTEN, RuleID.RESTORE_BEFORE_ONLINE)
+"""The rules that both theorems rest on."""
+
+VARIABLES: Final[Mapping[str, str]] = {"r": "resource", "p": "key", "k": "key", "d": "data"}
+
+PREMISES: Final = (
+    seven_rules.online_change_is_stored,
+    seven_rules.offline_change_is_overwritten,
+    seven_rules.tree_is_restored_before_online,
+    seven_rules.add_stores_the_first_copy,
+    seven_rules.registry_otherwise_stays,
+    seven_rules.list_otherwise_stays,
+    seven_rules.copy_otherwise_stays,
+)
+"""The formulas of the page from which `setting_survives` follows. Each is necessary."""
+
+
+def satisfies_premises(reading: Reading) -> bool:
+    """Whether a reading satisfies the formulas from which `setting_survives` follows."""
+    return all(entry.holds_under(reading) for entry in PAGE if entry.formula in PREMISES)
+
+
+def elements(s: State) -> list[Term]:
+    """Return the variables of both theorems."""
+    return [bound(s, sort, name)[0] for name, sort in VARIABLES.items()]
+
+
+def induction(s: State, t: State) -> Term:
+    """Return the induction step of `setting_survives`, with its variables free."""
+    r, p, k, d = elements(s)
+    guarantee = setting_survives(s, t, r, p, k, d)
+
+    def kept(state: State) -> Term:
+        is_there = Implies(online(state, r), state.registry(state.owner(r), k) == d)
+        return And(_is_stored(state, r, p, k, d), is_there)
+
+    applies = And(Or(guarantee.start, kept(s)), _goes_on(guarantee))
+    return Implies(applies, And(kept(t), guarantee.conclusion))
+
+
+def _is_stored(s: State, r: Term, p: Term, k: Term, d: Term) -> Term:
+    return And(s.checkpoint(r, p), s.under(p, k), s.stored(r, p), s.copy(r, p, k) == d)
+
+
+def _goes_on(guarantee: Guarantee) -> Term:
+    return Not(Or(guarantee.superseded, *guarantee.exceptions.values()))
+
+
+def delayed_guarantee(s: State, t: State, r: Term, p: Term, k: Term, d: Term) -> Guarantee:
+    """Return the statement of `captured_setting_survives`."""
+    e, n, main = event(s), s.owner(r), setting_survives(s, t, r, p, k, d)
+    saves = saves_while_pending(s.reading)
+    in_order = e.completes_offline(r) if saves else NEVER
+    exceptions = {
+        **main.exceptions,
+        # A change in a pending state may be captured, and need not be overwritten (A3).
+        "collision": And(running(s, r), collides(s, r, k)),
+        "nested root": And(pending(s, r), contested(s, r, p, k)),
+        "edit while pending": And(Or(pending(s, r), stopping(s, r)), e.edits(n, k)),
+    }
+    until_captured = {"early stop": And(running(s, r), Not(running(t, r)), Not(in_order))}
+    if not s.reading.failed_restore_is_fatal:
+        exceptions["failed restore"] = e.restore_fails(r, p)
+    if saves:
+        until_captured["deleted root"] = And(in_order, Not(can_be_saved(s, r, p)))
+    captured = And(e.stores(r, p), t.copy(r, p, k) == d)
+    return replace(main, exceptions=exceptions, until_captured=until_captured, captured=captured)
+
+
+def restores_late_copies(reading: Reading) -> bool:
+    """Whether a reading restores before online, although its copies are not always current."""
+    return restores(reading) and not keeps_copies_current(reading)
+
+
+@step_theorem(*RULES, when=restores_late_copies, r="resource", p="key", k="key", d="data")
+def captured_setting_survives(s: State, t: State, r: Term, p: Term, k: Term, d: Term) -> Claim:
+    """A setting survives if it was captured or the resource went offline in order.
+
+    This is the induction step of the weaker form of `setting_survives`. Its invariant has two
+    phases: before the capture the data is on the owner, and afterwards it is in the copy too.
+    """
+    guarantee = delayed_guarantee(s, t, r, p, k, d)
+
+    def is_there(state: State) -> Term:
+        return state.registry(state.owner(r), k) == d
+
+    def uncaptured(state: State) -> Term:
+        listed = And(state.checkpoint(r, p), state.under(p, k), Not(state.saved(r, p)))
+        return And(listed, Or(online(state, r), stopping(state, r)), is_there(state))
+
+    def captured(state: State) -> Term:
+        # No older snapshot, and no tree without the data, can replace the copy.
+        is_past_restore = Or(online(state, r), stopping(state, r), state.restored(r, p))
+        return And(
+            _is_stored(state, r, p, k, d),
+            Implies(in_flight(state, r, p), state.snapshot(r, p, k) == d),
+            Implies(Or(is_past_restore, state.dirty(r, p)), is_there(state)),
+        )
+
+    waits = And(Or(guarantee.start, uncaptured(s)), Not(Or(*guarantee.until_captured.values())))
+    phases = And(
+        Implies(Or(captured(s), And(waits, guarantee.captured)), captured(t)),
+        Implies(And(waits, Not(guarantee.captured)), uncaptured(t)),
+        Implies(Or(captured(t), uncaptured(t)), guarantee.conclusion),
+    )
+    return Claim({}, Implies(_goes_on(guarantee), phases))
