@@ -17,6 +17,7 @@ from msgspec.structs import replace
 from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.steps.restore import TooManyOrders
+from clusckpt.oracle.budget import OutOfWork, is_out_of_work, out_of_work_message
 from clusckpt.oracle.candidates import (
     MAX_CANDIDATES,
     NO_PROVENANCE,
@@ -103,7 +104,7 @@ class BaseFollower(ABC, Generic[States]):
         try:
             states, violation = self._apply(line)
         except UNDECIDED_ERRORS as reason:
-            self._decisive = self._would_decide(reason, line)
+            self._give_up(reason, line)
             return
         if violation is not None and self._partly_searched:
             self._decisive = too_many_orders_message(self._partly_searched, line)
@@ -154,7 +155,7 @@ class BaseFollower(ABC, Generic[States]):
             except TooManyCandidates:
                 found = self._attempt(partial(search, first_only=True), window)
         except UNDECIDED_ERRORS as reason:
-            self._decisive = self._would_decide(reason, window[-1])
+            self._give_up(reason, window[-1])
             return ()
         if len(found.rest) < len(window):
             self._states, self._last_observation = found.states, None
@@ -173,7 +174,7 @@ class BaseFollower(ABC, Generic[States]):
             try:
                 found = self._attempt(partial(self._next_step, index), [line])
             except UNDECIDED_ERRORS as reason:
-                self._decisive = self._would_decide(reason, line)
+                self._give_up(reason, line)
                 return
             if found is not None:
                 self._states, self._last_observation = found[0], line.observed
@@ -207,7 +208,7 @@ class BaseFollower(ABC, Generic[States]):
                     self._states, self._last_observation = self._apply(line)[0], line.observed
                     log.run.append(Step(index))
                     return False
-        self._decisive = log.advice(index)
+        self._decisive = out_of_work_message(line.number) if is_out_of_work() else log.advice(index)
         return False
 
     def _search(self, index: int) -> tuple[bool, Violation | None]:
@@ -246,6 +247,14 @@ class BaseFollower(ABC, Generic[States]):
     def _attempt(self, operation: Callable[[States], _T], _lines: Sequence[TraceLine], /) -> _T:
         """Run an operation that applies some lines to the current states."""
         return operation(self._states)
+
+    def _give_up(self, reason: Exception, line: TraceLine) -> None:
+        """Leave the verdict undecided. A search that ran out of work may give another reason."""
+        self._decisive = (
+            out_of_work_message(line.number)
+            if is_out_of_work()
+            else self._would_decide(reason, line)
+        )
 
     @abstractmethod
     def _would_decide(self, reason: Exception, line: TraceLine, /) -> str:
@@ -294,7 +303,7 @@ class Follower(BaseFollower[ExplicitStates]):
         return too_many_states_message(line, unseen)
 
 
-UNDECIDED_ERRORS: Final = (TooManyCandidates, TooManyOrders, NoLikelyState)
+UNDECIDED_ERRORS: Final = (TooManyCandidates, TooManyOrders, NoLikelyState, OutOfWork)
 """The exceptions that stop a follower and leave the verdict undecided."""
 
 

@@ -1,0 +1,93 @@
+"""A limit on the work of a search, so that no trace stalls.
+
+The budget counts work and not time, so a trace gets the same verdict on every machine. A charge
+must therefore not depend on a cache that outlives the budget, or on the order of a set.
+"""
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from dataclasses import dataclass
+from typing import Final
+
+BASE_UNITS: Final = 5_000_000
+BASE_LINES: Final = 2000
+"""A trace of up to `BASE_LINES` lines gets `BASE_UNITS`. A longer one gets more for each line."""
+
+UNITS_PER_LINE: Final = BASE_UNITS // BASE_LINES
+
+_PROGRESS_STEPS: Final = 100
+
+Progress = Callable[[int, int], None]
+"""Receives the units that were spent, and the size of the budget."""
+
+
+class OutOfWork(Exception):
+    """The work budget is exhausted."""
+
+
+@dataclass(slots=True)
+class Budget:
+    """The units that a search may spend, and how many it has spent."""
+
+    units: int
+    progress: Progress | None = None
+    outer: "Budget | None" = None
+    spent: int = 0
+    _next_report: int = 0
+
+    def charge(self, units: int) -> None:
+        """Count work here and in the enclosing budgets."""
+        self.spent += units
+        if self.outer:
+            self.outer.charge(units)
+        if self.spent > self.units:
+            raise OutOfWork
+        if self.progress and self.spent >= self._next_report:
+            self._next_report = self.spent + self.units // _PROGRESS_STEPS
+            self.progress(self.spent, self.units)
+
+    @property
+    def is_exhausted(self) -> bool:
+        """Whether this budget or an enclosing one has run out."""
+        return self.spent > self.units or bool(self.outer and self.outer.is_exhausted)
+
+
+_CURRENT: Final = ContextVar[Budget | None]("work_budget", default=None)
+
+
+@contextmanager
+def work_budget(units: int, progress: Progress | None = None) -> Iterator[Budget]:
+    """Limit the work inside a `with` block. The work also counts against an enclosing budget."""
+    budget = Budget(units, progress, _CURRENT.get())
+    token = _CURRENT.set(budget)
+    try:
+        yield budget
+    finally:
+        _CURRENT.reset(token)
+
+
+def spend(units: int) -> None:
+    """Count work against the current budget, if there is one.
+
+    Raises:
+        OutOfWork: if the budget is exhausted, now or by an earlier call.
+    """
+    if budget := _CURRENT.get():
+        budget.charge(units)
+
+
+def is_out_of_work() -> bool:
+    """Return whether the next `spend` will raise."""
+    budget = _CURRENT.get()
+    return budget is not None and budget.is_exhausted
+
+
+def default_budget(lines: int, factor: float = 1) -> int:
+    """Return the budget for a trace with some number of lines, multiplied by a factor."""
+    return int(factor * (BASE_UNITS + UNITS_PER_LINE * max(0, lines - BASE_LINES)))
+
+
+def out_of_work_message(line: int) -> str:
+    """Return the advice for a trace that is undecided because the budget ran out."""
+    return f"the work budget ran out at line {line}; to get a verdict, raise it with --budget"
