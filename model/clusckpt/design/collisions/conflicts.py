@@ -5,15 +5,14 @@ it. Every conflict has a witness on the reference model, and a resource without 
 data in every reachable state (the collision theorem).
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
-from functools import reduce
 from itertools import islice
 from operator import attrgetter
 
-from clusckpt.core.names import Folded, fold
+from clusckpt.core.names import fold
 from clusckpt.design.collisions.containers import possibly_same_containers
-from clusckpt.design.collisions.hosts import NO_NODES, Hosts, common_hosts, hosts_of_resources
+from clusckpt.design.collisions.hosts import ANYWHERE, combined_reach, reach_of_resources
 from clusckpt.design.collisions.overlaps import Overlap, overlap_sets, pairs_to_classify
 from clusckpt.design.collisions.pairs import (
     PROVIDER_LEFT_OUT,
@@ -29,7 +28,7 @@ from clusckpt_spec.formats.cluster import Cluster, Resource
 _CHECKPOINT_LISTS = {"registry_checkpoints", "crypto_checkpoints"}
 
 
-def incompletely_known(cluster: Cluster) -> frozenset[str]:
+def incompletely_known(cluster: Cluster, *, replicates: bool = False) -> frozenset[str]:
     r"""Return the resources for which missing checkpoint lists could hide a collision.
 
     These are the resources whose own lists may be incomplete, and the resources with checkpoints
@@ -47,29 +46,21 @@ def incompletely_known(cluster: Cluster) -> frozenset[str]:
     resources_missing = "resources" in cluster.not_known
     if not unlisted and not resources_missing:
         return frozenset()
-    hosts = hosts_of_resources(cluster)
-    nodes = None if resources_missing else _possible_nodes(hosts, unlisted)
+    reach = reach_of_resources(cluster, replicates=replicates)
+    unknown = combined_reach(
+        [ANYWHERE] if resources_missing else (reach[fold(resource.name)] for resource in unlisted)
+    )
     names = {resource.name for resource in unlisted}
     return frozenset(names) | {
         resource.name
         for resource in cluster.resources
-        if entries_of(resource)
-        and not common_hosts(hosts[fold(resource.name)], Hosts(NO_NODES, nodes)).nowhere
+        if entries_of(resource) and not reach[fold(resource.name)].shared_with(unknown).nowhere
     }
 
 
 def has_complete_lists(resource: Resource) -> bool:
     """Return whether the design lists every checkpoint of a resource."""
     return _CHECKPOINT_LISTS.isdisjoint(resource.not_known)
-
-
-def _possible_nodes(
-    hosts: Mapping[Folded, Hosts], resources: Iterable[Resource]
-) -> frozenset[Folded] | None:
-    """Return the nodes that may host any of the resources, or None if that could be any node."""
-    bounds = [hosts[fold(resource.name)].at_most for resource in resources]
-    known = [bound for bound in bounds if bound is not None]
-    return reduce(frozenset.union, known, NO_NODES) if len(known) == len(bounds) else None
 
 
 MAX_OVERLAPS = 2_000_000
@@ -108,6 +99,7 @@ class Analysis:
     free: tuple[str, ...]
     latent: tuple[Cause, ...] = ()
     not_known: tuple[str, ...] = ()
+    replicates: bool = False
 
     @property
     def conflicts(self) -> tuple[Conflict, ...]:
@@ -132,8 +124,10 @@ class Analysis:
         )
 
 
-def find_conflicts(cluster: Cluster) -> Analysis:
+def find_conflicts(cluster: Cluster, *, replicates: bool = False) -> Analysis:
     r"""Find every conflict in a design (CKPT-INSTANCES).
+
+    Set `replicates` if the reading writes each captured tree to the other possible owners (A31).
 
     Raises:
         TooManyOverlaps: more than `MAX_OVERLAPS` pairs of roots overlap.
@@ -146,7 +140,7 @@ def find_conflicts(cluster: Cluster) -> Analysis:
     >>> find_conflicts(design).causes[0].resources
     ('A', 'B')
     """
-    classifier = PairClassifier(cluster)
+    classifier = PairClassifier(cluster, replicates=replicates)
     unclear = _bounded(possibly_same_containers(cluster))
     classified = [
         *map(classifier.classify, _bounded(_overlaps(cluster, classifier))),
@@ -157,7 +151,7 @@ def find_conflicts(cluster: Cluster) -> Analysis:
     causes = _group_by_cause(classified)
     affected = {name for cause in causes if cause.conflicts for name in cause.resources}
     affected |= {name for pair in undecided for name in pair.resources}
-    unknown = incompletely_known(cluster)
+    unknown = incompletely_known(cluster, replicates=replicates)
     remaining = [resource.name for resource in cluster.resources if resource.name not in affected]
     return Analysis(
         causes=tuple(cause for cause in causes if cause.conflicts),
@@ -165,6 +159,7 @@ def find_conflicts(cluster: Cluster) -> Analysis:
         free=tuple(name for name in remaining if name not in unknown),
         latent=tuple(cause for cause in causes if not cause.conflicts),
         not_known=tuple(name for name in remaining if name in unknown),
+        replicates=replicates,
     )
 
 

@@ -6,12 +6,7 @@ from dataclasses import dataclass
 from itertools import accumulate
 
 from clusckpt.core.names import SEPARATOR, InvalidPath, fold, join_path, parse_path
-from clusckpt.design.collisions.hosts import (
-    Hosts,
-    common_hosts,
-    hosts_of_resources,
-    with_current_owners,
-)
+from clusckpt.design.collisions.hosts import Reach, reach_of_resources, with_current_owners
 from clusckpt.design.collisions.links import follow_links
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.files.doubtful_keys import ANY, Doubt, doubt_about
@@ -21,12 +16,16 @@ from clusckpt_spec.formats.cluster import Cluster, Platform, RegistryCheckpoint,
 
 @dataclass(frozen=True, slots=True)
 class PossibleCollision:
-    """Resources whose doubtful `key` would collide with `others` if it meant `correction`."""
+    """Resources whose doubtful `key` would collide with `others` if it meant `correction`.
+
+    `replicated` is true if this is the result for readings that replicate copies.
+    """
 
     resources: tuple[str, ...]
     key: str
     correction: str
     others: tuple[str, ...]
+    replicated: bool = False
 
 
 def doubtful_entries(
@@ -37,7 +36,9 @@ def doubtful_entries(
         yield from ((entry, doubt) for entry in entries if (doubt := doubt_about(entry.key)))
 
 
-def possible_collisions(cluster: Cluster) -> tuple[PossibleCollision, ...]:
+def possible_collisions(
+    cluster: Cluster, *, replicates: bool = False
+) -> tuple[PossibleCollision, ...]:
     """Return each correction of a doubtful key that would add a collision."""
     doubtful = [
         (resource, entry, doubt)
@@ -46,12 +47,12 @@ def possible_collisions(cluster: Cluster) -> tuple[PossibleCollision, ...]:
     ]
     if not doubtful:
         return ()
-    hosts = hosts_of_resources(with_current_owners(cluster))
+    reach = reach_of_resources(with_current_owners(cluster), replicates=replicates)
     index = _KeyIndex(cluster, doubtful)
     # Thousands of instances can have the same key, so those with the same hosts share one search.
-    alike: dict[tuple[RegistryCheckpoint, Doubt, Hosts], list[str]] = {}
+    alike: dict[tuple[RegistryCheckpoint, Doubt, Reach], list[str]] = {}
     for resource, entry, doubt in doubtful:
-        alike.setdefault((entry, doubt, hosts[fold(resource.name)]), []).append(resource.name)
+        alike.setdefault((entry, doubt, reach[fold(resource.name)]), []).append(resource.name)
     collisions = []
     for (entry, doubt, own), names in alike.items():
         reported = set(names) if len(names) == 1 else set()
@@ -59,11 +60,13 @@ def possible_collisions(cluster: Cluster) -> tuple[PossibleCollision, ...]:
             others = [
                 name
                 for name in dict.fromkeys(index.new_overlaps(entry, correction))
-                if name not in reported and not common_hosts(own, hosts[fold(name)]).nowhere
+                if name not in reported and not own.shared_with(reach[fold(name)]).nowhere
             ]
             reported.update(others)
             if others:
-                collisions.append(PossibleCollision((*names,), entry.key, correction, (*others,)))
+                collisions.append(
+                    PossibleCollision((*names,), entry.key, correction, (*others,), replicates)
+                )
     return tuple(collisions)
 
 

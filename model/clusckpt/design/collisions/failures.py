@@ -1,6 +1,7 @@
 """Simulate node failures: where groups move, and which conflicts become live.
 
-A conflict is live when both of its resources are on the same node. A group moves to its first
+A conflict is live when both of its resources are on the same node or, if copies are replicated,
+when one is on a node that receives those of the other. A group moves to its first
 preferred owner that is up and can host the whole group; the service selects "based on preferences
 and limitations on where the resources in the group can be owned" ([MS-CMRP] 3.1.4.1.52). Without
 such an owner, it may move to any node that can host it.
@@ -16,13 +17,16 @@ from clusckpt_spec.formats.cluster import Cluster, Group
 
 
 def failures_until_live(conflict: Conflict, owners: Mapping[Folded, Folded]) -> int:
-    """Return how many nodes (0, 1 or 2) must fail before both resources can be on one node.
+    """Return how many nodes (0, 1 or 2) must fail before a conflict can be live.
 
     Args:
         conflict: the conflict.
         owners: the current owner of each group; an omitted group may be on any node.
     """
     groups = [fold(entry.group) for entry in (conflict.first, conflict.second)]
+    if conflict.replicated:
+        nodes = set(map(fold, conflict.nodes))
+        return int(all(group in owners and owners[group] not in nodes for group in groups))
     current_owners = {owners[group] for group in groups if group in owners}
     return min(len(current_owners - {fold(node)}) for node in conflict.nodes)
 
@@ -110,6 +114,9 @@ def _live_conflicts(
     groups = fold(conflict.first.group), fold(conflict.second.group)
     first, second = (locations.get(group, ()) for group in groups)
     shared = tuple(node for node in first if node in second and node in conflict.nodes)
+    certain = groups[0] == groups[1] or len(first) == len(second) == 1
+    if conflict.replicated and first and second:
+        shared = tuple(node for node in conflict.nodes if node in first or node in second)
+        certain = {*first} <= {*shared} or {*second} <= {*shared}
     if shared:
-        certain = groups[0] == groups[1] or len(first) == len(second) == 1
         yield LiveConflict(conflict, shared, certain)

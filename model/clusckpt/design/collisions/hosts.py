@@ -7,6 +7,9 @@ possible owner of the resource and all its dependencies.
 Unknown possible owners may be any nodes, but the other resources of the group still bound the
 result. A group without a known owner is assumed to be on a node that it could move to. If there is
 no such node, its location is unknown.
+
+If the reading replicates copies (A31), they reach every possible owner of the resource itself, also
+those that its group cannot move to.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -77,6 +80,50 @@ def common_hosts(first: Hosts, second: Hosts) -> Hosts:
     bounds = [hosts.at_most for hosts in (first, second) if hosts.at_most is not None]
     at_most = frozenset.intersection(*bounds) if bounds else None
     return Hosts(first.at_least & second.at_least, at_most)
+
+
+def all_hosts(sets: Iterable[Hosts]) -> Hosts:
+    """Return the union of sets of hosts."""
+    distinct = set(sets)
+    bounds = [hosts.at_most for hosts in distinct if hosts.at_most is not None]
+    at_most = NO_NODES.union(*bounds) if len(bounds) == len(distinct) else None
+    return Hosts(NO_NODES.union(*(hosts.at_least for hosts in distinct)), at_most)
+
+
+@dataclass(frozen=True, slots=True)
+class Reach:
+    """The nodes that can host a resource, and those on which its copies can be written."""
+
+    hosts: Hosts
+    written: Hosts
+
+    def shared_with(self, other: "Reach") -> Hosts:
+        """Return the nodes on which one resource can be online and receive the other's copies."""
+        return all_hosts(
+            (common_hosts(self.hosts, other.written), common_hosts(self.written, other.hosts))
+        )
+
+
+ANYWHERE = Reach(Hosts(NO_NODES, None), Hosts(NO_NODES, None))
+"""The reach of a resource about which nothing is known."""
+
+
+def combined_reach(reaches: Iterable[Reach]) -> Reach:
+    """Return the reach of several resources together."""
+    distinct = set(reaches)
+    return Reach(
+        all_hosts(reach.hosts for reach in distinct), all_hosts(reach.written for reach in distinct)
+    )
+
+
+def reach_of_resources(cluster: Cluster, *, replicates: bool) -> Mapping[Folded, Reach]:
+    """Map each resource to its reach, under a reading that replicates copies or does not."""
+    hosts = hosts_of_resources(cluster)
+    return {
+        name: Reach(hosts[name], possible_owners(resource) if replicates else hosts[name])
+        for resource in cluster.resources
+        for name in (fold(resource.name),)
+    }
 
 
 def possible_owners(resource: written.Resource) -> Hosts:

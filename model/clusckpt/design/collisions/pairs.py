@@ -1,7 +1,8 @@
 """Classify a pair of resources with overlapping roots by the nodes that can host both.
 
 The pair is a conflict if some node is known to host both, separated if no node can, and undecided
-if the result depends on unknown possible owners.
+if the result depends on unknown possible owners. If the reading replicates copies, it is enough
+that the node can host one resource and is a possible owner of the other.
 """
 
 from collections.abc import Iterable, Iterator
@@ -11,11 +12,11 @@ from itertools import islice
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions.hosts import (
     Hosts,
-    common_hosts,
+    Reach,
     hosts_of_groups,
-    hosts_of_resources,
     owners_of_groups,
     possible_owners,
+    reach_of_resources,
 )
 from clusckpt.design.collisions.overlaps import Overlap
 from clusckpt.design.collisions.roots import CheckpointedRoot, Root
@@ -53,11 +54,13 @@ class Conflict(Pair):
     """Two resources that cover the same key and can both be hosted by each of `nodes`.
 
     `cross_node` is true if they are in different groups, so that one can arrive from another node.
-    Otherwise they are always on the same node.
+    Otherwise they are always on the same node. If `replicated`, each of `nodes` can host at least
+    one of them, and receives the copies of the other wherever that runs.
     """
 
     nodes: tuple[str, ...]
     cross_node: bool
+    replicated: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,15 +87,15 @@ PROVIDER_LEFT_OUT = (
 class PairClassifier:
     """Classifies the pairs of one design, and caches their common hosts."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, *, replicates: bool = False) -> None:
         """Index the hosts of each resource, and the resources with unknown possible owners.
 
         Resources are indexed by their exact spelling, which is unique in a design.
         """
-        self._nodes = cluster.nodes
-        hosts = hosts_of_resources(cluster)
-        self._hosts = {resource.name: hosts[fold(resource.name)] for resource in cluster.resources}
-        self._order = {name: index for index, name in enumerate(sorted(self._hosts, key=fold))}
+        self._nodes, self._replicates = cluster.nodes, replicates
+        reach = reach_of_resources(cluster, replicates=replicates)
+        self._reach = {resource.name: reach[fold(resource.name)] for resource in cluster.resources}
+        self._order = {name: index for index, name in enumerate(sorted(self._reach, key=fold))}
         self._group = {resource.name: fold(resource.group) for resource in cluster.resources}
         self._groups = hosts_of_groups(cluster)
         self._owners = owners_of_groups(cluster)
@@ -104,19 +107,19 @@ class PairClassifier:
         )
         for name in sorted(self._unknown_owners, key=fold):
             self._unknown_by_group.setdefault(self._group[name], []).append(name)
-        self._shared: dict[tuple[Hosts, Hosts], Hosts] = {}
+        self._shared: dict[tuple[Reach, Reach], Hosts] = {}
         self._spelled: dict[frozenset[Folded], tuple[str, ...]] = {}
 
     def rank(self, entry: CheckpointedRoot, node: Folded) -> int | None:
         """Return how far a resource is from being online on a node, or None if it never can be.
 
         0: its group is on the node. 1: it may be, because its owner is unknown. 2: it can move
-        there. 3: it might, depending on unknown possible owners.
+        there. 3: it might, depending on unknown possible owners. 4: only its copies get there.
         """
-        hosts = self._hosts[entry.resource]
-        if not hosts.may_include(node):
-            return None
-        if node not in hosts.at_least:
+        reach = self._reach[entry.resource]
+        if not reach.hosts.may_include(node):
+            return 4 if reach.written.may_include(node) else None
+        if node not in reach.hosts.at_least:
             return 3
         return {node: 0, None: 1}.get(self.owner(entry), 2)
 
@@ -130,7 +133,8 @@ class PairClassifier:
         hosts = self._hosts_of_both(first, second)
         if hosts.at_least:
             different = self._group[first.resource] != self._group[second.resource]
-            return Conflict(first, second, self._spelled_nodes(hosts.at_least), different)
+            nodes = self._spelled_nodes(hosts.at_least)
+            return Conflict(first, second, nodes, different, self._replicates)
         if hosts.nowhere:
             return Separated(first, second)
         return Undecided(first, second, self._undecided_reason(first, second))
@@ -148,9 +152,9 @@ class PairClassifier:
         return (left, right) if in_order else (right, left)
 
     def _hosts_of_both(self, first: CheckpointedRoot, second: CheckpointedRoot) -> Hosts:
-        pair = self._hosts[first.resource], self._hosts[second.resource]
+        pair = self._reach[first.resource], self._reach[second.resource]
         if pair not in self._shared:
-            self._shared[pair] = common_hosts(*pair)
+            self._shared[pair] = Reach.shared_with(*pair)
         return self._shared[pair]
 
     def _spelled_nodes(self, known: frozenset[Folded]) -> tuple[str, ...]:

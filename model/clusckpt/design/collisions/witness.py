@@ -207,15 +207,15 @@ def _describe_setup(cluster: Cluster, roles: Roles) -> Iterator[str]:
     for group, (entry, node) in starts.items():
         if (owner := owners[group]) and fold(owner) != fold(node):
             # `assign_roles` leaves a group on its owner if that node can host both resources.
-            absent = next(
-                name
+            reasons = (
+                f"{name} {'is not known to' if own.may_include(fold(owner)) else 'cannot'} run on "
+                f"{owner}"
                 for name in (entry.resource, roles.replaced.resource, roles.replacing.resource)
-                if fold(owner) not in hosts[fold(name)].at_least
+                if fold(owner) not in (own := hosts[fold(name)]).at_least
             )
-            unknown = hosts[fold(absent)].may_include(fold(owner))
             yield (
                 f"The run starts with {entry.group} on {node}, not on its owner {owner}, because "
-                f"{absent} {'is not known to' if unknown else 'cannot'} run on {owner}"
+                f"{next(reasons, 'replication from there would overwrite the data first')}"
             )
     if roles.key.root.kind is CheckpointKind.REGISTRY:
         yield f"{MARKER_VALUE} is an example value to which each resource writes its own name"

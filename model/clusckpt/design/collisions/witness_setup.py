@@ -55,7 +55,9 @@ class Roles:
 
 def assign_roles(cluster: Cluster, conflict: Conflict) -> Roles:
     """Assign the roles that leave most groups on their current owners, preferably on two nodes."""
-    across = _across_nodes(cluster, conflict) if conflict.cross_node else ()
+    # From another node, replication would overwrite the data before the restore does.
+    can_arrive = conflict.cross_node and not conflict.replicated
+    across = _across_nodes(cluster, conflict) if can_arrive else ()
     owners = owners_of_groups(cluster)
     candidates: list[Roles] = [*across, _on_one_node(cluster, conflict)]
     return min(

@@ -18,7 +18,7 @@ VERSION = metadata.version("clusckpt")
 class Task:
     """The options for every review of a fleet, and the version of clusckpt that runs them.
 
-    A fleet needs no reading: it only affects witnesses, and the findings are the same under all.
+    A fleet takes no reading: the findings are the same under all that describe Windows.
     """
 
     strategy: RepairStrategy = RepairStrategy.NAMES

@@ -35,7 +35,7 @@ def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
             f"Possible owners: give {names} separate nodes, so that no node can host two of them. "
             f"A group with fewer than {MIN_NODES} possible owners cannot fail over."
         )
-    if separable:
+    if separable and not cause.conflicts[0].replicated:
         yield (
             f"Anti-affinity: give {names} a common name in AntiAffinityClassNames, so that the "
             "cluster prefers different nodes for them. This is not a guarantee: two of them can "

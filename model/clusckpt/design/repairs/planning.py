@@ -78,9 +78,9 @@ class DesignIndex:
         return queue[1:]
 
     def may_share_node(self, conflict: Conflict) -> bool:
-        """Return whether the resources of a conflict are, or may be, on one node now."""
+        """Return whether the resources of a conflict may already write to one node."""
         first, second = (self.owners.get(fold(e.group)) for e in (conflict.first, conflict.second))
-        return first is None or second is None or first == second
+        return first is None or second is None or first == second or conflict.replicated
 
     def root_of(self, renamed: RenamedRoot) -> Root:
         """Return the root that a checkpoint has before it is renamed."""

@@ -107,7 +107,7 @@ def repair_design(
         refusal = f"{repairs[index].refusal}; {other.refusal}" if other.refusal else ""
         instead = () if other.renamed else choices(analysis.causes[index], parted=not refusal)
         repairs[index] = replace(other, refusal=refusal, choices=tuple(instead))
-    _check_repaired(cluster, analysis.causes, repairs)
+    _check_repaired(cluster, analysis, repairs)
     return tuple(
         replace(repair, by_owners=other) if repair.renamed else repair
         for repair, other in zip(repairs, by_owners, strict=True)
@@ -229,14 +229,15 @@ def _narrowed(cluster: Cluster, causes: Iterable[Cause]) -> tuple[NarrowedOwners
     return narrower_owners(cluster, (conflict for cause in causes for conflict in cause.conflicts))
 
 
-def _check_repaired(cluster: Cluster, causes: Iterable[Cause], repairs: Iterable[Repair]) -> None:
+def _check_repaired(cluster: Cluster, analysis: Analysis, repairs: Iterable[Repair]) -> None:
     """Analyse the repaired design again. Only causes without a repair may still have conflicts."""
     refused = [
         frozenset(cause.resources)
-        for cause, repair in zip(causes, repairs, strict=True)
+        for cause, repair in zip(analysis.causes, repairs, strict=True)
         if repair.refusal
     ]
-    for conflict in find_conflicts(repaired_cluster(cluster, repairs)).conflicts:
+    repaired = repaired_cluster(cluster, repairs)
+    for conflict in find_conflicts(repaired, replicates=analysis.replicates).conflicts:
         if not any(names.issuperset(conflict.resources) for names in refused):
             message = f"{conflict.resources} still conflict at {conflict.key.text} after the repair"
             raise ModelBug(message)

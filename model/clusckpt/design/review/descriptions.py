@@ -182,6 +182,11 @@ def loss_condition(conflict: Conflict) -> str:
     """Describe what has to happen for one resource to overwrite the other's data."""
     first, second = conflict.resources
     where = one_of(conflict.nodes)
+    if conflict.replicated and conflict.cross_node:
+        return (
+            f"when a change to {first} or {second} is replicated to {where} while the other is "
+            "online there"
+        )
     if not conflict.cross_node:
         return f"when {first} or {second} comes online on {where} while the other is online"
     groups = join_names((conflict.first.group, conflict.second.group))

@@ -1,10 +1,12 @@
 """Convert a review to the `clusckpt-review/1` document, the source of every output format."""
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from clusckpt.core.names import fold
 from clusckpt.design.collisions import CheckpointedRoot, Conflict, Effect, Undecided, find_witness
 from clusckpt.design.collisions.failures import Failure
+from clusckpt.design.collisions.hosts import hosts_of_resources
 from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.plans import render
 from clusckpt.design.repairs import RenamedRoot, Repair
@@ -153,7 +155,16 @@ def _root(entry: CheckpointedRoot) -> written.Root:
     )
 
 
-def _witness(review: Review, conflict: Conflict) -> written.Witness:
+def _witness(review: Review, conflict: Conflict) -> written.Witness | None:
+    if conflict.replicated:
+        # A witness shows a restore, which needs a node that can host both resources.
+        hosts = hosts_of_resources(review.given.cluster)
+        first, second = (hosts[fold(name)].at_least for name in conflict.resources)
+        conflict = replace(
+            conflict, nodes=(*(n for n in conflict.nodes if fold(n) in first & second),)
+        )
+        if not conflict.nodes:
+            return None
     witness = find_witness(review.given.cluster, conflict, review.options.rules)
     steps = tuple(
         written.Step(event_text(step.event), step.status.name, tuple(map(_change, step.changed)))

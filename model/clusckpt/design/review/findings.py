@@ -115,7 +115,8 @@ def find_advice(
     given: ReviewInput, options: ReviewOptions, failovers: Sequence[Failover] = ()
 ) -> tuple[FoundAdvice, ...]:
     """Return the warnings from evidence, then the advice about the design."""
-    whole = not given.unreadable and not incompletely_known(given.cluster)
+    replicates = options.rules.spreads_copies
+    whole = not given.unreadable and not incompletely_known(given.cluster, replicates=replicates)
     places = places_of_advice(given.exported(), whole=whole)
     matches = []
     for warning, where in evidence_warnings(given, failovers):

@@ -136,7 +136,8 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
             for restore in saved.compared
         ),
         unused=tuple(_unused(saved.uncompared, keys, exports, cluster.nodes)),
-        doubts=possible_collisions(cluster),
+        # The reading is chosen later, when the keys may already be pseudonyms.
+        doubts=(*possible_collisions(cluster), *possible_collisions(cluster, replicates=True)),
         hand_written={_is_hand_written(facts) for facts in files.values() if facts.resources}
         == {True},
     )

@@ -44,7 +44,7 @@ def view_dependent_pairs(given: ReviewInput, analysis: Analysis) -> tuple[Undeci
     if not given.listed or not has_32bit_keys(given.cluster):
         return ()
     known = {_names(pair.resources) for pair in (*analysis.conflicts, *analysis.undecided)}
-    other = find_conflicts(_in_32bit_view(given))
+    other = find_conflicts(_in_32bit_view(given), replicates=analysis.replicates)
     pairs = {
         _names(pair.resources): Undecided(pair.first, pair.second, VIEW_NOT_KNOWN)
         for pair in (*other.conflicts, *other.undecided)
@@ -61,7 +61,7 @@ def owner_dependent_pairs(cluster: Cluster, analysis: Analysis) -> tuple[Undecid
     if not stranded:
         return ()
     known = {pair.sort_key for pair in (*analysis.conflicts, *analysis.undecided)}
-    other = find_conflicts(with_current_owners(cluster))
+    other = find_conflicts(with_current_owners(cluster), replicates=analysis.replicates)
     pairs = []
     for pair in (*other.conflicts, *other.undecided):
         group = stranded.get(fold(pair.first.group)) or stranded.get(fold(pair.second.group))
@@ -130,7 +130,7 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
         missing = f"the checkpoints of all other resources that may run on the same node{hint}"
         yield NotKnown(others, missing, command)
     unaffected = {*analysis.free, *analysis.not_known}
-    for doubt in given.doubts:
+    for doubt in (doubt for doubt in given.doubts if doubt.replicated == analysis.replicates):
         missing = (
             f"the intended key of {listed(doubt.resources)}: if {quoted(doubt.key)} means "
             f"{quoted(doubt.correction)}, it can collide with a key of {listed(doubt.others)}"

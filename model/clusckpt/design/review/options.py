@@ -27,7 +27,7 @@ class FailOn(StrEnum):
 class ReviewOptions:
     """The options of a review.
 
-    `rules` selects the reading for witnesses, and `means` the kind of repair to try first. A
+    `rules` selects the reading, and `strategy` the kind of repair to try first. A
     finding at least as severe as `fail_on` fails the review, unless `accepted` has its fingerprint.
     `failed` names nodes whose simultaneous failure is simulated; if it is empty, every node and
     every pair of nodes is tried.

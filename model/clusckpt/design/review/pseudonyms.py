@@ -66,7 +66,7 @@ class _Pseudonyms:
             for names in (doubt.resources, doubt.others)
         )
         key, correction = map(self.stand_ins.key, (doubt.key, doubt.correction))
-        return PossibleCollision(resources, key, correction, others)
+        return PossibleCollision(resources, key, correction, others, doubt.replicated)
 
     def sighting(self, seen: Sighting) -> Sighting:
         return replace(

@@ -155,7 +155,7 @@ def review_design(given: ReviewInput, options: ReviewOptions | None = None) -> R
     options, cluster = options or ReviewOptions(), given.cluster
     _check_failed_nodes(given, options)
     try:
-        analysis = find_conflicts(cluster)
+        analysis = find_conflicts(cluster, replicates=options.rules.spreads_copies)
         stranded = owner_dependent_pairs(cluster, analysis)
         unclear = (*view_dependent_pairs(given, analysis), *stranded)
     except TooManyOverlaps as error:
