@@ -35,6 +35,8 @@ THOROUGH: Final = (
     "test_the_quick_suite_passes_and_leaves_no_change",
     "test_other_faults_still_happen",
     "test_group_prevents_collision",
+    "test_verdicts_agree_with_the_model_on_more_designs",
+    "test_invariants_stay_inductive_with_separate_hosts[faults]",
     "test_restored_is_documented_as_set_by_a_failed_restore",
     "test_views_accept_legal_traces_of_every_event",
     "test_a_large_group_with_clock_skew_rejects_an_unwritten_value",

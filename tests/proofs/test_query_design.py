@@ -11,6 +11,7 @@ from clusckpt import replay, rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import (
+    OFFLINE,
     ONLINE,
     invariant,
     load_queries,
@@ -18,18 +19,22 @@ from clusckpt_proofs.queries import (
     step_property,
 )
 from clusckpt_proofs.queries.design import load_design
-from clusckpt_proofs.queries.design_system import with_design
+from clusckpt_proofs.queries.design_system import with_design, with_hosts
 from clusckpt_proofs.queries.without import excluded_actions, specification_without
-from clusckpt_proofs.unbounded import check_unsat
+from clusckpt_proofs.unbounded import after_action, check_unsat
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from tests.commands import run
+from tests.proofs.test_query_design_random import WRITES, not_overwritten
 
 EXAMPLES = Path(__file__).parents[2] / "docs/examples"
 GROUPED = Path(__file__).parents[1] / "data/queries/group-prevents-collision.yaml"
 COLLIDING = EXAMPLES / "cluster.yaml"
 (OWN_DATA,) = load_queries(EXAMPLES / "own_data.py")
+DESIGNS = GROUPED.parent / "designs"
+(ANYWHERE,) = load_queries(DESIGNS / "anywhere.py")
+(ALONE,) = load_queries(DESIGNS / "partial.py")
 
 
 def write_design(folder, resources, nodes=("East", "West"), **fields):
@@ -78,11 +83,12 @@ def test_group_prevents_collision():
 
 
 @pytest.mark.parametrize("reading", READINGS)
-def test_initial_states_satisfy_the_invariants(reading):
+@pytest.mark.parametrize("selected", [(), "Payroll"])
+def test_initial_states_satisfy_the_invariants(reading, selected):
     """A proof about a design assumes every shipped invariant and lemma."""
     specification = specification_without(excluded_actions("faults"))
     system = TransitionSystem(
-        with_design(specification, load_design(COLLIDING)), READINGS[reading], unbounded()
+        with_design(specification, load_design(COLLIDING, selected)), READINGS[reading], unbounded()
     )
 
     assert (
@@ -151,7 +157,6 @@ def test_roots_are_compared_as_the_registry_does(tmp_path):
     [
         ([{"name": name} for name in "ABCDE"], {}, "5 resources.*--resource NAME"),
         ([with_roots("A", *"VWXYZ")], {}, "5 checkpointed keys"),
-        ([{"name": "A"}], {"nodes": tuple("VWXYZ")}, "5 nodes"),
         ([], {}, "no resources"),
         ([{"name": "A"}], {"not_known": ["nodes"]}, "nodes is not known"),
         ([{"name": "A", "not_known": ["registry_checkpoints"]}], {}, "are not known"),
@@ -163,12 +168,213 @@ def test_invalid_design_is_rejected(tmp_path, resources, fields, message):
         load_design(write_design(tmp_path, resources, **fields))
 
 
-def test_selection_reduces_a_large_design(tmp_path):
-    """Nodes that cannot host a selected resource are left out."""
-    resources = [{"name": name, "possible_owners": ["Y", "Z"]} for name in "ABCDE"]
-    design = write_design(tmp_path, resources, nodes=tuple("VWXYZ"))
+def test_replication_reaches_a_node_that_the_group_cannot():
+    """Disk keeps Payroll off the node of Billing, but not its data."""
+    design = DESIGNS / "group_apart.yaml"
+    replicated = check_invariant(OWN_DATA, "live-pair", design=design)
 
-    assert load_design(design, "E").nodes == ("Y", "Z")
+    assert (replicated.verdict, replicated.steps.count("replicate")) == ("violated", 1)
+    assert check_invariant(OWN_DATA, design=design).verdict == "proved"
+
+
+def test_possible_means_the_same_if_copies_are_replicated():
+    """Payroll lists N3 as a possible owner, and still never runs there."""
+    options = {"design": DESIGNS / "group_apart.yaml", "resources": "Payroll"}
+    hosted = invariant(
+        lambda s, r: Implies(s.status(r) == ONLINE, s.possible(r, s.owner(r))), r="resource"
+    )
+    anywhere = check_invariant(ANYWHERE, "live-pair", **options)
+
+    assert anywhere.verdict == "violated"
+    assert [line.strip() for line in anywhere.counterexample if "possible" in line] == [
+        "possible(Payroll, N1)",
+        "possible(Payroll, N2)",
+    ]
+    assert check_invariant(hosted, "live-pair", **options).verdict == "proved"
+
+
+def test_copies_that_meet_where_neither_resource_runs(tmp_path):
+    """Both are replicated to Z, which can host neither group."""
+    resources = [
+        entry
+        for group, node in (("G", "X"), ("H", "Y"))
+        for entry in (
+            {"name": f"Disk {group}", "group": group, "possible_owners": [node]},
+            with_roots(f"App {group}", "Software\\A", group=group, possible_owners=[node, "Z"]),
+        )
+    ]
+    design = write_design(tmp_path, resources, tuple("XYZ"), groups=[{"name": n} for n in "GH"])
+
+    assert check_invariant(OWN_DATA, "live-pair", design=design).verdict == "proved"
+    assert check_invariant(ALONE, "live-pair", design=design).verdict == "proved"
+
+
+@pytest.mark.parametrize("without", [(), "faults"])
+def test_invariants_stay_inductive_with_separate_hosts(without):
+    """Under live-pair, a proof about a design assumes changed invariants."""
+    specification = with_hosts(specification_without(excluded_actions(without)))
+    system = TransitionSystem(specification, READINGS["live-pair"], unbounded())
+    results = {
+        check_unsat(after_action(system, action, claim)).result
+        for action in specification.actions_under(system.reading)
+        for claim in system.invariants_after.values()
+    }
+
+    assert results == {"holds"}
+
+
+def test_selection_keeps_every_node():
+    """Payroll cannot run on three of the five nodes, and the trace has them all."""
+    result = check_invariant(ANYWHERE, design=DESIGNS / "five.yaml", resources="Payroll")
+
+    assert result.verdict == "violated"
+    assert result.trace.header.cluster.nodes == ("N1", "N2", "N3", "N4", "N5")
+
+
+def test_query_can_count_more_nodes_than_a_search_has_by_default(tmp_path):
+    """Only two of the twelve nodes can host the resource."""
+    nodes = [f"Node{number}" for number in range(12)]
+    design = write_design(tmp_path, [{"name": "A", "possible_owners": nodes[-2:]}], nodes)
+    three = reachable(lambda _, a, b, c: z3.Distinct(a, b, c), a="node", b="node", c="node")
+    result = check_invariant(three, design=design)
+
+    assert result.verdict == "reachable"
+    assert "owner(A) = Node11" in str(result)
+
+
+@pytest.mark.parametrize(
+    ("design", "verdict"),
+    [(COLLIDING, "violated"), (EXAMPLES / "cluster-repaired.yaml", "proved")],
+)
+def test_selection_keeps_collisions_with_other_resources(design, verdict):
+    """Billing is not selected, and still restores its key."""
+    options = {"design": design, "resources": "Payroll"}
+
+    assert check_invariant(ALONE, **options).verdict == verdict
+    assert check_invariant(not_overwritten, without=WRITES, **options).verdict == verdict
+
+
+def test_other_resources_restore_keys_outside_the_selection():
+    """Without writes, only the restore for Billing can change a key on an idle cluster."""
+    still = step_property(
+        lambda s, t, r, n, k: Implies(s.status(r) == OFFLINE, t.registry(n, k) == s.registry(n, k)),
+        r="resource",
+        n="node",
+        k="key",
+    )
+    design = EXAMPLES / "cluster-repaired.yaml"
+    result = check_invariant(still, design=design, resources="Payroll", without=WRITES)
+
+    assert result.verdict == "violated"
+    assert "restore(Billing, Software\\Acme\\Billing)" in str(result)
+
+
+def test_inner_quantifiers_range_over_the_selection():
+    """Billing shares a key with Payroll, but it is not one of the formula's resources."""
+
+    @invariant(r="resource")
+    def has_company(s, r):
+        other = z3.Const("other", s.sorts.resource)
+        return z3.Exists([other], other != r)
+
+    assert check_invariant(has_company, design=COLLIDING, resources="Payroll").verdict == "violated"
+    assert check_invariant(has_company, design=COLLIDING).verdict == "proved"
+
+
+def test_counterexample_has_the_keys_of_other_resources():
+    """Payroll does not cover the root of Billing, so it does not cover every key."""
+
+    @reachable(r="resource")
+    def covers_all(s, r):
+        key = z3.Const("key", s.sorts.key)
+        return z3.ForAll([key], s.covers(r, key))
+
+    design = EXAMPLES / "cluster-repaired.yaml"
+
+    assert check_invariant(covers_all, design=design, resources="Payroll", steps=0).status == 3
+
+
+@pytest.mark.parametrize(
+    ("other", "fields", "verdict"),
+    [
+        (with_roots("B", "Software\\B"), {}, "proved"),
+        (with_roots("B", "Software\\B"), {"not_known": ["resources"]}, "not inductive"),
+        (with_roots("B", not_known=["registry_checkpoints"]), {}, "not inductive"),
+        (with_roots("B", not_known=["registry_checkpoints"], group="H"), {}, "proved"),
+        (with_roots("B", "Software\\A", not_known=["view"]), {}, "not inductive"),
+        (with_roots("B", "Software\\B", not_known=["view"]), {}, "proved"),
+    ],
+)
+def test_unknown_checkpoints_of_others_decide_nothing(tmp_path, other, fields, verdict):
+    """They prevent a proof if they can collide, and are never part of a counterexample."""
+    resources = [
+        with_roots("A", "Software\\Wow6432Node\\A", possible_owners=["West"]),
+        {"possible_owners": ["East" if "group" in other else "West"], **other},
+    ]
+    design = write_design(tmp_path, resources, groups=[{"name": "G"}, {"name": "H"}], **fields)
+
+    assert check_invariant(ALONE, design=design, resources="A", steps=0).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        ("Software\\Wow6432Node\\Classes\\X", "Software\\Classes\\Wow6432Node\\X"),
+        ("System\\ControlSet001\\X", "System\\CurrentControlSet\\X\\Y"),
+    ],
+)
+@pytest.mark.parametrize("selected", [(), "A"])
+def test_aliases_of_a_key_collide(tmp_path, keys, selected):
+    """A query follows the same links as a review."""
+    pair = zip("AB", keys, strict=True)
+    design = write_design(tmp_path, [with_roots(*own, possible_owners=["West"]) for own in pair])
+
+    assert check_invariant(ALONE, design=design, resources=selected).verdict == "violated"
+
+
+@pytest.mark.parametrize(("disk", "status"), [(["East", "West"], 1), (["East"], 3)])
+def test_group_returns_only_to_an_owner_that_can_host_it(tmp_path, disk, status):
+    """A starts on West with Disk, which is not selected. A move back finds its restored data."""
+    resources = [
+        with_roots("A", "Software\\A", possible_owners=["East", "West"]),
+        {"name": "Disk", "possible_owners": disk},
+    ]
+    never_back = step_property(
+        lambda s, t, r, k: Implies(s.origin(t.owner(r), k, r), s.owner(r) == t.owner(r)),
+        r="resource",
+        k="key",
+    )
+    options = {"resources": "A", "without": "delete", "steps": 6}
+    result = check_invariant(never_back, design=write_design(tmp_path, resources), **options)
+
+    assert result.status == status
+
+
+@pytest.mark.parametrize(("dependencies", "status"), [([], 0), (["Disk"], 3)])
+def test_counterexample_respects_dependencies(tmp_path, dependencies, status):
+    """A resource with a root comes online before Disk only if it does not depend on it."""
+    resources = [with_roots("A", "Software\\A", dependencies=dependencies), {"name": "Disk"}]
+    early = reachable(
+        lambda s, r, q, p: And(s.claims(r, p), s.status(r) == ONLINE, s.status(q) == OFFLINE),
+        r="resource",
+        q="resource",
+        p="key",
+    )
+    design = write_design(tmp_path, resources)
+
+    assert check_invariant(early, design=design, without="faults", steps=7).status == status
+
+
+def test_selection_from_a_large_design(tmp_path):
+    """Resources that are not selected add nothing to the size of a proof."""
+    resources = [
+        with_roots(f"R{number}", f"Software\\K{number % 499}", possible_owners=["East", "West"])
+        for number in range(500)
+    ]
+    design = write_design(tmp_path, resources)
+
+    for name, verdict in (("R1", "proved"), ("R0", "violated")):
+        assert check_invariant(ALONE, design=design, resources=name).verdict == verdict
 
 
 @pytest.mark.parametrize(

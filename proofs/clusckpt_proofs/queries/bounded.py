@@ -13,7 +13,7 @@ from clusckpt_proofs.mutation.conditions import Logic, TermAlgebra
 from clusckpt_proofs.mutation.evaluation import Value
 from clusckpt_proofs.mutation.finite import sizes
 from clusckpt_proofs.mutation.interpretation import Interpretation
-from clusckpt_proofs.queries.query import SYMBOLS
+from clusckpt_proofs.queries.building import SYMBOLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, equalities
 from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table
@@ -59,14 +59,27 @@ class Bounds:
         return Scope(self.nodes, self.resources, self.keys, data=4)
 
 
+class DesignBounds(Bounds):
+    """The bounds of a search in a design, which sets the sizes: no node can be left out."""
+
+    def __post_init__(self) -> None:
+        """Accept any size."""
+
+
 @dataclass(frozen=True)
 class Constraints:
-    """The element that each named constant denotes, and conditions on the searched runs."""
+    """The element that each named constant denotes, and conditions on the searched runs.
+
+    `predicates` has the argument sorts of further rigid symbols. Their names start with `design_`.
+    """
 
     constants: Mapping[str, int] = field(default_factory=dict)
     always: tuple[Term, ...] = ()
     at_end: tuple[Term, ...] = ()
     each_step: tuple[Term, ...] = ()
+    at_start: tuple[Term, ...] = ()
+    axioms: tuple[Term, ...] = ()
+    predicates: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -76,11 +89,12 @@ class FiniteRun:
     program: Program
     start: Concrete
     steps: tuple[Instance, ...]
+    predicates: Mapping[str, Table] = field(default_factory=dict)
 
     def tables(self, state: Concrete) -> dict[str, Table]:
         """Return the table of every symbol in a state."""
         names = (symbol.name for symbol in self.program.symbols)
-        return {**self.program.rigid, **dict(zip(names, state, strict=True))}
+        return {**self.program.rigid, **self.predicates, **dict(zip(names, state, strict=True))}
 
 
 def is_satisfiable(solver: z3.Solver, deadline: float) -> bool:
@@ -145,7 +159,9 @@ class Encoding:
         target, step = self._encode(goal), self._transition
         always = self._encode(*self._constraints.always)
         at_end = self._encode(*self._constraints.at_end)
-        path = [self._encode(self._system.initial, *self._system.axioms.values()), *self._one_hot]
+        given = (*self._system.axioms.values(), *self._constraints.axioms)
+        first = self._encode(self._system.initial, *given, *self._constraints.at_start)
+        path = [first, *self._one_hot]
         step = z3.And(step, self._encode(*self._constraints.each_step), *self._one_hot)
         for depth in range(steps + 1):
             path.append(self._at_depth(always, depth))
@@ -183,7 +199,8 @@ class Encoding:
         self, terms: Iterable[Term], action: Action, deadline: float
     ) -> FiniteRun | None:
         """Return a state and an instance of the action in which all the terms hold, if any."""
-        solver = _solver(self._encode(*terms, *self._constraints.always), *self._one_hot)
+        given = (*self._constraints.always, *self._constraints.axioms)
+        solver = _solver(self._encode(*terms, *given), *self._one_hot)
         return self._decode(solver.model(), [action]) if is_satisfiable(solver, deadline) else None
 
     @cached_property
@@ -251,7 +268,11 @@ class Encoding:
             )
             for depth, action in enumerate(actions)
         )
-        return FiniteRun(program, program.concrete(**tables), steps)
+        predicates = {
+            name: table(name, (*sorts, "bool"))
+            for name, sorts in self._constraints.predicates.items()
+        }
+        return FiniteRun(program, program.concrete(**tables), steps, predicates)
 
 
 def _with_dependencies(symbols: set[str], updates: Collection[Mapping[str, Term]]) -> set[str]:
@@ -263,7 +284,7 @@ def _with_dependencies(symbols: set[str], updates: Collection[Mapping[str, Term]
 
 @cache
 def _bit(name: str, entry: str, depth: int = 0) -> Term:
-    moment = 0 if name in _RIGID else depth + name.endswith(_NEXT)
+    moment = 0 if name in _RIGID or name.startswith("design_") else depth + name.endswith(_NEXT)
     return z3.Bool(f"{name.removesuffix(_NEXT)}{entry}@{moment}")
 
 

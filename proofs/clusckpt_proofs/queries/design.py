@@ -1,93 +1,208 @@
-"""The part of a cluster design that a query is about: nodes, resources, owners and roots."""
+"""A cluster design as a query sees it: all nodes, the selected resources, and the others."""
 
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property, lru_cache
 from pathlib import Path
-from typing import NoReturn
+from typing import Final, NoReturn
 
 from clusckpt.core.initial import registry_checkpoint
-from clusckpt.core.names import fold, fold_path, join_path
+from clusckpt.core.names import Folded, fold, fold_path, join_path, overlap, parse_path
+from clusckpt.design.collisions.hosts import (
+    Hosts,
+    dependency_closures,
+    hosts_of_groups,
+    hosts_of_resources,
+    possible_owners,
+)
+from clusckpt.design.collisions.links import follow_links, with_links_resolved
+from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt_proofs.queries.bounded import MAX_SIZE
-from clusckpt_spec.formats.cluster import Cluster, Resource
+from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
+
+MAX_KEYS: Final = MAX_SIZE + 2
+"""Limit on the keys of a search, with those of resources that are not selected."""
 
 
 @dataclass(frozen=True)
 class Member:
-    """A selected resource. Its nodes and roots are named as in `Design`."""
+    """A resource of the design. Its owner and roots are spelled as in `Design`."""
 
     name: str
     group: str
     owner: str | None
-    hosts: tuple[str, ...]
-    """The nodes where it can run: its first owner, and those that can host its whole group."""
-    hosts_are_known: bool
-    """If false, `hosts` is only an upper bound."""
+    owners: Hosts
+    """Its own possible owners."""
+    targets: Hosts
+    """The nodes that its group can move to."""
+    hosts: Hosts
+    """The nodes where it can run: the targets, and perhaps its first owner."""
+    needs: frozenset[Folded]
+    """Its direct and indirect dependencies."""
     roots: tuple[str, ...]
+    doubtful_roots: tuple[str, ...] = ()
+    """If the view of its roots is unknown: every key that they can be."""
+    has_unlisted_roots: bool = False
+
+    def may_overlap(self, roots: Iterable[str]) -> bool:
+        """Return whether one of its roots can overlap one of these."""
+        own = [*self.roots, *self.doubtful_roots]
+        return any(self.has_unlisted_roots or overlapping(own, [root]) for root in roots)
 
 
 @dataclass(frozen=True)
 class Design:
-    """A concrete cluster that is small enough to search. The position of a name is its number."""
+    """A concrete cluster. The position of a node, member or root is its number.
+
+    The `members` and their roots are named in formulas, and the first `selected` of them are those
+    that a query is about. The `others` are only summarized, so there can be any number of them.
+    """
 
     source: str
     nodes: tuple[str, ...]
     members: tuple[Member, ...]
-    roots: tuple[str, ...]
-    is_partial: bool
+    selected: int
+    others: tuple[Member, ...]
+    has_unlisted_resources: bool
+    names_other_roots: bool = False
+    """Whether a search needs the roots of the `others` as keys."""
+
+    @cached_property
+    def roots(self) -> tuple[str, ...]:
+        """The roots of the members."""
+        return tuple(dict.fromkeys(root for member in self.members for root in member.roots))
+
+    @cached_property
+    def keys(self) -> tuple[str, ...]:
+        """The named keys: the roots, then the roots of others that a search needs."""
+        if not self.names_other_roots:
+            return self.roots
+        rest = dict.fromkeys(root for other in self.others for root in other.roots)
+        near = [root for root in rest if overlapping([root], self.roots)]
+        # One key stands for all those that no member can touch.
+        far = [root for root in rest if root not in near][:1]
+        return tuple(dict.fromkeys((*self.roots, *near, *far)))
+
+    @property
+    def is_partial(self) -> bool:
+        """Whether there are, or may be, resources besides the members."""
+        return bool(self.others) or self.has_unlisted_resources
+
+    @cached_property
+    def parts(self) -> dict[int, "Design"]:
+        """The parts in which runs are searched, by their number of members.
+
+        A run of a part is a run of the design: the resources that it leaves out stay offline, or
+        come online as dependencies without touching its roots.
+        """
+        parts, added = {}, self._by_relevance()
+        for count in range(len(added) + 1):
+            names = {member.name for member in added[:count]}
+            others = tuple(other for other in self.others if other.name not in names)
+            part = replace(self, members=(*self.members, *added[:count]), others=others)
+            needed = (other for other in others if fold(other.name) in part.needs)
+            if len(part.keys) <= MAX_KEYS and not any(
+                overlapping(other.roots, part.roots) for other in needed
+            ):
+                parts[len(part.members)] = part
+        return parts
+
+    @cached_property
+    def needs(self) -> frozenset[Folded]:
+        """The dependencies of the members."""
+        return frozenset[Folded]().union(*(member.needs for member in self.members))
+
+    def _by_relevance(self) -> list[Member]:
+        """Return the others to add to a search, each with only the roots that matter."""
+        near = [
+            replace(other, roots=roots)
+            for other in self.others
+            if (roots := tuple(root for root in other.roots if overlapping([root], self.roots)))
+        ]
+        nodes = {
+            node
+            for node in map(fold, self.nodes)
+            for m in self.members
+            if m.hosts.may_include(node)
+        }
+        near.sort(
+            key=lambda other: (
+                fold(other.name) not in self.needs,
+                not any(map(other.hosts.may_include, nodes)),
+                not any(map(other.owners.may_include, nodes)),
+                len(other.needs),
+            )
+        )
+        # A query can also see a restore of a key that is unrelated to the selected roots.
+        far = [replace(other, roots=other.roots[:1]) for other in self.others if other.roots]
+        return (near or far[:1])[: max(1, MAX_SIZE - len(self.members))]
 
     @property
     def assumptions(self) -> tuple[str, ...]:
         """The sentences that a verdict about this design repeats."""
         names = ", ".join(member.name for member in self.members)
-        unknown = ", ".join(member.name for member in self.members if not member.hosts_are_known)
+        relevant = (*self.members, *(o for o in self.others if overlapping(o.roots, self.roots)))
+        unknown = abbreviated_list([member.name for member in relevant if not member.hosts.known])
         sentences = [
             (
                 f"This is about the design {self.source} only: nodes {', '.join(self.nodes)}; "
                 f"resources {names}."
             ),
             (
-                "Each checkpoint starts with a copy of its owner's tree. Resources move one at a "
-                "time, to "
-                "nodes that can host its whole group. Dependencies are ignored."
+                "Each checkpoint starts with a copy of its owner's tree. A resource runs only on "
+                "nodes that can host its whole group, or on its first owner. Possible owners "
+                "stay as in the file, even if a resource is deleted."
             ),
         ]
-        if self.is_partial:
-            sentences.append("Other resources are assumed to restore nothing to these keys.")
+        if self.others:
+            sentences.append(
+                "Other resources are assumed to be as in the file: they can act, but the "
+                "variables of the formula do not range over them."
+            )
+        if self.has_unlisted_resources or any(other.has_unlisted_roots for other in self.others):
+            sentences.append("The file may not list every checkpoint, so a proof allows any more.")
         if unknown:
             sentences.append(f"The possible owners of {unknown} are unknown, so any are allowed.")
         return tuple(sentences)
+
+
+def overlapping(first: Iterable[str], second: Sequence[str]) -> bool:
+    """Return whether a key of one list is at, above or below a key of the other."""
+    return any(overlap(folded_path(one), folded_path(other)) for one in first for other in second)
+
+
+@lru_cache(maxsize=4096)
+def folded_path(key: str) -> tuple[Folded, ...]:
+    """Return the path by which a key is compared."""
+    return fold_path(parse_path(key))
 
 
 def load_design(path: str | Path, resources: str | Iterable[str] = ()) -> Design:
     """Read a `clusckpt-cluster/1` file and select some resources (default: all).
 
     Raises:
-        UnusableInput: if the file is invalid, a name is unknown, the nodes or checkpoints are not
-            known, or the selection is too large to search.
+        UnusableInput: if the file is invalid, a name is unknown, the nodes or the selected
+            checkpoints are not known, or the selection is too large to search.
     """
-    cluster, source = load_cluster(path), str(path)
+    cluster, source = with_links_resolved(load_cluster(path)), str(path)
     selected = _select(source, cluster, [resources] if isinstance(resources, str) else resources)
     _require_size(source, "resources", len(selected), "select some with --resource NAME")
     _require_known(source, cluster, selected)
-    spellings: dict[str, str] = {}
-    members = tuple(_member(cluster, resource, spellings) for resource in selected)
-    for member in members:
-        if member.owner is None and not member.hosts:
+    rest = (resource for resource in cluster.resources if resource not in selected)
+    everyone, count = tuple(_members(cluster, [*selected, *rest])), len(selected)
+    unlisted = "resources" in cluster.not_known
+    design = Design(source, cluster.nodes, everyone[:count], count, everyone[count:], unlisted)
+    for member in design.members:
+        if member.owner is None and member.targets.nowhere:
             problem = f"no node can host the whole group {quoted(member.group)}"
             _refuse(source, problem, "correct its possible owners, or give it an owner")
-    nodes, is_selection = cluster.nodes, len(selected) < len(cluster.resources)
-    if is_selection and len(nodes) > MAX_SIZE:
-        used = {node for member in members for node in (member.owner, *member.hosts)}
-        nodes = tuple(node for node in nodes if node in used)
-    advice = "with --resource NAME, select resources that have fewer"
-    _require_size(source, "nodes", len(nodes), f"{advice} possible owners")
-    if spellings:
-        _require_size(source, "checkpointed keys", len(spellings), f"{advice} checkpoints")
-    is_partial = is_selection or "resources" in cluster.not_known
-    return Design(source, nodes, members, tuple(spellings.values()), is_partial)
+    if design.roots:
+        advice = "with --resource NAME, select resources that have fewer checkpoints"
+        _require_size(source, "checkpointed keys", len(design.roots), advice)
+    return design
 
 
 def _select(source: str, cluster: Cluster, names: Iterable[str]) -> Sequence[Resource]:
@@ -102,32 +217,37 @@ def _select(source: str, cluster: Cluster, names: Iterable[str]) -> Sequence[Res
     return [*selected.values()] or cluster.resources
 
 
-def _member(cluster: Cluster, resource: Resource, spellings: dict[str, str]) -> Member:
-    """Describe a resource. `spellings` collects the first spelling of each root."""
-    group = next(group for group in cluster.groups if fold(group.name) == fold(resource.group))
-    owner = next((node for node in cluster.nodes if fold(node) == fold(group.owner or "")), None)
-    mates = [other for other in cluster.resources if fold(other.group) == fold(group.name)]
-    hosts = tuple(
-        node
-        for node in cluster.nodes
-        if all(_may_run(other, node) for other in ([resource] if node == owner else mates))
-    )
-    paths = (
-        registry_checkpoint(entry, cluster.platform).root for entry in resource.registry_checkpoints
-    )
-    roots = (spellings.setdefault(join_path(fold_path(path)), join_path(path)) for path in paths)
-    return Member(
-        resource.name, group.name, owner, hosts, all(map(_owners_are_known, mates)), tuple(roots)
-    )
+def _members(cluster: Cluster, resources: Iterable[Resource]) -> Iterator[Member]:
+    """Describe resources, with the first spelling of each root."""
+    nodes = {fold(node): node for node in cluster.nodes}
+    groups = {fold(group.name): group for group in cluster.groups}
+    targets, hosts = hosts_of_groups(cluster), hosts_of_resources(cluster)
+    needs, spellings = dependency_closures(cluster), dict[str, str]()
 
+    def spelled(entry: RegistryCheckpoint) -> str:
+        root = join_path(registry_checkpoint(entry, cluster.platform).root)
+        return spellings.setdefault(fold(root), root)
 
-def _owners_are_known(resource: Resource) -> bool:
-    return resource.possible_owners is not None and "possible_owners" not in resource.not_known
+    def in_any_view(entry: RegistryCheckpoint) -> Iterator[str]:
+        for written in (entry, RegistryCheckpoint(entry.key, "32")):
+            root = registry_checkpoint(written, cluster.platform).root
+            yield from map(join_path, (root, follow_links(root)))
 
-
-def _may_run(resource: Resource, node: str) -> bool:
-    listed = map(fold, resource.possible_owners or ())
-    return not _owners_are_known(resource) or fold(node) in listed
+    for resource in resources:
+        name, group = fold(resource.name), groups[fold(resource.group)]
+        doubtful = resource.registry_checkpoints if "view" in resource.not_known else ()
+        yield Member(
+            resource.name,
+            group.name,
+            nodes.get(fold(group.owner or "")),
+            possible_owners(resource),
+            targets[fold(group.name)],
+            hosts[name],
+            needs[name] - {name},
+            tuple(dict.fromkeys(map(spelled, resource.registry_checkpoints))),
+            tuple(root for entry in doubtful for root in in_any_view(entry)),
+            "registry_checkpoints" in resource.not_known,
+        )
 
 
 def _require_known(source: str, cluster: Cluster, selected: Iterable[Resource]) -> None:

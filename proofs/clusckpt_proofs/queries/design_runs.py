@@ -11,22 +11,36 @@ import msgspec
 from clusckpt.core.names import fold, join_path, parse_path
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.design import Design
+from clusckpt_proofs.queries.design_system import HOSTS
 from clusckpt_proofs.queries.replay import StartedCluster, violating_trace
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.trace import Header, Trace
 from clusckpt_spec.formats.values import WrittenTree
+from clusckpt_spec.system.actions.restore import replicates
 from clusckpt_spec.system.terms import Term
 
 
 def with_names(lines: Iterable[str], run: FiniteRun, design: Design) -> Iterator[str]:
     """Replace the generic names `N1`, `R1` and `K1` in the description of a run."""
+    design = design.parts[run.program.scope.resource]
     resources = [member.name for member in design.members]
     names = {
         f"{prefix}{number}": name
         for prefix, own in (("N", design.nodes), ("R", resources), ("K", _key_paths(run, design)))
         for number, name in enumerate(own, 1)
     }
-    return (re.sub(r"\b[NRK]\d\b", lambda match: names[match[0]], line) for line in lines)
+    # As in the formula, `possible` means that the node can host the resource.
+    only_written = {
+        f"possible(R{resource}, N{node})"
+        for resource, row in enumerate(run.predicates[HOSTS], 1)
+        for node, can_host in enumerate(row, 1)
+        if not can_host and replicates(run.program.reading)
+    }
+    return (
+        re.sub(r"\b[NRK]\d+\b", lambda match: names[match[0]], line)
+        for line in lines
+        if line.strip() not in only_written
+    )
 
 
 def design_trace(
@@ -34,6 +48,7 @@ def design_trace(
 ) -> Trace | None:
     """Return the run as a trace of the design, if that violates the formula too."""
     tables, scope = run.tables(run.start), run.program.scope
+    design = design.parts[scope.resource]
     pairs = product(range(scope.resource), range(scope.node))
     cluster = _DesignCluster(
         title,
@@ -52,8 +67,8 @@ def design_trace(
 
 def _key_paths(run: FiniteRun, design: Design) -> tuple[str, ...]:
     """Return the roots, then a path for each other key that fits its place in the forest."""
-    under, paths = run.program.rigid["under"], dict(enumerate(design.roots))
-    taken = {fold(part) for root in design.roots for part in parse_path(root)}
+    under, paths = run.program.rigid["under"], dict(enumerate(design.keys))
+    taken = {fold(part) for root in design.keys for part in parse_path(root)}
     outermost_first = sorted(range(len(under)), key=lambda key: -sum(under[key]))
     for key in outermost_first:
         if key not in paths:
@@ -90,7 +105,10 @@ class _DesignCluster(StartedCluster):
         header = super().header
         resources = tuple(
             msgspec.structs.replace(
-                resource, registry_checkpoints=tuple(map(RegistryCheckpoint, member.roots))
+                resource,
+                # A file cannot say that a resource runs nowhere. The run never starts it.
+                possible_owners=resource.possible_owners or None,
+                registry_checkpoints=tuple(map(RegistryCheckpoint, member.roots)),
             )
             for resource, member in zip(header.cluster.resources, self.design.members, strict=True)
         )

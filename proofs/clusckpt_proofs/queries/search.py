@@ -6,8 +6,10 @@ from dataclasses import replace
 from math import prod
 from typing import Final
 
+import z3
+
 from clusckpt_proofs.mutation.evaluation import Node, Reader
-from clusckpt_proofs.queries.bounded import MAX_SIZE, Bounds
+from clusckpt_proofs.queries.bounded import MAX_SIZE, Bounds, DesignBounds
 from clusckpt_proofs.queries.design import Design
 from clusckpt_proofs.queries.formulas import is_finite
 from clusckpt_spec.system.terms import Term
@@ -27,9 +29,11 @@ def default_scopes(formula: Term, design: Design | None, steps: int | None) -> l
     counted = _variables(Reader().read(formula)) if is_finite(formula) else Counter()
     needed = [max(1, min(counted[sort], MAX_SIZE)) for sort in ("Node", "Resource", "Key")]
     if design:
-        roots = len(design.roots)
-        keys = (max(roots, 1), min(roots + 1, MAX_SIZE), max(roots, needed[2]))
-        scopes = {(len(design.nodes), len(design.members), number) for number in keys}
+        scopes = {
+            (len(design.nodes), members, max(len(part.keys), keys))
+            for members, part in design.parts.items()
+            for keys in (1, min(len(part.keys) + 1, MAX_SIZE), needed[2])
+        }
     else:
         usual = [(1, 1, 1), (2, 2, 1), (2, 2, 2)]
         scopes = {*usual} | {
@@ -42,7 +46,25 @@ def default_scopes(formula: Term, design: Design | None, steps: int | None) -> l
         is_small = prod(scope) <= _SMALL or scope == ordered[0]
         return SMALL_SCOPE_STEPS if is_small else Bounds().steps
 
-    return [Bounds(*scope, depth(scope) if steps is None else steps) for scope in ordered]
+    bounds = DesignBounds if design else Bounds
+    return [bounds(*scope, depth(scope) if steps is None else steps) for scope in ordered]
+
+
+def for_search(design: Design, formula: Term) -> Design:
+    """Return the design with the keys that a counterexample to a formula must have.
+
+    A run without the roots of other resources could falsely refute that some key exists.
+    """
+    # In this normal form of the negation, only the quantifiers over all elements are left.
+    waiting = [z3.Tactic("nnf")(z3.Not(formula)).as_expr()]
+    while waiting:
+        term = waiting.pop()
+        if z3.is_quantifier(term) and any(
+            term.var_sort(index).name() == "Key" for index in range(term.num_vars())
+        ):
+            return replace(design, names_other_roots=True)
+        waiting += term.children()
+    return design
 
 
 def schedule(scopes: Sequence[Bounds]) -> list[Bounds]:

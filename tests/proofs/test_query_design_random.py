@@ -1,0 +1,76 @@
+"""Verdicts with `--design` on random designs, compared with runs of the reference model."""
+
+import random
+from itertools import permutations, product
+from pathlib import Path
+
+import msgspec
+import pytest
+from z3 import And, Implies
+
+from clusckpt import rulebook
+from clusckpt_proofs import check_invariant
+from clusckpt_proofs.queries import ONLINE, invariant, load_queries, step_property
+from clusckpt_spec.readings import READINGS
+from tests.design.runs import observe, random_design
+
+(OWN_DATA,) = load_queries(Path(__file__).parents[2] / "docs/examples/own_data.py")
+WRITES = ("write", "delete_tree")
+
+
+@step_property(r="resource", k="key")
+def not_overwritten(s, t, r, k):
+    """The keys of an online resource do not change."""
+    node = s.owner(r)
+    return Implies(
+        And(s.status(r) == ONLINE, s.covers(r, k)), t.registry(node, k) == s.registry(node, k)
+    )
+
+
+def compare(path, reading, seed, names, steps):
+    """Check some queries about a random selection of a random design."""
+    rng = random.Random(f"{reading} {seed}")  # noqa: S311 - seeded test data
+    cluster = random_design(rng)
+    selected = rng.sample("AB", rng.randint(1, 2))
+    path.write_bytes(msgspec.json.encode(cluster))
+    seen = observe(cluster, rulebook(READINGS[reading]))
+    violated_in_model = {
+        "anywhere": not seen.online.issuperset(product(selected, cluster.nodes)),
+        "alone": not seen.colliding.isdisjoint(selected),
+        "own data": not seen.overwritten.isdisjoint(permutations(selected, 2)),
+        "not overwritten": not seen.changed.isdisjoint(selected),
+    }
+    queries = {
+        "anywhere": (invariant(lambda s, r, n: s.possible(r, n), r="resource", n="node"), ()),
+        "alone": (invariant(lambda s, r: s.alone(r), r="resource"), ()),
+        "own data": (OWN_DATA, ()),
+        "not overwritten": (not_overwritten, WRITES),
+    }
+    for name in names:
+        query, without = queries[name]
+        result = check_invariant(
+            query, reading, design=path, resources=selected, without=without, steps=steps
+        )
+        allowed = {"violated" if violated_in_model[name] else "proved"}
+        # A collision makes induction fail, even if no short run changes any data.
+        if violated_in_model["alone"] and name in {"own data", "not overwritten"}:
+            allowed |= {"not inductive", "unknown"}
+
+        assert result.verdict in allowed, f"{name}, {selected}, {path.read_text()}\n{result}"
+
+
+@pytest.mark.parametrize("reading", READINGS)
+def test_verdicts_agree_with_the_model(tmp_path, reading):
+    """A query is violated only if a run of the whole design violates it, and else proved."""
+    # Under live-pair, the last design has a collision that only replication causes.
+    for seed in (0, 1, 2, 8):
+        compare(tmp_path / "design.json", reading, seed, ("anywhere", "alone", "own data"), 3)
+
+
+@pytest.mark.parametrize("reading", READINGS)
+def test_verdicts_agree_with_the_model_on_more_designs(tmp_path, reading):
+    """The search is deep enough for a restore on another node to change data."""
+    for seed in range(4, 8):
+        compare(
+            tmp_path / "design.json", reading, seed, ("alone", "own data", "not overwritten"), 6
+        )
