@@ -26,7 +26,7 @@ from rich.table import Table
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
 from clusckpt.cli.app import app
 from clusckpt.oracle import replay
-from clusckpt.oracle.factored.transitions import transitions_for
+from clusckpt.oracle.factored.transitions import shared_transitions
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from tests.benchmarks.width import width_table
 
@@ -154,7 +154,7 @@ def _seconds(path: Path, reading: Reading, *, is_legal: bool) -> tuple[float, fl
 
 def timed(work: Callable[[], int]) -> tuple[float, int]:
     """Call a function, and return its CPU time and its result."""
-    transitions_for.cache_clear()
+    shared_transitions.cache_clear()
     gc.collect()
     began = process_time()
     answer = work()

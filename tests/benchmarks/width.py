@@ -17,7 +17,7 @@ from rich.table import Table
 
 from clusckpt import WINDOWS_OBSERVED_RULES, load_trace
 from clusckpt.oracle import replay
-from clusckpt.oracle.factored.transitions import transitions_for
+from clusckpt.oracle.factored.transitions import shared_transitions
 from clusckpt.oracle.minimization import minimize_trace
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from clusckpt_spec.readings import WINDOWS_OBSERVED
@@ -116,7 +116,7 @@ def _minimized(path):
 
 
 def _seconds(work, expected):
-    transitions_for.cache_clear()
+    shared_transitions.cache_clear()
     gc.collect()
     began = process_time()
     assert work() == expected

@@ -5,12 +5,12 @@ must therefore not depend on a cache that outlives the budget, or on the order o
 """
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Final
 
-BASE_UNITS: Final = 5_000_000
+BASE_UNITS: Final = 8_000_000
 BASE_LINES: Final = 2000
 """A trace of up to `BASE_LINES` lines gets `BASE_UNITS`. A longer one gets more for each line."""
 
@@ -26,7 +26,7 @@ class OutOfWork(Exception):
     """The work budget is exhausted."""
 
 
-@dataclass(slots=True)
+@dataclass(eq=False, slots=True)
 class Budget:
     """The units that a search may spend, and how many it has spent."""
 
@@ -48,9 +48,10 @@ class Budget:
             self.progress(self.spent, self.units)
 
     @property
-    def is_exhausted(self) -> bool:
-        """Whether this budget or an enclosing one has run out."""
-        return self.spent > self.units or bool(self.outer and self.outer.is_exhausted)
+    def left(self) -> int:
+        """The units that can still be spent; negative if this or an enclosing budget ran out."""
+        left = self.units - self.spent
+        return min(left, self.outer.left) if self.outer else left
 
 
 _CURRENT: Final = ContextVar[Budget | None]("work_budget", default=None)
@@ -77,10 +78,26 @@ def spend(units: int) -> None:
         budget.charge(units)
 
 
+@contextmanager
+def share_of_budget(share: float) -> Iterator[None]:
+    """Limit the work inside a `with` block to a share of what is left, if there is a budget."""
+    budget = _CURRENT.get()
+    with work_budget(int(share * budget.left)) if budget else nullcontext():
+        yield
+
+
+def outermost_budget() -> Budget | None:
+    """Return the budget that encloses all others. A cache that saves charges belongs to it."""
+    budget = _CURRENT.get()
+    while budget and budget.outer:
+        budget = budget.outer
+    return budget
+
+
 def is_out_of_work() -> bool:
     """Return whether the next `spend` will raise."""
     budget = _CURRENT.get()
-    return budget is not None and budget.is_exhausted
+    return budget is not None and budget.left < 0
 
 
 def default_budget(lines: int, factor: float = 1) -> int:

@@ -15,6 +15,8 @@ from clusckpt.core.rules import Change, LogEntry, Part, Rulebook
 from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, internal_events, step
+from clusckpt.core.steps.restore import MAX_ORDERS, TooManyOrders
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.partial_order import ample_steps
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
@@ -184,8 +186,20 @@ def sorted_outcomes(state: ClusterState, event: AnyEvent, rules: Rulebook) -> li
 
     The order decides which of several paths to the same state appears in a report.
     """
-    results = step(state, event, rules)
+    size = size_of(state)
+    spend(40 + 8 * size)
+    try:
+        results = step(state, event, rules)
+    except TooManyOrders:
+        spend(MAX_ORDERS * (40 + 8 * size))
+        raise
+    spend(sum(len(outcome.moves) for outcome in results) * (30 + size))
     return sorted(results, key=_outcome_sort_key) if len(results) > 1 else list(results)
+
+
+def size_of(state: ClusterState) -> int:
+    """Estimate how slow a state is to step, hash and compare."""
+    return len(state.nodes) + len(state.resources) + len(state.copies)
 
 
 def _outcome_sort_key(outcome: Outcome) -> tuple[int, str, str]:

@@ -2,7 +2,7 @@
 
 A trace is evidence about an ambiguity if, with a reading's other choices fixed, some of the
 ambiguity's choices explain every line and others do not. A choice is not refuted if any built-in
-reading that makes it explains the trace.
+reading that makes it explains the trace, or if a trial is undecided.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -67,22 +67,24 @@ def evidence(
     >>> str(found.ambiguity), sorted(found.refuted)
     ('A43', ['since-2008'])
     """
-    is_explained, asked = record_ambiguities(lambda rules: _conforms(trace, rules), reading)
-    if not is_explained:
+    kind, asked = record_ambiguities(lambda rules: _verdict(trace, rules), reading)
+    if kind is not VerdictKind.CONFORMS:
         return
-    explaining = [reading, *consistent_readings(trace, built_in)]
+    known = [(reading, kind), *((other, _verdict(trace, rulebook(other))) for other in built_in)]
     for ambiguity, record in AMBIGUITIES.items():
         if ambiguity not in asked:
             continue
-        kept = {candidate[ambiguity] for candidate in explaining}
-        verdicts = {
-            choice.name: choice.name in kept
-            or explains(with_choice(reading, ambiguity, choice.name), trace)
-            for choice in record.choices
-        }
-        refuted = frozenset(name for name, explains in verdicts.items() if not explains)
+        supported, refuted = set(), set()
+        for name in (choice.name for choice in record.choices):
+            kinds = {kind for other, kind in known if other[ambiguity] == name}
+            if VerdictKind.CONFORMS not in kinds:
+                kinds.add(_verdict(trace, rulebook(with_choice(reading, ambiguity, name))))
+            if VerdictKind.CONFORMS in kinds:
+                supported.add(name)
+            elif VerdictKind.UNDECIDED not in kinds:
+                refuted.add(name)
         if refuted:
-            yield Evidence(ambiguity, frozenset(verdicts) - refuted, refuted)
+            yield Evidence(ambiguity, frozenset(supported), frozenset(refuted))
 
 
 def record_ambiguities(
@@ -123,10 +125,10 @@ def explains(reading: Reading, trace: Trace) -> bool:
     >>> explains(MSCS_PAGE, Trace(Header(TRACE_FORMAT, cluster), ()))
     True
     """
-    return _conforms(trace, rulebook(reading))
+    return _verdict(trace, rulebook(reading)) is VerdictKind.CONFORMS
 
 
-def _conforms(trace: Trace, rules: Rulebook) -> bool:
+def _verdict(trace: Trace, rules: Rulebook) -> VerdictKind:
     if trace.header.conform is not None:
         rules = replace(rules, of_product=True)
-    return follower_for(trace.header, rules).follow_all(trace.lines).kind is VerdictKind.CONFORMS
+    return follower_for(trace.header, rules).follow_all(trace.lines).kind

@@ -10,6 +10,7 @@ from itertools import islice
 from typing import Final
 
 from clusckpt.core.rules import Rulebook, rulebook
+from clusckpt.oracle.budget import is_out_of_work
 from clusckpt.oracle.clock_skew import skew_windows
 from clusckpt.oracle.evidence import record_ambiguities, with_choice
 from clusckpt.oracle.factored import FactoredFollower
@@ -126,11 +127,11 @@ def open_choices(
             else:
                 if len(trace.lines) < MAX_SEARCH_LINES:
                     choices.append(open_choice)
-            if work >= MAX_SEARCH_LINES:
+            if work >= MAX_SEARCH_LINES or is_out_of_work():
                 return OpenChoices(tuple(choices), is_complete=False)
         if choices:
             return OpenChoices(tuple(choices))
-    return OpenChoices(is_complete=is_complete)
+    return OpenChoices(is_complete=is_complete and not is_out_of_work())
 
 
 MAX_TRIAL_STATES: Final = 20_000

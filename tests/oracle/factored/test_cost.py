@@ -6,7 +6,7 @@ import pytest
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.factored.transitions import Transitions, transitions_for
+from clusckpt.oracle.factored.transitions import Transitions, shared_transitions
 from clusckpt_spec.formats import events
 from tests.oracle.factored.clusters import header, line
 from tests.oracle.factored.test_follower import compare
@@ -16,7 +16,7 @@ ONLINE = line(events.OnlineClusterResource("A"), 0)
 
 def cell_steps(roots, lines):
     """Return how often the model runs on a cell for a trace that conforms."""
-    transitions_for.cache_clear()
+    shared_transitions.cache_clear()
     with patch.object(
         Transitions, "outcomes", autospec=True, side_effect=Transitions.outcomes
     ) as outcomes:

@@ -19,6 +19,7 @@ from typing import Final
 from msgspec import structs
 
 from clusckpt.core.rules import Rulebook, rulebook
+from clusckpt.oracle.budget import is_out_of_work, out_of_work_message, share_of_budget, spend
 from clusckpt.oracle.candidates import NoLikelyState
 from clusckpt.oracle.clock_skew import Window
 from clusckpt.oracle.factored.follower import ProductFollower
@@ -34,6 +35,9 @@ QUICK_CONTROLS: Final = 24
 
 _CONTROLS_AFTER_A_LOSS: Final = 256
 """A component that passed the high limit once is likely to pass it again, which is slow."""
+
+_THOROUGH_SHARE: Final = 0.75
+"""The rest of the work budget is kept for later lines, which the upper bound may reject."""
 
 
 class FactoredFollower(ProductFollower):
@@ -104,6 +108,9 @@ class FactoredFollower(ProductFollower):
             self._lines.append(line)
         if self._violations and self._decisive:
             self._become_thorough()  # to list the later violations
+        if self._undecided and self._decisive and is_out_of_work():
+            advice = f"{self._undecided.decisive}; also, {out_of_work_message(line.number)}"
+            self._undecided = replace(self._undecided, decisive=advice)
         if self._undecided or self._violations:
             return
         if self._decisive and not self._become_thorough():
@@ -113,14 +120,17 @@ class FactoredFollower(ProductFollower):
 
     def _become_thorough(self) -> bool:
         """Follow the lines so far again; return whether that can tell more."""
-        if self._is_thorough or not self._has_cut_controls:
+        if self._is_thorough or not self._has_cut_controls or is_out_of_work():
             return False
         self._is_thorough, states = True, self._states
         other = FactoredFollower(
             self._header, self._rules, goes_on=states.repairs, settled=states.settled, thorough=True
         )
-        for line in self._earlier_lines():
-            other.follow(line)
+        with share_of_budget(_THOROUGH_SHARE):
+            for line in self._earlier_lines():
+                other.follow(line)
+            if is_out_of_work() and self._decisive:
+                self._decisive = other._decisive or self._decisive
         if is_better := not other.is_undecided and len(other._violations) >= len(self._violations):
             vars(self).update(vars(other))
         return is_better
@@ -172,6 +182,7 @@ class FactoredFollower(ProductFollower):
 
     def _impossible_observation(self, lines: Sequence[TraceLine]) -> Violation | None:
         """Apply the coarsest bound to the last line. It finds a value that nobody wrote."""
+        spend(500 + 3 * len(lines))
         line = lines[-1]
         if part := TraceFacts(self._header, lines, self._rules).impossible_part(line):
             violation = self._nearest(structs.replace(line, returned=None, observed=part))[1]

@@ -22,6 +22,7 @@ from clusckpt.core.registry import (
     value_of,
 )
 from clusckpt.core.state import ClusterState
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import TooManyCandidates
 from clusckpt.oracle.factored.projection import cell_data, in_context
 from clusckpt.oracle.factored.provenance import NO_HISTORY, History
@@ -91,6 +92,7 @@ class CellStates:
         Raises:
             TooManyCandidates: if there are too many to keep.
         """
+        spend(2 * len(rows))
         if self.precision is Precision.SAMPLED:
             rows = dict(both_ends(list(rows.items()), max(1, SAMPLE_ROWS // _cost(rows) ** 2)))
         elif len(rows) > MAX_ROWS:
@@ -104,20 +106,22 @@ class CellStates:
 
     def covers(self, other: "CellStates") -> bool:
         """Whether these states allow every future that the others allow."""
-        rows, relaxed = self.rows, self.model.relaxed
-        return self is other or all(
-            row in rows or (relaxed(row[0]), row[1]) in rows for row in other.rows
-        )
+        rows, relaxed, count = self.rows, self.model.relaxed, 0
+        for count, row in enumerate(() if self is other else other.rows):
+            if row not in rows and (relaxed(row[0]), row[1]) not in rows:
+                spend(2 + count)
+                return False
+        spend(count)
+        return True
 
     def closed(self, context: Context) -> "CellStates":
         """Add every state that restores and captures can reach."""
         if context not in self._closures:
             is_sample = self.precision is Precision.SAMPLED
             rows = self._with_final_rows(context) if is_sample else self._closure(context)
-            self._closures[context] = None
-            if len(rows) > len(self.rows):
-                closure = self._closures[context] = self.with_rows(rows)
-                closure._closures[context] = None  # noqa: SLF001 - same class
+            closure = self.with_rows(rows) if len(rows) > len(self.rows) else self
+            self._closures[context] = closure
+            closure._closures[context] = None  # noqa: SLF001 - same class
         return self._closures[context] or self
 
     def _with_final_rows(self, context: Context) -> Rows:
@@ -130,6 +134,7 @@ class CellStates:
             row, changes, visited = start, history, set[Row]()
             while row not in visited:
                 visited.add(row)
+                spend(3)
                 for edge in self.model.internal_edges(row[0], context, self.precision):
                     row = edge.shape, edge.select(row[1])
                     changes = self.model.extended(changes, edge.changes)
@@ -142,7 +147,9 @@ class CellStates:
         rows, waiting, shapes = dict(self.rows), list(self.rows), {shape for shape, _ in self.rows}
         while waiting:
             shape, trees = row = waiting.pop()
-            for edge in edges(shape, context, self.precision):
+            steps = edges(shape, context, self.precision)
+            spend(2 + 2 * len(steps))
+            for edge in steps:
                 after = edge.shape, edge.select(trees)
                 if after not in rows:
                     rows[after] = extended(rows[row], edge.changes)
@@ -156,6 +163,7 @@ class CellStates:
         """Return the states after an event, grouped by what they mean for the control state."""
         if (known := self._steps.get((context, event))) is not None:
             return known
+        spend(10 + 5 * len(self.rows))
         groups: dict[Label, Rows] = defaultdict(dict)
         for row, history in self.rows.items():
             for after, changes, label in self._outcomes(row, context, event):
@@ -242,6 +250,7 @@ class CellStates:
         self, context: Context, top: Place, tree: Tree, keys: tuple[FoldedPath, ...]
     ) -> "CellStates":
         """Return the states after writes to `keys` that leave `tree` at `top`."""
+        spend(10 * len(self.rows))
         rows: Rows = {}
         for row, history in self.rows.items():
             after, changes, _ = self._write(row, context, top, tree, keys)
@@ -296,6 +305,7 @@ class CellStates:
 
         With `limit`, a variable takes only that many of its latest values.
         """
+        spend(10)
         shape, trees = row
         read: Iterable[Tree] = trees
         if places is not None:
@@ -352,6 +362,7 @@ class CellStates:
         return not seen.containers or not any(container_mismatches(shape.state, seen))
 
     def _matching_key(self, rows: Rows, place: Place, key: ObservedKey) -> Rows:
+        spend(10 + len(rows))
         kept: Rows = {}
         known: dict[tuple[Tree, int], Mapping[Tree, Tree] | None] = {}
         for row, history in rows.items():
@@ -406,6 +417,7 @@ def observed_keys(seen: Observation) -> Iterator[tuple[Place, ObservedKey]]:
 def opaque_state(row: Row) -> tuple[ClusterState, dict[Tree, Tree]]:
     """Return a row's state with a marker tree for each variable, and the substitution back."""
     shape, trees = row
+    spend(50 + 20 * len(trees))
     # No real value has a negative type.
     filled = [
         tree if isinstance(tree, RegistryKey) else EMPTY_KEY.with_value(Value("", -1 - number, b""))

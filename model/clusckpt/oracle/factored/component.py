@@ -18,6 +18,7 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import STOPPED, ClusterState
 from clusckpt.core.steps import Outcome
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, candidate_key
 from clusckpt.oracle.factored.cell import CellStates, both_ends
 from clusckpt.oracle.factored.layout import Cell
@@ -75,6 +76,7 @@ class Component(Struct, frozen=True):
 
     def with_products(self, products: list[Product]) -> "Component":
         """Return other states of the same component."""
+        spend(5 + 5 * len(products))
         if self.is_sample:
             products = both_ends(products, _MAX_SAMPLED_PRODUCTS)
         elif len(products) > MAX_PRODUCTS:
@@ -99,6 +101,7 @@ class Component(Struct, frozen=True):
 
     def begin_line(self) -> "Component":
         """Forget the outcome and the log entries of the previous line."""
+        spend(30 + 5 * len(self.products))
         products = []
         for product in self.products:
             state, provenance = product.control.state, product.control.provenance
@@ -207,6 +210,7 @@ class Component(Struct, frozen=True):
         self, product: Product, event: AnyEvent, outcome: Outcome, reported: Outcome | None
     ) -> Product | None:
         """Let the cells follow one outcome of the control state; None if one of them cannot."""
+        spend(20 + len(product.cells))
         before, changed = product.control, {}
         # These are triggered by any member of the group, so the cell has to see all members.
         sees_all = (
@@ -268,6 +272,7 @@ class Component(Struct, frozen=True):
 
     def covers(self, other: "Component") -> bool:
         """Whether every product of another component is covered by one of this component."""
+        spend(len(self.products) * len(other.products))
         return all(
             any(
                 mine.control.state == product.control.state and mine.covers(product)
@@ -317,6 +322,7 @@ def _union(first: CellStates, second: CellStates) -> CellStates:
 
 def insert_product(products: list[Product], new: Product) -> bool:
     """Add a product to those with the same control state; return whether it adds any state."""
+    spend(10 + len(products) * len(new.cells))
     if any(old.covers(new) for old in products):
         return False
     products[:] = [old for old in products if not new.covers(old)]

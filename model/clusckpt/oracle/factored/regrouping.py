@@ -12,7 +12,14 @@ from rpds import HashTrieMap
 
 from clusckpt.core.names import Folded
 from clusckpt.core.state import CheckpointName, ClusterState
-from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, Provenance, TooManyCandidates
+from clusckpt.oracle.budget import spend
+from clusckpt.oracle.candidates import (
+    NO_PROVENANCE,
+    Candidate,
+    Provenance,
+    TooManyCandidates,
+    size_of,
+)
 from clusckpt.oracle.factored.cell import CellStates, Rows
 from clusckpt.oracle.factored.component import MAX_PRODUCTS, Component, Product
 from clusckpt.oracle.factored.layout import (
@@ -110,6 +117,7 @@ def merged(components: Sequence[Component]) -> Component:
 
 def _merged_products(first: Product, second: Product) -> Product:
     a, b = first.control, second.control
+    spend(20 + 3 * (size_of(a.state) + size_of(b.state)))
     provenance = Provenance(
         a.provenance.latest.update(b.provenance.latest), max(a.provenance.clock, b.provenance.clock)
     )
@@ -119,6 +127,7 @@ def _merged_products(first: Product, second: Product) -> Product:
 
 def with_data(control: Candidate, cells: Sequence[tuple[ClusterState, History]]) -> Candidate:
     """Join a control state with one state of each of some cells."""
+    spend(50 * len(cells))
     changes = (change for _, history in cells for change in history.changes)
     state = reduce(join, (data for data, _ in cells), control.state)
     return replace(control, state=state, provenance=control.provenance.after(changes))
@@ -169,6 +178,7 @@ def _with_cell(
         for chosen in combinations(
             [[uncovered], *(cells.pop(old).states() for old in replaced)], component.precision
         ):
+            spend(100 * len(chosen))
             data = reduce(join, (state for state, _ in chosen))
             rows[model.row(data, cell)] = reduce(model.extended, (history for _, history in chosen))
         cells[cell] = CellStates(rows, model, component.precision)

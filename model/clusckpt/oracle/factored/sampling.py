@@ -13,6 +13,7 @@ from typing import Final
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import ClusterState
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.factored.component import Component, Product, insert_product
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats import events
@@ -64,6 +65,7 @@ class _Sampler:
 
     def distance(self, product: Product) -> int:
         """Count the observed states and owners that a product contradicts."""
+        spend(5 + 2 * len(self._states))
         state = product.control.state
         return sum(
             name in state.resources and not self._is_as_seen(state, name) for name in self._states
@@ -126,6 +128,7 @@ class _Sampler:
             if not (taken[event] or isinstance(event, _NEVER_SAMPLED)) and allows(event)
             if not self._is_as_seen(product.control.state, _resource_of(event))
         ]:
+            spend(3 * len(product.control.state.resources))
             before = product
             for event in due:
                 if not self._is_as_seen(product.control.state, _resource_of(event)):

@@ -18,7 +18,8 @@ from clusckpt.core.rules import Change, Move, Part, Rulebook
 from clusckpt.core.state import CheckpointName, ClusterState
 from clusckpt.core.steps import Outcome, internal_events
 from clusckpt.core.steps.internal import CaptureStep
-from clusckpt.oracle.candidates import MAX_CANDIDATES, sorted_outcomes
+from clusckpt.oracle.budget import Budget, outermost_budget, spend
+from clusckpt.oracle.candidates import MAX_CANDIDATES, size_of, sorted_outcomes
 from clusckpt.oracle.factored.layout import Cell, LayoutTooFine, checkpoint_id
 from clusckpt.oracle.factored.projection import control_state, data_after_step, in_context
 from clusckpt.oracle.factored.provenance import DATA, History, extended
@@ -180,6 +181,7 @@ class Transitions:
         return shape, select(trees)
 
     def _renumber(self, shape: Shape, numbers: tuple[int, ...]) -> tuple[Shape, Callable[..., Any]]:
+        spend(60 + 30 * len(shape.cell.checkpoints))
         merged, trees = self.row(shape.filled([*map(as_tree, numbers)]), shape.cell)
         return merged, _selector(trees)
 
@@ -190,9 +192,11 @@ class Transitions:
         ]
 
     def _control_events(self, state: ClusterState) -> list[InternalEvent]:
+        spend(10 * size_of(state))
         return list(internal_events(state, self.rules))
 
     def _control(self, state: ClusterState, names: frozenset[Folded]) -> Context:
+        spend(10 * size_of(state))
         return self._interned_context(control_state(state, names), names)
 
     def _interned_context(self, state: ClusterState, names: frozenset[Folded]) -> Context:
@@ -200,6 +204,7 @@ class Transitions:
 
     def _context(self, state: ClusterState, names: frozenset[Folded] | None) -> Context:
         """Return the part of a control state that some resources depend on; all of it for None."""
+        spend(5 * size_of(state))
         versions = [state.resources, *(backup.resources for backup in state.backups.values())]
         resources = [item for version in versions for item in version.items()]
         # A coupled checkpoint can fail an online part-way through the restores of other cells.
@@ -221,6 +226,7 @@ class Transitions:
         for outcome in sorted_outcomes(state, event, self.rules):
             if any(self._is_fatal(move, cell) for move in outcome.moves):
                 raise LayoutTooFine(couple=[cell])
+            spend(30 + 20 * len(cell.checkpoints))
             lists = tuple(change for change in outcome.changes if change.part is Part.LIST)
             data = tuple(change for change in outcome.changes if change.part in DATA)
             control = (
@@ -267,6 +273,7 @@ class Transitions:
         ]
 
     def _named_edge(self, edge: Edge, naming: Naming, label: Label) -> Edge:
+        spend(35)
         shape = self._named_shape(edge.shape, naming)
         return Edge(shape, edge.select, self._named_history(edge.changes, naming), label)
 
@@ -298,6 +305,7 @@ class Transitions:
             except LayoutTooFine:
                 raise LayoutTooFine(couple=[shape.cell]) from None
             return [self._named_edge(edge, naming, edge.label) for edge in shared]
+        spend(20 * (size_of(context.state) + len(shape.cell.checkpoints)))
         edges = (
             edge
             for event in internal_events(self._joined(context, shape), self.rules)
@@ -314,6 +322,7 @@ class Transitions:
         """Return the shape with required captures made optional; it can do all that `shape` can."""
         if shape.naming and isinstance(shape.source, Shape):
             return self._named_shape(self.relaxed(shape.source), shape.naming)
+        spend(60 + 30 * len(shape.cell.checkpoints))
         state = shape.state
         for name, resource in shape.state.resources.items():
             optional = resource.dirty | resource.doubtful
@@ -323,8 +332,19 @@ class Transitions:
         return self.row(state, shape.cell)[0]
 
 
-transitions_for = lru_cache(maxsize=8)(Transitions)
-"""Shared caches: minimization and conformance runs follow many similar traces."""
+def transitions_for(rules: Rulebook) -> Transitions:
+    """Return shared caches: minimization and conformance runs follow many similar traces.
+
+    A cached step is free, so a work budget starts with empty caches to be reproducible.
+    """
+    return shared_transitions(rules, outermost_budget())
+
+
+@lru_cache(maxsize=8)
+def shared_transitions(rules: Rulebook, _budget: Budget | None) -> Transitions:
+    """Return the caches for a rulebook within one budget."""
+    return Transitions(rules)
+
 
 _DATA_ONLY = CaptureStep | events.RegistryWrite
 

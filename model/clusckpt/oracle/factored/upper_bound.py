@@ -12,6 +12,7 @@ from msgspec import structs
 from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.factored.cell import CellStates, key_path
 from clusckpt.oracle.factored.component import Component, Product
 from clusckpt.oracle.factored.layout import Cell, LayoutTooFine, union_of
@@ -89,6 +90,7 @@ class UpperBound:
 
     def _groups(self, unit: Cell, lines: Sequence[TraceLine]) -> frozenset[Folded]:
         """Return the groups that the resources of a unit are, or were, in."""
+        spend(len(lines) // 4)
         members = [(entry.name, entry.group) for entry in self._header.cluster.resources]
         members += [
             (line.event.resource, line.event.group)

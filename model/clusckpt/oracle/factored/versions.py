@@ -17,6 +17,7 @@ from typing import Final
 from msgspec import Struct
 
 from clusckpt.core.registry import RegistryKey
+from clusckpt.oracle.budget import spend
 
 
 @dataclass(frozen=True, eq=False)
@@ -41,7 +42,9 @@ class Version(Struct, frozen=True, cache_hash=True):
     def options(self) -> list[tuple[int, RegistryKey]]:
         """Return the possible trees with their indexes, oldest first."""
         trees = self.versions.trees
-        return [(index, trees[index]) for index in (self.later if self.is_later else self.earlier)]
+        indexes = self.later if self.is_later else self.earlier
+        spend(3 * len(indexes))
+        return [(index, trees[index]) for index in indexes]
 
     def narrowed(self, indexes: tuple[int, ...]) -> "dict[Tree, Tree]":
         """Return the substitution that limits this variable to some of its options."""

@@ -24,6 +24,7 @@ from clusckpt.core.names import Folded, fold, lies_under, overlap
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.elementary import set_persistent_state
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import NoLikelyState
 from clusckpt.oracle.factored.cell import KeyEvent, key_path
 from clusckpt.oracle.factored.component import Component
@@ -93,6 +94,7 @@ class View:
         only: OneValue | None = None,
     ) -> None:
         """Start at the beginning of a trace. `groups` are all that the resources are ever in."""
+        spend(500 + 100 * len(header.cluster.resources))
         self._groups, self._restricting = groups, set[Folded]()
         self._unit, self._only, self._cluster = unit, only, header.cluster
         self.outline = outline = Outline(header.cluster, rules)
@@ -165,6 +167,7 @@ class View:
             fold(event.resource) in self._restricting
         ):
             raise NoLikelyState  # the stand-by's possible owners may be too few from now on
+        spend(30 + 2 * len(self._cluster.resources))
         outline.add_event(line)
         shown = outline.states_shown(line.observed or Observation())
         seen = self._own_part(line.observed or Observation(), shown)
@@ -245,6 +248,7 @@ class View:
         providers = self.outline.providers
         stopped = [name for name in self.tied if fold(event.resource) in providers[name]]
         stopped.sort(key=lambda name: -len(providers[name]))
+        spend(2 ** len(stopped))
         options = ([(), (events.OfflineClusterResource(name),)] for name in stopped)
         return [sum(chosen, ()) for chosen in cartesian_product(*options)]
 
@@ -281,6 +285,7 @@ class View:
                 state = state.with_resource(name, replace(state.resources[name], state=wanted))
         tied = [name for name in self.tied if name in state.resources]
         for values in cartesian_product(*map(self._persistent_states, tied)):
+            spend(20 + 20 * len(tied))
             changed = state
             for name, online in zip(tied, values, strict=True):
                 if state.resources[name].persistent_online is not online:

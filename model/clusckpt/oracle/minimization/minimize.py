@@ -29,7 +29,8 @@ import msgspec
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle import VerdictKind, Violation
-from clusckpt.oracle.followers import follower_for
+from clusckpt.oracle.budget import is_out_of_work
+from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.minimization.dependencies import Subtrace, connected_subtraces
 from clusckpt.oracle.minimization.origins import sighting_of
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
@@ -174,7 +175,7 @@ class NotViolated(ValueError):
     """The violation to minimize is not the first violation of the trace."""
 
 
-def minimize_trace(
+def minimize_trace(  # noqa: PLR0913 - the last three are options
     header: Header,
     lines: Iterable[TraceLine],
     rules: Rulebook,
@@ -182,6 +183,7 @@ def minimize_trace(
     *,
     max_work: int = MAX_WORK,
     progress: Progress | None = None,
+    follower: FollowerFactory = follower_for,
 ) -> Slice:
     """Return a minimal slice of a trace whose last line has the same violation.
 
@@ -192,20 +194,25 @@ def minimize_trace(
         violation: the first violation of the trace under that reading.
         max_work: the work budget. When it runs out, the best slice so far is returned.
         progress: called for every trial.
+        follower: what replays a trial.
 
     Raises:
         NotViolated: if this is not the first violation of the trace under this reading.
     """
-    trials = TrialRunner(rules, violation, max_work, progress)
+    trials = TrialRunner(rules, violation, max_work, progress, follower)
     trace = tuple(_lines_through(lines, violation.line)) if isinstance(lines, Iterator) else lines
     start, whole = header, trace
-    if related := _related_trace(header, trace, rules, violation):
+    if related := _related_trace(header, trace, trials):
         header, trace = related.header, related.lines
     slicer = _Slicer(trials, *_coarse_pass(trials, header, trace))
     is_shortest = slicer.shrink()
-    if slicer.header != start and _violation(start, slicer.lines, rules) != violation:
+    if (
+        slicer.header != start
+        and _violation(start, slicer.lines, trials) != violation
+        and not is_out_of_work()
+    ):
         # A line became unnecessary only because the header was simplified.
-        trials, count = TrialRunner(rules, violation, max_work, progress), trials.count
+        trials, count = TrialRunner(rules, violation, max_work, progress, follower), trials.count
         trials.count = count
         slicer = _Slicer(trials, *_coarse_pass(trials, start, whole, keeps_header=True))
         is_shortest = slicer.shrink()
@@ -223,14 +230,15 @@ def minimize_trace(
     )
 
 
-def _violation(header: Header, lines: Lines, rules: Rulebook) -> Violation | None:
-    return follower_for(header, rules).follow_all(lines).violation
+def _violation(header: Header, lines: Lines, trials: TrialRunner) -> Violation | None:
+    return trials.follower(header, trials.rules).follow_all(lines).violation
 
 
 def _related_trace(
-    header: Header, trace: Iterable[TraceLine], rules: Rulebook, wanted: Violation
+    header: Header, trace: Iterable[TraceLine], trials: TrialRunner
 ) -> Trace | None:
     """Drop the unrelated roots of a wide trace. This makes trials cheap, so it is not budgeted."""
+    wanted = trials.wanted
     if (
         count_checkpoints(header, islice(_lines_through(trace, wanted.line), SETUP_LINES))
         <= MAX_NARROW_CHECKPOINTS
@@ -242,7 +250,7 @@ def _related_trace(
     ):
         if (
             is_well_formed(smaller_header, fewer)
-            and _violation(smaller_header, fewer, rules) == wanted
+            and _violation(smaller_header, fewer, trials) == wanted
         ):
             return Trace(smaller_header, fewer)
     return None
@@ -307,8 +315,8 @@ class _Slicer:
 
     def shrink(self) -> bool:
         """Shrink the slice to a fixed point. Return False if the budget ran out first."""
-        self._reduce_last_line()
         try:
+            self._reduce_last_line()
             before: tuple[Header, Lines] | None = None
             while before != (self.header, self.lines):
                 before = self.header, self.lines
@@ -329,7 +337,7 @@ class _Slicer:
     def _reduce_last_line(self) -> None:
         """Remove as much as possible of the contents observed in the last line."""
         *earlier, last = self.lines
-        follower = follower_for(self.header, self._trials.rules)
+        follower = self._trials.follower(self.header, self._trials.rules)
         for line in earlier:
             self._trials.last_work += follower.breadth
             follower.follow(line)
@@ -341,6 +349,8 @@ class _Slicer:
             return False
 
         if follower.has_ended or not still_violates(result_paths(last)):
+            if is_out_of_work():
+                raise BudgetExhausted
             message = (
                 f"line {wanted.line} is not the first violation of {wanted.rule} under "
                 f"{self._trials.rules.reading.name}; slice a violation that the oracle reports"

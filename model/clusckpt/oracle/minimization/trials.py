@@ -19,7 +19,8 @@ from clusckpt.files.trace_checks import (
     observation_faults,
 )
 from clusckpt.oracle import VerdictKind, Violation
-from clusckpt.oracle.followers import follower_for
+from clusckpt.oracle.budget import is_out_of_work
+from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt_spec.formats.events import RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
@@ -149,9 +150,10 @@ class TrialRunner:
         wanted: Violation,
         max_work: int = MAX_WORK,
         progress: Progress | None = None,
+        follower: FollowerFactory = follower_for,
     ) -> None:
         """Set the rulebook, the violation to reproduce and the work budget."""
-        self.rules, self.wanted = rules, wanted
+        self.rules, self.wanted, self.follower = rules, wanted, follower
         self.count = 0
         self.is_faithful: Callable[[Header, Lines], bool] = lambda _header, _lines: True
         self._budget = max_work
@@ -197,7 +199,7 @@ class TrialRunner:
 
     def _replay(self, header: Header, lines: Lines, work: int) -> TrialResult:
         roots = count_checkpoints(header, lines)
-        follower = follower_for(header, self.rules)
+        follower = self.follower(header, self.rules)
         for line in lines:
             used = follower.breadth + (0 if isinstance(line.event, RegistryWrite) else roots)
             self._budget, work = self._budget - used, work - used
@@ -208,6 +210,8 @@ class TrialRunner:
             follower.follow(line)
             if follower.has_ended:
                 break
+        if is_out_of_work():
+            raise BudgetExhausted
         report = follower.report()
         return TrialResult(report.kind, report.violation)
 

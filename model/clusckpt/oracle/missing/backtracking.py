@@ -12,6 +12,7 @@ from itertools import count
 from math import log2
 from typing import Final, Generic
 
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.clock_skew import Ordering, Prefix
 from clusckpt.oracle.missing.alphabet import likely_events
 from clusckpt.oracle.missing.run import Events, Step, apply_lines, apply_with_inference, expanded
@@ -123,6 +124,7 @@ class _Search(Generic[States]):
             if index != tried
         ]
         moves += [(penalty, events) for events in self._events]
+        spend(100 + 2 * len(moves))
         for more, move in moves:
             # At equal cost, follow the lines to the end before trying another insertion.
             rank = -depth - isinstance(move, int) * len(self._lines)

@@ -14,6 +14,7 @@ from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, internal_events
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import (
     NO_PROVENANCE,
     Candidate,
@@ -135,6 +136,7 @@ class _Search:
         return edges
 
     def _spend(self, steps: int) -> None:
+        spend(50 * steps)
         self._budget -= steps
         if self._budget < 0:
             raise TooManyCandidates

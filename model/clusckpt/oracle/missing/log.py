@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.missing.impossible import TraceFacts
 from clusckpt.oracle.missing.run import Step, apply_lines, expanded
 from clusckpt.oracle.state_set import States
@@ -59,6 +60,7 @@ class IncompleteLog:
 
         It describes only that part of the line, because missing events may explain the rest.
         """
+        spend(500 + 3 * len(self.lines))
         facts = TraceFacts(self._header, self.lines, self._rules)
         for line in suspects:
             if facts.is_never_enabled(line.event):
