@@ -28,6 +28,7 @@ from clusckpt.core.rules import rulebook
 from clusckpt.files.atomic_write import make_folder
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import secondary_output
+from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind, replay
 from clusckpt.oracle.minimization import minimize_trace
 from clusckpt.oracle.saved_by_conform import rulebook_for
@@ -68,13 +69,7 @@ MANUAL_BUDGET: Final = Budget(programs=12)
 """The default budget with `--console`. Each program tests something that the others do not."""
 
 
-_DISRUPTIVE: Final = {
-    "FailClusterResource": "fails a test resource",
-    "NodeCrash": "stops a node, with all groups on it",
-    "QuorumChange": "fills the quorum, or disconnects it, which stops every node",
-    "RestoreClusterDatabase": "replaces the cluster database and stops the other nodes",
-    "LoseStoredCopy": "deletes a test checkpoint's file from the quorum",
-}
+_DISRUPTIVE: Final = {name: call.traits.risk for name, call in CALLS.items() if call.traits.risk}
 
 
 @dataclass(frozen=True, slots=True)

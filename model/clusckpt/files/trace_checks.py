@@ -6,7 +6,7 @@ resource. Keys and values need not exist, because events create them.
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from typing import Final, Self
+from typing import Self
 
 from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt.files.key_checks import (
@@ -32,14 +32,10 @@ from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import (
     AnyEvent,
     ClusterResourceControl,
+    ContainerEvent,
     CreateClusterResource,
-    CryptGenKey,
-    CryptSetProvParam,
-    RegCloseKey,
+    KeyEvent,
     RegDeleteValue,
-    RegistryWrite,
-    RegOpenKeyEx,
-    RegSetKeySecurity,
     RegSetValueEx,
 )
 from clusckpt_spec.formats.trace import Header, Observation
@@ -68,10 +64,6 @@ class ClusterNames:
             self.resource.learn(event.resource)
 
 
-KEY_EVENTS: Final = RegistryWrite | RegOpenKeyEx | RegCloseKey | RegSetKeySecurity
-CONTAINER_EVENTS: Final = CryptGenKey | CryptSetProvParam
-
-
 def header_faults(header: Header) -> Iterator[LocatedFault]:
     """Yield every fault of a header that matches the schema."""
     for location, fault in cluster_faults(header.cluster):
@@ -95,11 +87,11 @@ def event_faults(event: AnyEvent, names: ClusterNames) -> Iterator[LocatedFault]
             yield from kind.unknown([((field,), name)])
     if isinstance(event, CreateClusterResource):
         yield from invalid_name_faults("resource", [(("resource",), event.resource)])
-    if isinstance(event, KEY_EVENTS) and (fault := spelling_fault(event.key)):
+    if isinstance(event, KeyEvent) and (fault := spelling_fault(event.key)):
         yield ("key",), fault
     if isinstance(event, RegSetValueEx) and (fault := value_fault(event.value)):
         yield ("value",), fault
-    if isinstance(event, CONTAINER_EVENTS) and (fault := container_fault(event.container)):
+    if isinstance(event, ContainerEvent) and (fault := container_fault(event.container)):
         yield ("container",), fault
     if isinstance(event, ClusterResourceControl):
         yield from _control_faults(event, names)
@@ -128,7 +120,7 @@ def length_faults(event: AnyEvent) -> Iterator[LocatedFault]:
 
 
 def _lengths(event: AnyEvent) -> Iterator[tuple[str, Fault | None]]:
-    if isinstance(event, KEY_EVENTS):
+    if isinstance(event, KeyEvent):
         yield "key", length_fault(event.key)
     if isinstance(event, RegSetValueEx | RegDeleteValue):
         yield "name", value_name_fault(event.name)

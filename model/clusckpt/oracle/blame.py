@@ -7,8 +7,10 @@ copies, a wrong copy becomes visible only after a restore, so the restore is bla
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from types import MappingProxyType
-from typing import Final
+from functools import reduce
+from operator import or_
+from types import MappingProxyType, UnionType
+from typing import Final, get_args
 
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, fold, fold_path, lies_under, overlap, parse_path
@@ -64,7 +66,9 @@ _IMPOSSIBLE_EVENT_RULES: dict[type[events.Event], RuleID] = {
     events.FailoverClusterGroup: RuleID.FAILOVER,
     events.NodeCrash: RuleID.FAILOVER,
     events.NodeJoin: RuleID.FAILOVER,
+    events.CaptureDelayPasses: RuleID.ONLINE_STATES,
 }
+"""A rule for each event that cannot be refused. Any other event always has an outcome."""
 
 _UNTOUCHED_PART_RULES: dict[Part, RuleID] = {
     Part.STATE: RuleID.ONLINE_STATES,
@@ -104,7 +108,9 @@ _REMOVAL_RULES: Final = {
 
 def rule_of_impossible_event(event: events.Event) -> RuleID:
     """Return the rule to blame for an event that cannot happen in any possible state."""
-    return _IMPOSSIBLE_EVENT_RULES.get(type(event), RuleID.ONLINE_STATES)
+    if event.traits.origin in {"environment", "service"}:
+        return _IMPOSSIBLE_EVENT_RULES[type(event)]
+    return RuleID.ONLINE_STATES
 
 
 def rule_of_mismatch(
@@ -122,7 +128,7 @@ def rule_of_mismatch(
     request_rule = _REQUEST_RULES.get(type(event))
     if mismatch.part is Part.STATE and mismatch.got != _ONLINE and request_rule is not None:
         return request_rule
-    if isinstance(event, ONLINE_TRIGGERS) and (removal := rule_of_removal(provenance, mismatch)):
+    if event and is_online_trigger(event) and (removal := rule_of_removal(provenance, mismatch)):
         return removal
     relevant = sorted(
         (moment, rule)
@@ -184,14 +190,18 @@ def was_observed(seen: Observation | None, mismatch: Mismatch) -> bool:
     return True
 
 
-ONLINE_TRIGGERS = (
-    events.OnlineClusterResource
-    | events.MoveClusterGroup
-    | events.FailClusterResource
-    | events.NodeCrash
-    | events.NodeJoin
-)
-"""The events after which a resource may have come online."""
+def is_online_trigger(event: events.Event | type[events.Event]) -> bool:
+    """Return whether a resource may have come online after an event that a test can cause.
+
+    This excludes a change of the quorum or of the whole database.
+    """
+    traits = event.traits
+    is_external = traits.origin != "service"
+    return is_external and traits.starts != "none" and not traits.can_change("quorum", "lists")
+
+
+ONLINE_TRIGGERS: UnionType = reduce(or_, filter(is_online_trigger, get_args(events.AnyEvent)))
+"""The same events as a type."""
 
 
 def rule_of_side_effect(
@@ -216,9 +226,7 @@ def rule_of_side_effect(
     ):
         return _rule_of_capture(state, mismatch, event)
     # Only a restore can change a node that the event did not write to.
-    restores = _is_write_on_other_node(event, mismatch.subject) or isinstance(
-        event, ONLINE_TRIGGERS
-    )
+    restores = _is_write_on_other_node(event, mismatch.subject) or is_online_trigger(event)
     if mismatch.part in (Part.REGISTRY, Part.CONTAINER) and restores:
         return RuleID.RESTORE_BEFORE_ONLINE
     return event_rule

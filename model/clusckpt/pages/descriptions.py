@@ -84,11 +84,10 @@ def describe_event(event: AnyEvent) -> str:
     'On N1 a process writes Software\\App\\v = 2 (RegSetValueEx)'
     """
     name = type(event).__name__
-    sentence = _EVENT_SENTENCES.get(type(event))
-    if sentence is None:
+    if event.traits.origin == "service":
         fields = msgspec.structs.asdict(event).values()
         return f"The cluster service performs {name} {' '.join(map(str, fields))}"
-    return f"{sentence(event)} ({name})"
+    return f"{_EVENT_SENTENCES[type(event)](event)} ({name})"
 
 
 def _may_or_may_not(writable: bool) -> str:  # noqa: FBT001 - called with a named event field

@@ -24,7 +24,6 @@ from clusckpt.pages.snapshots import (
     Scope,
     Snapshot,
 )
-from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 
 
@@ -61,7 +60,8 @@ def detect_moves(
         event: the event of the step.
         possible: the states that remain possible after it.
 
-    >>> detect_moves({}, {}, events.CaptureDelayPasses(), [])
+    >>> from clusckpt_spec.formats.events import CaptureDelayPasses
+    >>> detect_moves({}, {}, CaptureDelayPasses(), [])
     ()
     """
     roots = dict.fromkeys(place.root for place in after if place.kind == "copy" and place.root)
@@ -85,7 +85,8 @@ def carry_forward(before: Snapshot, after: Snapshot, event: AnyEvent) -> Snapsho
     >>> from clusckpt.core.state import CheckpointKind, CheckpointName
     >>> root = Root(Folded("A"), CheckpointName(CheckpointKind.CRYPTO, Folded("1")))
     >>> copy = Place("copy", root=root)
-    >>> carry_forward({copy: NOTHING}, {copy: UNKNOWN}, events.NodeCrash("N1"))[copy] == NOTHING
+    >>> from clusckpt_spec.formats.events import NodeCrash
+    >>> carry_forward({copy: NOTHING}, {copy: UNKNOWN}, NodeCrash("N1"))[copy] == NOTHING
     True
     """
     kept = {
@@ -174,10 +175,11 @@ def _is_content(cell: Cell) -> TypeGuard[Copy]:
 def is_write(event: AnyEvent) -> bool:
     """Return whether an event is an application's write to a registry or key container.
 
-    >>> is_write(events.RegDeleteTree("N1", "Software"))
+    >>> from clusckpt_spec.formats.events import RegDeleteTree
+    >>> is_write(RegDeleteTree("N1", "Software"))
     True
     """
-    return isinstance(event, events.RegistryWrite | events.CryptGenKey)
+    return event.traits.is_write
 
 
 Cells = Mapping[Place, str]

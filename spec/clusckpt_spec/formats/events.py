@@ -3,14 +3,69 @@
 An API call is named after its Windows function. The `view` of a registry call is the registry view
 of its path (KEY_WOW64_32KEY, KEY_WOW64_64KEY or neither). The last events are internal steps of the
 Cluster service. Real logs seldom show them, and a trace may omit them.
+
+Each class declares its `Traits`. Code that treats several events alike tests those, so that it also
+applies to a new event.
 """
 
-from typing import Literal
+from collections.abc import Set as AbstractSet
+from dataclasses import dataclass
+from typing import ClassVar, Literal
 
 import msgspec
 
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.values import ByteCount, HexBytes, WrittenValue
+
+Missing = Literal["registry", "lifecycle", "ownership", "hindrances"]
+"""The kinds of events that a trace may omit."""
+
+Effect = Literal[
+    "registry",  # the keys and values of a node
+    "containers",  # the key containers of a node
+    "access",  # handles and permissions, unless they go with their key or node
+    "resources",  # which resources exist, and how they are configured
+    "lists",  # a checkpoint list, and the stored copy of each entry that comes or goes
+    "copies",  # the stored copy of a checkpoint that stays listed
+    "states",  # the current or persistent state of a resource
+    "owners",  # the owner of a group, to another possible owner
+    "nodes",  # which nodes are up
+    "quorum",
+    "backups",
+]
+
+
+@dataclass(frozen=True, slots=True)
+class Traits:
+    """The most that events of one type can do, under any reading.
+
+    Attributes:
+        origin: a Windows call of an `application`; a `request` to the Cluster service; a `tool`
+            that shows no status; the `environment`, which cannot be refused; or the `service`.
+        reach: what the event acts on. Except for `cluster`, a field of this name identifies it.
+        changes: what it can change other than by a capture, a restore or the removal of a stored
+            copy that no list refers to.
+        starts: the resources that can leave Offline during it or because of it: `none`, those that
+            their `persistent` state calls for, or `any` in its reach with their dependencies.
+        missing: the kind under which a header declares that a log omits it.
+        risk: how it disrupts a real cluster in a conformance run.
+    """
+
+    origin: Literal["application", "request", "tool", "environment", "service"]
+    reach: Literal["key", "container", "checkpoint", "resource", "group", "cluster"]
+    changes: AbstractSet[Effect]
+    starts: Literal["none", "persistent", "any"]
+    missing: Missing | None
+    risk: str | None
+
+    @property
+    def is_write(self) -> bool:
+        """Whether an application changes a registry or a key container."""
+        return self.origin == "application" and self.can_change("registry", "containers")
+
+    def can_change(self, *effects: Effect) -> bool:
+        """Return whether the event can have at least one of these effects."""
+        return not self.changes.isdisjoint(effects)
 
 
 class Event(
@@ -24,10 +79,28 @@ class Event(
 ):
     """Something that happens to the cluster; `call` in a trace names the class."""
 
+    traits: ClassVar[Traits]
+
+    def __init_subclass__(cls) -> None:
+        """Reject a class without traits of its own, which would be taken to have no effect."""
+        if not isinstance(vars(cls).get("traits"), Traits):
+            message = f"{cls.__name__} has no traits; add `traits = Traits(...)` to the class"
+            raise TypeError(message)
+
+
+_WRITE = Traits("application", "key", {"registry"}, starts="none", missing="registry", risk=None)
+_BLOCK = Traits("application", "key", {"access"}, starts="none", missing="hindrances", risk=None)
+_CAPTURE = Traits("service", "checkpoint", set(), starts="none", missing=None, risk=None)
+_DLL_CALL = Traits("service", "resource", {"states"}, starts="none", missing=None, risk=None)
+_TRANSFER = Traits(
+    "service", "group", {"states", "owners"}, starts="persistent", missing=None, risk=None
+)
+
 
 class RegCreateKeyEx(Event, frozen=True):
     """Create a key on a node, including any missing parent keys."""
 
+    traits = _WRITE
     node: str
     key: str
     view: View = "native"
@@ -36,6 +109,7 @@ class RegCreateKeyEx(Event, frozen=True):
 class RegSetValueEx(Event, frozen=True):
     """Set a value on a node. The key and its parents are created if they are missing."""
 
+    traits = _WRITE
     node: str
     key: str
     name: str
@@ -46,6 +120,7 @@ class RegSetValueEx(Event, frozen=True):
 class RegDeleteValue(Event, frozen=True):
     """Delete a registry value."""
 
+    traits = _WRITE
     node: str
     key: str
     name: str
@@ -55,6 +130,7 @@ class RegDeleteValue(Event, frozen=True):
 class RegDeleteTree(Event, frozen=True):
     """Delete a key with all its subkeys and values."""
 
+    traits = _WRITE
     node: str
     key: str
     view: View = "native"
@@ -63,6 +139,9 @@ class RegDeleteTree(Event, frozen=True):
 class CryptGenKey(Event, frozen=True):
     r"""Generate new keys in the machine key container `Type\Name\Key` on a node."""
 
+    traits = Traits(
+        "application", "container", {"containers"}, starts="none", missing=None, risk=None
+    )
     node: str
     container: str
     keys: str
@@ -72,6 +151,7 @@ class CryptGenKey(Event, frozen=True):
 class RegOpenKeyEx(Event, frozen=True):
     """Open a key on a node and keep the handle. Open handles can block a restore."""
 
+    traits = _BLOCK
     node: str
     key: str
     view: View = "native"
@@ -80,6 +160,7 @@ class RegOpenKeyEx(Event, frozen=True):
 class RegCloseKey(Event, frozen=True):
     """Close every handle to a key on a node."""
 
+    traits = _BLOCK
     node: str
     key: str
     view: View = "native"
@@ -88,6 +169,7 @@ class RegCloseKey(Event, frozen=True):
 class RegSetKeySecurity(Event, frozen=True):
     """Grant or deny the Cluster service write access to a key on a node."""
 
+    traits = _BLOCK
     node: str
     key: str
     writable: bool
@@ -97,6 +179,9 @@ class RegSetKeySecurity(Event, frozen=True):
 class CryptSetProvParam(Event, frozen=True):
     """Grant or deny the Cluster service write access to a key container on a node."""
 
+    traits = Traits(
+        "application", "container", {"access"}, starts="none", missing="hindrances", risk=None
+    )
     node: str
     container: str
     writable: bool
@@ -112,6 +197,7 @@ class ClusterResourceControl(Event, frozen=True):
     if known, and `server` the protocol server state of the node that receives the call.
     """
 
+    traits = Traits("request", "resource", {"lists"}, starts="none", missing=None, risk=None)
     resource: str
     code: str | int
     input: str | None = None
@@ -127,6 +213,7 @@ class ClusterResourceControl(Event, frozen=True):
 class CreateClusterResource(Event, frozen=True):
     """Create a resource in a group: offline, with no checkpoints, and allowed on every node."""
 
+    traits = Traits("request", "resource", {"resources"}, starts="none", missing=None, risk=None)
     resource: str
     group: str
 
@@ -134,30 +221,53 @@ class CreateClusterResource(Event, frozen=True):
 class OnlineClusterResource(Event, frozen=True):
     """A request to bring a resource online."""
 
+    traits = Traits("request", "resource", {"states"}, starts="any", missing="lifecycle", risk=None)
     resource: str
 
 
 class OfflineClusterResource(Event, frozen=True):
     """A request to take a resource offline."""
 
+    traits = Traits(
+        "request", "resource", {"states"}, starts="none", missing="lifecycle", risk=None
+    )
     resource: str
 
 
 class FailClusterResource(Event, frozen=True):
     """A resource fails, spontaneously or on request."""
 
+    traits = Traits(
+        "tool",
+        "resource",
+        {"states"},
+        starts="persistent",
+        missing="lifecycle",
+        risk="fails a test resource",
+    )
     resource: str
 
 
 class DeleteClusterResource(Event, frozen=True):
     """A request to delete a resource."""
 
+    traits = Traits(
+        "request", "resource", {"resources", "registry"}, starts="none", missing=None, risk=None
+    )
     resource: str
 
 
 class MoveClusterGroup(Event, frozen=True):
     """A request to move a group to `node`, or to the best possible node if `node` is omitted."""
 
+    traits = Traits(
+        "request",
+        "group",
+        {"states", "owners"},
+        starts="persistent",
+        missing="ownership",
+        risk=None,
+    )
     group: str
     node: str | None = None
 
@@ -165,6 +275,7 @@ class MoveClusterGroup(Event, frozen=True):
 class BackupClusterDatabase(Event, frozen=True):
     """Back up the cluster database, including its checkpoints, to a path."""
 
+    traits = Traits("request", "cluster", {"backups"}, starts="none", missing=None, risk=None)
     path: str
 
 
@@ -175,6 +286,14 @@ class RestoreClusterDatabase(Event, frozen=True):
     cluster.
     """
 
+    traits = Traits(
+        "request",
+        "cluster",
+        {"resources", "lists", "copies", "states", "nodes"},
+        starts="any",
+        missing=None,
+        risk="replaces the cluster database and stops the other nodes",
+    )
     path: str
     node: str
     force: bool = False
@@ -183,24 +302,56 @@ class RestoreClusterDatabase(Event, frozen=True):
 class NodeCrash(Event, frozen=True):
     """A node stops without taking its resources offline."""
 
+    traits = Traits(
+        "environment",
+        "cluster",
+        {"states", "nodes"},
+        starts="persistent",
+        missing="ownership",
+        risk="stops a node, with all groups on it",
+    )
     node: str
 
 
 class NodeJoin(Event, frozen=True):
     """A node that was down rejoins the cluster."""
 
+    traits = Traits(
+        "environment",
+        "cluster",
+        {"nodes"},
+        starts="persistent",
+        missing="ownership",
+        risk=None,
+    )
     node: str
 
 
 class QuorumChange(Event, frozen=True):
     """The quorum resource comes online, becomes full (it can still be read) or is lost."""
 
+    traits = Traits(
+        "environment",
+        "cluster",
+        {"quorum", "states", "nodes"},
+        starts="persistent",
+        missing=None,
+        risk="fills the quorum, or disconnects it, which stops every node",
+    )
     quorum: Literal["online", "full", "lost"]
 
 
 class LoseStoredCopy(Event, frozen=True):
     """The file of one stored copy is lost from the quorum. The checkpoint remains listed."""
 
+    traits = Traits(
+        "environment",
+        "checkpoint",
+        {"copies"},
+        starts="none",
+        missing=None,
+        risk="deletes a test checkpoint's file from the quorum",
+    )
     resource: str
     checkpoint: str
 
@@ -208,16 +359,20 @@ class LoseStoredCopy(Event, frozen=True):
 class RecreateCheckpoints(Event, frozen=True):
     """The recovery utility recreates all stored copies of a resource from its current owner."""
 
+    traits = Traits("tool", "resource", {"copies"}, starts="none", missing=None, risk=None)
     resource: str
 
 
 class CaptureDelayPasses(Event, frozen=True):
     """Enough time passes without changes for all timer-driven captures to complete."""
 
+    traits = Traits("environment", "cluster", set(), starts="none", missing=None, risk=None)
+
 
 class FailoverClusterGroup(Event, frozen=True):
     """The Cluster service transfers a group whose owner is down to another node."""
 
+    traits = _TRANSFER
     group: str
     node: str
 
@@ -225,12 +380,14 @@ class FailoverClusterGroup(Event, frozen=True):
 class BringOnline(Event, frozen=True):
     """The Cluster service starts to bring a resource to its persistent state, Online."""
 
+    traits = Traits("service", "resource", {"states"}, starts="persistent", missing=None, risk=None)
     resource: str
 
 
 class RestoreCheckpoint(Event, frozen=True):
     """The Cluster service restores one checkpoint (a key or a container) on the owner."""
 
+    traits = Traits("service", "checkpoint", {"states"}, starts="none", missing=None, risk=None)
     resource: str
     checkpoint: str
 
@@ -238,24 +395,28 @@ class RestoreCheckpoint(Event, frozen=True):
 class DllOnline(Event, frozen=True):
     """The Online entry point of the resource DLL has run, and the resource is online."""
 
+    traits = _DLL_CALL
     resource: str
 
 
 class DllOffline(Event, frozen=True):
     """The Offline entry point of the resource DLL has run, and the resource is offline."""
 
+    traits = _DLL_CALL
     resource: str
 
 
 class DllTerminate(Event, frozen=True):
     """The Terminate entry point of the resource DLL has run instead of Offline."""
 
+    traits = _DLL_CALL
     resource: str
 
 
 class CaptureCheckpoint(Event, frozen=True):
     """The Cluster service attempts to capture one checkpoint that has changed."""
 
+    traits = _CAPTURE
     resource: str
     checkpoint: str
 
@@ -263,6 +424,7 @@ class CaptureCheckpoint(Event, frozen=True):
 class TakeSnapshot(Event, frozen=True):
     """The Cluster service takes a snapshot of a changed checkpoint, to store it later."""
 
+    traits = _CAPTURE
     resource: str
     checkpoint: str
 
@@ -270,6 +432,7 @@ class TakeSnapshot(Event, frozen=True):
 class StoreSnapshot(Event, frozen=True):
     """The Cluster service attempts to store the snapshot that it took earlier."""
 
+    traits = _CAPTURE
     resource: str
     checkpoint: str
 
@@ -277,17 +440,22 @@ class StoreSnapshot(Event, frozen=True):
 class FailbackClusterGroup(Event, frozen=True):
     """The Cluster service moves a group back to its most preferred active owner."""
 
+    traits = _TRANSFER
     group: str
 
 
 class DropStoredCopies(Event, frozen=True):
     """The Cluster service deletes the orphaned stored copies of a deleted resource."""
 
+    traits = Traits("service", "resource", set(), starts="none", missing=None, risk=None)
     resource: str
 
 
+# Type checkers need these unions spelled out. A test compares each with the traits.
 RegistryWrite = RegCreateKeyEx | RegSetValueEx | RegDeleteValue | RegDeleteTree
 Hindrance = RegOpenKeyEx | RegCloseKey | RegSetKeySecurity | CryptSetProvParam
+KeyEvent = RegistryWrite | RegOpenKeyEx | RegCloseKey | RegSetKeySecurity
+ContainerEvent = CryptGenKey | CryptSetProvParam
 QuorumEvent = QuorumChange | LoseStoredCopy | RecreateCheckpoints
 InternalEvent = (
     FailoverClusterGroup

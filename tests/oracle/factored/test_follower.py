@@ -14,26 +14,19 @@ from msgspec import structs
 from rpds import HashTrieMap
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
-from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import rulebook
-from clusckpt.core.steps import Outcome
 from clusckpt.core.steps.elementary import enter_state
 from clusckpt.oracle import candidates
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.factored import FactoredFollower, cell
-from clusckpt.oracle.factored.layout import initial_layout
-from clusckpt.oracle.factored.reach import affected_cells
 from clusckpt.oracle.factored.regrouping import merged, with_data
-from clusckpt.oracle.factored.routing import Router
 from clusckpt.oracle.replay import Follower
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
-from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.readings import READINGS
-from clusckpt_spec.register.record import RuleID
 from tests.oracle.factored import clusters
 from tests.oracle.factored.traces import random_trace
 
@@ -109,7 +102,6 @@ def test_states_and_verdict_match_the_reference_follower(name, random):
 def test_every_event_type_is_drawn_and_compared():
     """Each type occurs in an accepted line, so the states after it are compared."""
     missing = set(get_args(events.AnyEvent))
-    assert missing == set(events.Event.__subclasses__())
     rules = rulebook(with_choice(WINDOWS_OBSERVED_RULES.reading, AmbiguityID.A42, "two-steps"))
     for seed in range(2000):
         header, lines = random_trace(Random(seed), rules)  # noqa: S311 - repeatable
@@ -121,19 +113,6 @@ def test_every_event_type_is_drawn_and_compared():
             break
 
     assert not missing
-
-
-def test_an_unlisted_event_type_is_an_error():
-    """Neither the router nor the cells assume that it changes nothing."""
-    state = initial_state(clusters.header())
-    event = events.Event()
-    router = Router(initial_layout(state), WINDOWS_OBSERVED_RULES, state.platform)
-    outcome = Outcome(Status.ERROR_SUCCESS, state, RuleID.FAILOVER)
-
-    with pytest.raises(AssertionError, match="unreachable"):
-        router.route(TraceLine(2, event), [0])
-    with pytest.raises(AssertionError, match="unreachable"):
-        affected_cells(state, {}, event, outcome)
 
 
 def test_a_burst_that_repeats_a_value_under_live_replication():

@@ -84,7 +84,8 @@ def _sequences(owner, value):
     ]
 
 
-def _events(random, state, rules, values):
+def random_events(random, state, rules, values):
+    """Return the next event of a run, or a short sequence of events."""
     pick = random.choice
     node, key, name = pick((*NODES, state.groups["GA"].owner)), pick(KEYS), pick("AAB")
     if (enabled := list(internal_events(state, rules))) and random.random() < 0.25:
@@ -188,5 +189,5 @@ def random_trace(random, rules, length=10):
                 view = StateView(state, event, outcome.listing, outcome.logged)
                 line = replace(line, observed=_observation(random, view, rules))
             lines.append(line)
-        batch = _events(random, past[-1], rules, values)
+        batch = random_events(random, past[-1], rules, values)
     return header, lines

@@ -80,17 +80,27 @@ class Outline:
                     self.persistent[name] = wanted
             case events.FailClusterResource():
                 self.failed.add(name)
-            case events.CreateClusterResource() | events.DeleteClusterResource():
-                self.persistent[name], self._is_as_declared = None, False
             case events.RestoreClusterDatabase():
                 self.persistent = dict.fromkeys(self.persistent)
-            case _ if isinstance(event, events.Hindrance):
-                self.restores_can_fail |= not self._rules.survives_failures
+            case _:
+                self._allow_for(event.traits, name)
         if line.observed:
             self.failed.update(
                 fold(other) for other, label in line.observed.states.items() if label == _FAILED
             )
         self._restarting |= self.failed
+
+    def _allow_for(self, traits: events.Traits, name: Folded) -> None:
+        """Forget whatever an event with these traits may have changed."""
+        if traits.can_change("access"):
+            self.restores_can_fail |= not self._rules.survives_failures
+        if traits.can_change("resources"):
+            self.persistent[name], self._is_as_declared = None, False
+        if traits.starts == "any":
+            self.persistent = dict.fromkeys(self.persistent)
+        if name and traits.origin != "service" and traits.can_change("states"):
+            self.persistent[name] = None
+            self.failed.add(name)
 
     def states_shown(self, seen: Observation) -> dict[Folded, str]:
         """Return the observed resource states, and those that follow from the observation."""

@@ -1,77 +1,39 @@
-"""Classify events by the part of the cluster that they reach.
-
-Code that dispatches on these classes ends in `assert_never`, so a new event type is a type error
-until it is listed here.
-"""
+"""Find the cells that a step of the control state reaches."""
 
 from collections.abc import Collection, Mapping
 from itertools import islice
-from typing import Any, assert_never
+from operator import attrgetter
+from typing import Any
 
 from clusckpt.core.names import fold
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome
-from clusckpt.core.steps.internal import CaptureStep
-from clusckpt.oracle.factored.cell import CellStates, KeyEvent
+from clusckpt.oracle.factored.cell import CellStates
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
-
-ContainerEvent = events.CryptGenKey | events.CryptSetProvParam
-CheckpointEvent = CaptureStep | events.RestoreCheckpoint | events.LoseStoredCopy
-ResourceEvent = (
-    events.CreateClusterResource
-    | events.OnlineClusterResource
-    | events.OfflineClusterResource
-    | events.FailClusterResource
-    | events.DeleteClusterResource
-    | events.RecreateCheckpoints
-    | events.BringOnline
-    | events.DllOnline
-    | events.DllOffline
-    | events.DllTerminate
-    | events.DropStoredCopies
-)
-GroupEvent = events.MoveClusterGroup | events.FailoverClusterGroup | events.FailbackClusterGroup
-ClusterEvent = (
-    events.NodeCrash
-    | events.NodeJoin
-    | events.CaptureDelayPasses
-    | events.QuorumChange
-    | events.BackupClusterDatabase
-    | events.RestoreClusterDatabase
-)
-"""Events that happen in every component."""
-
-_NO_EFFECT_ON_CELLS = (
-    KeyEvent
-    | ContainerEvent
-    | CaptureStep
-    | events.ClusterResourceControl
-    | events.LoseStoredCopy
-    | events.CreateClusterResource
-)
-"""The control state takes these only for coupled data or for a name that no cell has."""
 
 
 def affected_cells(
     before: ClusterState, cells: Mapping[Cell, CellStates], event: AnyEvent, outcome: Outcome
 ) -> list[Cell]:
     """Return the cells that must take part in a step of the control state."""
-    if isinstance(event, _NO_EFFECT_ON_CELLS):
+    reach = event.traits.reach
+    # The control state takes these only for coupled data or for a name that no cell has.
+    if reach in {"key", "container", "checkpoint"} and not event.traits.can_change("states"):
         return []
-    if isinstance(event, ClusterEvent):
+    if isinstance(event, (events.ClusterResourceControl, events.CreateClusterResource)):
+        return []
+    if reach == "cluster":
         return [
             cell for cell, states in cells.items() if not _is_bystander(before, cell, states, event)
         ]
     named = {move.arguments[0] for move in outcome.moves if move.arguments}
-    if isinstance(event, GroupEvent):
-        named = set(outcome.state.members(fold(event.group))) if named else named
+    if reach == "group":
+        named = set(outcome.state.members(fold(attrgetter("group")(event)))) if named else named
         if isinstance(event, events.FailoverClusterGroup) and _is_at_rest(before, named, cells):
             return []
-    elif not isinstance(event, ResourceEvent | events.RestoreCheckpoint):
-        assert_never(event)
     return [cell for cell in cells if not named.isdisjoint(cell.resources)]
 
 

@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 from operator import attrgetter
-from typing import Any, TypeGuard, assert_never
+from typing import Any, TypeGuard, cast
 
 from msgspec import Struct
 
@@ -13,7 +13,7 @@ from clusckpt.core.names import FoldedPath, fold, fold_path
 from clusckpt.core.registry import canonical
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.steps.codes.call import container_text, input_bytes, registry_path
-from clusckpt.oracle.factored.cell import KeyEvent, key_path, place_of
+from clusckpt.oracle.factored.cell import key_path, place_of
 from clusckpt.oracle.factored.layout import (
     UNCOVERED,
     Cell,
@@ -24,17 +24,10 @@ from clusckpt.oracle.factored.layout import (
     single_cell,
     union_of,
 )
-from clusckpt.oracle.factored.reach import (
-    CheckpointEvent,
-    ClusterEvent,
-    ContainerEvent,
-    GroupEvent,
-    ResourceEvent,
-)
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform, View
-from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.events import AnyEvent, KeyEvent
 from clusckpt_spec.formats.trace import LoggedEvent, Observation, ObservedTree, TraceLine
 
 Checks = dict[int, dict[Cell | None, Observation]]
@@ -74,7 +67,7 @@ class Router:
         event, layout = line.event, self._layout
         cell = self._cell(event)
         targets = (
-            [*components] if isinstance(event, ClusterEvent) else [self._component(event, cell)]
+            [*components] if event.traits.reach == "cluster" else [self._component(event, cell)]
         )
         checks: Checks = {}
         above: dict[str, ObservedTree] = {}
@@ -88,23 +81,22 @@ class Router:
 
     def is_above_a_root(self, event: AnyEvent) -> TypeGuard[KeyEvent]:
         """Whether an event depends on a key that several cells may have created."""
-        if not isinstance(event, _NEEDS_ITS_KEY):
+        if event.traits.reach != "key" or isinstance(event, _IGNORES_SHARED_KEYS):
             return False
-        path = place_of(event, self.platform).path
+        path = place_of(cast("KeyEvent", event), self.platform).path
         return path in self._layout.roots_below and self._layout.cell_of_key(path) == UNCOVERED
 
     def _cell(self, event: AnyEvent) -> Cell | None:
-        layout = self._layout
-        if isinstance(event, KeyEvent):
-            return layout.cell_of_key(key_path(event.key, event.view, self.platform))
-        if isinstance(event, ContainerEvent):
-            return layout.by_container.get(container_id(event.container), UNCOVERED)
-        if isinstance(event, CheckpointEvent):
-            return layout.by_checkpoint.get(checkpoint_id(event.resource, event.checkpoint))
+        layout, reach = self._layout, event.traits.reach
+        named: Any = event  # it has the fields of its reach
+        if reach == "key":
+            return layout.cell_of_key(key_path(named.key, named.view, self.platform))
+        if reach == "container":
+            return layout.by_container.get(container_id(named.container), UNCOVERED)
+        if reach == "checkpoint":
+            return layout.by_checkpoint.get(checkpoint_id(named.resource, named.checkpoint))
         if isinstance(event, events.ClusterResourceControl):
             return self._cell_of_code(event)
-        if not isinstance(event, ResourceEvent | GroupEvent | ClusterEvent):
-            assert_never(event)
         if (
             isinstance(event, events.DeleteClusterResource)
             and self._rules.reading.deletes_in_two_steps
@@ -150,10 +142,9 @@ class Router:
         layout = self._layout
         if cell is not None:
             return layout.cells[cell]
-        if not isinstance(event, GroupEvent | events.CreateClusterResource):
-            # Every other event without a cell names a resource; `_cell` has checked its type.
+        if event.traits.reach != "group" and not isinstance(event, events.CreateClusterResource):
             return layout.component_of(attrgetter("resource")(event))
-        number = layout.groups.get(fold(event.group), 0)
+        number = layout.groups.get(fold(attrgetter("group")(event)), 0)
         if isinstance(event, events.CreateClusterResource):
             name = fold(event.resource)
             if layout.resources.get(name) != number:
@@ -236,6 +227,5 @@ class Router:
 _Part = tuple[Cell | int, tuple[str, ...], object]
 """A cell or a component, a position in an observation, and the value there."""
 
-_NEEDS_ITS_KEY = (
-    events.RegDeleteTree | events.RegOpenKeyEx | events.RegSetKeySecurity | events.RegCreateKeyEx
-)
+_IGNORES_SHARED_KEYS = (events.RegSetValueEx, events.RegDeleteValue, events.RegCloseKey)
+"""Their result is the same whether or not another cell has created their key."""

@@ -18,7 +18,6 @@ from clusckpt.core.registry import RegistryKey
 from clusckpt.core.rules import Change, Part
 from clusckpt.core.state import PROGRESS_FIELDS, Checkpoint, CheckpointName, ClusterState, Node
 from clusckpt.oracle.factored.layout import Cell, single_cell
-from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 
 _RESOURCE: Final = fold("M")
@@ -159,11 +158,16 @@ class ControlNaming:
 
     def anonymous_event(self, event: AnyEvent) -> AnyEvent | None:
         """Return the event with placeholders, or None if it must be run under the real names."""
-        if isinstance(event, _NAMES_A_RESOURCE) and fold(event.resource) in self.resources:
-            return structs.replace(event, resource=self.resources[fold(event.resource)])
-        if isinstance(event, _NAMES_A_GROUP) and fold(event.group) in self.groups:
-            return structs.replace(event, group=self.groups[fold(event.group)])
-        return event if isinstance(event, _NAMES_NEITHER) else None
+        traits = event.traits
+        if not traits.changes <= _KEEPS_NAMES:
+            return None
+        if traits.reach == "cluster":
+            return event
+        if traits.reach not in {"resource", "group"} or not traits.changes:
+            return None
+        names = self.resources if traits.reach == "resource" else self.groups
+        placeholder = names.get(fold(getattr(event, traits.reach)))
+        return structs.replace(event, **{traits.reach: placeholder}) if placeholder else None
 
 
 def control_naming(state: ClusterState, resource: Folded) -> ControlNaming:
@@ -177,17 +181,5 @@ def control_naming(state: ClusterState, resource: Folded) -> ControlNaming:
     return ControlNaming(state, resources, groups)
 
 
-# These events neither add nor remove a name. Leaving one out only costs time.
-_NAMES_A_RESOURCE = (
-    events.OnlineClusterResource
-    | events.OfflineClusterResource
-    | events.FailClusterResource
-    | events.BringOnline
-    | events.DllOnline
-    | events.DllOffline
-    | events.DllTerminate
-)
-_NAMES_A_GROUP = events.MoveClusterGroup | events.FailoverClusterGroup | events.FailbackClusterGroup
-_NAMES_NEITHER = (
-    events.NodeCrash | events.NodeJoin | events.CaptureDelayPasses | events.QuorumChange
-)
+_KEEPS_NAMES = frozenset({"states", "owners", "nodes", "quorum"})
+"""The effects that neither add nor remove a name."""

@@ -1,12 +1,13 @@
 """Find what no missing event of the declared kinds can explain, without searching.
 
 Each argument holds for a cluster of any size, any order of the lines and any number of missing
-events. Where an event in the trace could invalidate an argument, the argument is not used.
+events. Where an event in the trace could invalidate an argument, the argument is not used. An event
+counts as able to do whatever its traits allow, unless the argument names it and knows better.
 """
 
 from collections.abc import Iterator, Sequence
 from functools import cached_property
-from types import UnionType
+from typing import get_args
 
 from msgspec.structs import replace
 
@@ -24,27 +25,11 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, LoggedEvent, Observation, ObservedTree, TraceLine
 from clusckpt_spec.formats.values import WrittenValue
 
-_STARTS_A_RESOURCE = events.OnlineClusterResource | events.FailClusterResource
+_CHECKPOINTS: tuple[events.Effect, ...] = ("lists", "copies", "quorum")
 
-_CHANGES_CHECKPOINTS = (
-    events.ClusterResourceControl | events.QuorumEvent | events.RestoreClusterDatabase
-)
-
-_CONTROL_EVENTS = (
-    _STARTS_A_RESOURCE
-    | events.OfflineClusterResource
-    | events.CreateClusterResource
-    | events.DeleteClusterResource
-    | events.MoveClusterGroup
-    | events.NodeCrash
-    | events.NodeJoin
-    | events.FailoverClusterGroup
-    | events.FailbackClusterGroup
-    | events.BringOnline
-    | events.DllOnline
-    | events.DllOffline
-    | events.DllTerminate
-)
+_KEEPS_KEYS = (events.RegCreateKeyEx, events.RegSetValueEx, events.RegDeleteValue)
+_KNOWN_WRITES = (*_KEEPS_KEYS, events.RegDeleteTree, events.DeleteClusterResource)
+"""Of these, only RegSetValueEx writes a value, and its line shows the value."""
 
 
 def _identity(name: str, written: WrittenValue) -> tuple[Folded, int, bytes]:
@@ -59,17 +44,20 @@ class TraceFacts:
         """Collect the facts on demand."""
         self._header, self._lines, self._rules = header, lines, rules
         self._start = initial_state(header)
-        self._calls = {type(line.event) for line in lines}
+        self._calls = {type(line.event) for line in lines} | {
+            call for call in get_args(events.AnyEvent) if call.traits.missing in header.missing
+        }
 
-    def _has(self, kind: type | UnionType) -> bool:
-        return any(issubclass(call, kind) for call in self._calls)
+    def _can_change(self, *effects: events.Effect, besides: tuple[type, ...] = ()) -> bool:
+        """Return whether a logged or missing event, of another type than these, has an effect."""
+        return any(call.traits.can_change(*effects) for call in self._calls.difference(besides))
 
     def is_never_enabled(self, event: events.AnyEvent) -> bool:
         """Return whether the reading has no state in which the Cluster service takes this step."""
         rules, reading = self._rules, self._rules.reading
         if isinstance(event, events.RestoreCheckpoint):
             is_continuous = reading.product.restore_when == "continuous"
-            return is_continuous and not self._has(_CHANGES_CHECKPOINTS)
+            return is_continuous and not self._can_change(*_CHECKPOINTS)
         # A capture is a step of its own only if it can be delayed or is optional.
         return isinstance(event, events.CaptureCheckpoint) and not (
             not reading.captures_immediately
@@ -78,7 +66,7 @@ class TraceFacts:
             or rules.may_follow_anew
             or rules.of_product
             or rules.captures_any_time
-            or self._has(events.QuorumEvent)
+            or self._can_change("copies", "quorum", besides=(events.RestoreClusterDatabase,))
         )
 
     def impossible_part(self, line: TraceLine) -> Observation | None:
@@ -105,12 +93,13 @@ class TraceFacts:
         return (
             self._start.groups[group].owner == node
             or can_host(self._start, group, node)
-            or self._has(events.DeleteClusterResource | events.RestoreClusterDatabase)
+            or self._can_change("resources", besides=(events.CreateClusterResource,))
         )
 
     def _unwritten(self, tree: ObservedTree) -> Iterator[ObservedTree]:
         """Yield each value that nobody wrote. The Cluster service only copies values."""
-        if "registry" not in self._header.missing:
+        has_other_writes = self._can_change("registry", besides=_KNOWN_WRITES)
+        if "registry" not in self._header.missing and not has_other_writes:
             for key, values in tree.items():
                 for name, value in (values or {}).items():
                     if value is not None and _identity(name, value) not in self._written:
@@ -128,13 +117,18 @@ class TraceFacts:
     @cached_property
     def _never_started(self) -> set[Folded]:
         """The resources that no request can have started, even through a dependency."""
-        if "lifecycle" in self._header.missing or self._has(events.RestoreClusterDatabase):
-            return set()
-        requested = {
-            fold(line.event.resource)
+        starts = [
+            line.event
             for line in self._lines
-            if isinstance(line.event, _STARTS_A_RESOURCE)
-        }
+            if line.event.traits.starts == "any"
+            or isinstance(line.event, events.FailClusterResource)
+        ]
+        if any(event.traits.reach != "resource" for event in starts) or any(
+            call.traits.starts == "any" and call.traits.missing in self._header.missing
+            for call in self._calls
+        ):
+            return set()
+        requested = {fold(getattr(event, "resource", "")) for event in starts}
         edges = [
             (fold(resource.name), fold(other))
             for resource in self._header.cluster.resources
@@ -143,17 +137,13 @@ class TraceFacts:
         parts = connected_components(edges)
         return {name for part in parts if requested.isdisjoint(part) for name in part}
 
-    @property
-    def _can_block(self) -> bool:
-        return "hindrances" in self._header.missing or self._has(events.Hindrance)
-
     def _can_log(self, entry: LoggedEvent) -> bool:
-        if self._has(_CHANGES_CHECKPOINTS | events.BackupClusterDatabase):
+        if self._can_change(*_CHECKPOINTS, "backups"):
             return True
         return any(
             self._can_lose(checkpoint)
             if entry.id == SAVE_FAILED
-            else self._can_block and entry.id == failure_log_entry(name, checkpoint).id
+            else self._can_change("access") and entry.id == failure_log_entry(name, checkpoint).id
             for name, resource in self._start.resources.items()
             if fold(entry.resource or name) == name and name not in self._never_started
             for checkpoint in resource.checkpoints.values()
@@ -165,11 +155,12 @@ class TraceFacts:
         nodes = self._start.nodes.values()
         if not checkpoint.root:
             name = container_id(checkpoint.given)
-            return self._has(events.CryptGenKey) or any(name not in n.containers for n in nodes)
-        return (
-            "registry" in self._header.missing
-            or self._has(events.RegDeleteTree)
-            or any(find(node.registry, checkpoint.root) is None for node in nodes)
+            return self._can_change("containers") or any(name not in n.containers for n in nodes)
+        keeps_keys: tuple[type, ...] = _KEEPS_KEYS
+        if not self._rules.reading.deletion_removes_keys:
+            keeps_keys += (events.DeleteClusterResource,)
+        return self._can_change("registry", besides=keeps_keys) or any(
+            find(node.registry, checkpoint.root) is None for node in nodes
         )
 
     def without_data(self) -> tuple[Header, list[TraceLine]] | None:
@@ -184,7 +175,14 @@ class TraceFacts:
             for name in start.resources
             for checkpoint in self._rules.restores(start, name)
         )
-        if lacks_copy or self._can_block or self._has(_CHANGES_CHECKPOINTS):
+        # The result of such an event may depend on the data.
+        is_mixed = any(
+            call.traits.reach in {"key", "container", "checkpoint"}
+            or call.traits.can_change("registry", "containers")
+            for call in self._calls - {events.DeleteClusterResource}
+            if _is_control(call)
+        )
+        if lacks_copy or is_mixed or self._can_change("access", *_CHECKPOINTS):
             return None
         resources = tuple(
             replace(resource, registry_checkpoints=(), crypto_checkpoints=())
@@ -199,9 +197,17 @@ class TraceFacts:
         return bare, [_control_line(line) for line in self._lines]
 
 
+def _is_control(call: type[events.Event]) -> bool:
+    """Return whether an event type affects states or owners when no restore fails."""
+    return call is not events.RestoreCheckpoint and (
+        call.traits.starts != "none"
+        or call.traits.can_change("resources", "states", "owners", "nodes")
+    )
+
+
 def _control_line(line: TraceLine) -> TraceLine:
     if (seen := line.observed) is not None:
         seen = Observation(states=seen.states, owners=seen.owners, groups=seen.groups)
-    if isinstance(line.event, _CONTROL_EVENTS):
+    if _is_control(type(line.event)):
         return replace(line, observed=seen)
     return replace(line, event=events.CaptureDelayPasses(), returned=None, observed=seen)

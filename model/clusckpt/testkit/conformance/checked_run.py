@@ -22,16 +22,6 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Trace, TraceLine
 from clusckpt_spec.register import RuleID
 
-ENVIRONMENT_EVENTS = (
-    events.NodeCrash
-    | events.NodeJoin
-    | events.QuorumChange
-    | events.LoseStoredCopy
-    | events.FailClusterResource
-    | events.CaptureDelayPasses
-)
-"""Events that are not requests and so cannot be refused. They are skipped where impossible."""
-
 
 @dataclass(frozen=True, slots=True)
 class Execution:
@@ -113,7 +103,7 @@ class CheckedRun:
     def can_happen(self, event: AnyEvent) -> bool:
         """Return whether an event can be checked in every possible state, under every reading.
 
-        Its result must be specified, and one of `ENVIRONMENT_EVENTS` must also be possible there.
+        Its result must be specified, and one that cannot be refused must also be possible there.
         """
         if isinstance(event, events.RegistryWrite | events.CaptureDelayPasses):
             return True
@@ -125,7 +115,7 @@ class CheckedRun:
         )
         return all(
             not is_unspecified(state, event)
-            and (not isinstance(event, ENVIRONMENT_EVENTS) or bool(step(state, event, rules)))
+            and (event.traits.origin != "environment" or bool(step(state, event, rules)))
             for state, rules in possible
         )
 

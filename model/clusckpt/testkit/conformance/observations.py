@@ -28,7 +28,6 @@ from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import NamedValues, Observable, ObserveParams
 from clusckpt_spec.formats.cluster import View
-from clusckpt_spec.formats.events import CryptGenKey, RegistryWrite
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.readings import Reading
 
@@ -233,7 +232,7 @@ def decisive_parts(run: CheckedRun, line: TraceLine, asked: ObserveParams) -> Ob
 
 def _possible_states(run: CheckedRun, line: TraceLine) -> Iterator[tuple[ClusterState, Reading]]:
     """Yield the possible states after a call and, unless it is a direct write, before it."""
-    written = isinstance(line.event, RegistryWrite | CryptGenKey)
+    written = line.event.traits.is_write
     for name, follower in run.followers.items():
         if follower.has_ended:
             continue

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind, Violation
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.feature_coverage import CoverageItem
@@ -184,11 +185,7 @@ def session_for(system: SystemUnderTest, capabilities: Capabilities, plan: Plan)
 
 
 _HAVE_NO_STATUS: Final = {
-    "NodeCrash",
-    "NodeJoin",
-    "QuorumChange",
-    "LoseStoredCopy",
-    "CaptureDelayPasses",
+    name for name, call in CALLS.items() if call.traits.origin == "environment"
 }
 
 

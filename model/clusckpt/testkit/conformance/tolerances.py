@@ -58,23 +58,11 @@ def alternatives(rules: Rulebook, base: Reading, lines: Sequence[TraceLine]) -> 
             )
 
 
-_CHANGES_THE_DATABASE = (
-    events.CreateClusterResource
-    | events.DeleteClusterResource
-    | events.OnlineClusterResource
-    | events.OfflineClusterResource
-    | events.MoveClusterGroup
-    | events.BackupClusterDatabase
-    | events.RestoreClusterDatabase
-)
-
-
 def is_unspecified(state: ClusterState, event: AnyEvent) -> bool:
     """Whether no document gives the result of a call in a state. Such a call is not sent."""
     resource = state.resources.get(fold(getattr(event, "resource", "")))
-    if isinstance(event, _CHANGES_THE_DATABASE) or (
-        isinstance(event, _CODE) and control_code(event.code).needs_all_access
-    ):
+    only_reads = isinstance(event, _CODE) and not control_code(event.code).needs_all_access
+    if event.traits.origin == "request" and not only_reads:
         group = state.groups.get(fold(getattr(event, "group", resource.group if resource else "")))
         is_owner_down = state.is_served and group is not None and not state.nodes[group.owner].up
         if is_owner_down or state.quorum is Quorum.FULL:

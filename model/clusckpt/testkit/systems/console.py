@@ -34,18 +34,6 @@ _OBSERVES: tuple[Observable, ...] = (
     "containers",
     "checkpoints",
 )
-_WITHOUT_STATUS = (
-    events.RegistryWrite
-    | events.CryptGenKey
-    | events.Hindrance
-    | events.QuorumEvent
-    | events.FailClusterResource
-    | events.NodeCrash
-    | events.NodeJoin
-    | events.CaptureDelayPasses
-)
-"""Events that are not requests to the Cluster service, so no status is asked for."""
-
 
 _HINTS = (
     "",
@@ -115,7 +103,7 @@ class ConsoleSystem:
         self._calls += 1
         of = f" of {self._max_calls}" if self._max_calls else ""
         step = f"Step {self._calls}{of}. {method}: {command_line(event)}"
-        if isinstance(event, _WITHOUT_STATUS):
+        if event.traits.origin != "request":
             self._note_nodes(event)
             self._dialogue.tell(step)
             return Answer()

@@ -46,13 +46,8 @@ from clusckpt_spec.formats.events import (
     BringOnline,
     DllTerminate,
     FailbackClusterGroup,
-    FailClusterResource,
     FailoverClusterGroup,
     InternalEvent,
-    NodeCrash,
-    NodeJoin,
-    QuorumChange,
-    RestoreClusterDatabase,
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation
 from clusckpt_spec.readings import Reading
@@ -93,14 +88,6 @@ Choose = Callable[[ClusterState, AnyEvent], Outcome | None]
 
 _OWNER_CHANGES = (FailoverClusterGroup, FailbackClusterGroup)
 _RECOVERY_STEPS = (*_OWNER_CHANGES, BringOnline)
-_RECOVERY_TRIGGERS = (
-    NodeCrash,
-    NodeJoin,
-    FailClusterResource,
-    QuorumChange,
-    RestoreClusterDatabase,
-)
-"""The events after which the Cluster service may fail over or restart resources by itself."""
 
 
 def settle(
@@ -121,6 +108,7 @@ def settle(
     >>> from clusckpt.core.steps import step
     >>> def first(state, event):
     ...     return min(step(state, event), key=str)
+    >>> from clusckpt_spec.formats.events import NodeCrash
     >>> crash = NodeCrash("N1")
     >>> crashed = first(two_nodes(), crash)
     >>> settle(crashed, crash, MSCS_PAGE_RULES, first)[0].owner_of("A")
@@ -128,11 +116,13 @@ def settle(
     """
     state, logged = outcome.state, outcome.logged
     done: set[InternalEvent] = set()
-    while (
-        internal := _next_internal_step(
-            state, rules, done, unasked=isinstance(event, _RECOVERY_TRIGGERS)
-        )
-    ) is not None:
+    # A request for one resource or group does its own starts. Other events leave them to recovery.
+    traits = event.traits
+    is_direct = traits.origin == "service" or (
+        traits.origin == "request" and traits.reach != "cluster"
+    )
+    unasked = traits.starts != "none" and not is_direct
+    while (internal := _next_internal_step(state, rules, done, unasked=unasked)) is not None:
         if isinstance(internal, _OWNER_CHANGES):
             done = {step_taken for step_taken in done if isinstance(step_taken, _OWNER_CHANGES)}
         done.add(internal)
