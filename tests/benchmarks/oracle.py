@@ -9,7 +9,9 @@ import argparse
 import gc
 import io
 import json
+import os
 import random
+import subprocess
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import redirect_stderr, redirect_stdout
@@ -28,12 +30,14 @@ from clusckpt.cli.app import app
 from clusckpt.oracle import replay
 from clusckpt.oracle.factored.transitions import shared_transitions
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
-from tests.benchmarks.width import width_table
+from tests.benchmarks.hard_traces import SHAPES, hard_trace
+from tests.benchmarks.width import save, width_table
 
 WIDTH = 150
 """The table width when the output is not a terminal."""
 
 REALISTIC = Path(__file__).parents[1] / "data" / "realistic"
+HARD = REALISTIC.with_name("hard")
 
 NODES = ("N1", "N2")
 NAMES = ("A", "B")
@@ -80,8 +84,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def shapes_table(rounds: int) -> Table:
     """Compare realistic traces in pairs, and `check` with the library's `replay`."""
 
-    def command(name: str) -> Callable[[], int]:
-        return partial(checked, REALISTIC / f"{name}.jsonl", WINDOWS_OBSERVED)
+    def command(name: str, *options: str) -> Callable[[], int]:
+        return partial(checked, REALISTIC / f"{name}.jsonl", WINDOWS_OBSERVED, *options)
 
     def library() -> int:
         trace = load_trace(REALISTIC / "fci-sparse.jsonl")
@@ -98,14 +102,46 @@ def shapes_table(rounds: int) -> Table:
         ),
         ("ten FCIs / one, 600 events", command("ten-fci"), command("one-fci"), 3),
         ("check / replay on the sparse FCI", command("fci-sparse"), library, 1.5),
+        ("JSON / text, one FCI", command("one-fci", "--format", "json"), command("one-fci"), 2),
     )
     title = "CPU time ratios on realistic traces: median (min to max)"
     table = Table("comparison", "ratio", "target", "median seconds", title=title)
     for name, first, second, target in shapes:
         pairs = [(_conforming(first), _conforming(second)) for _ in range(rounds + 1)][1:]
-        seconds = " / ".join(f"{median(times):.2f}" for times in zip(*pairs, strict=True))
-        table.add_row(name, _spread([ours / other for ours, other in pairs]), str(target), seconds)
+        _add_row(table, name, pairs, target)
+    with TemporaryDirectory() as folder:
+        hard = {
+            name: save(Path(folder) / f"{number}.jsonl", hard_trace(shape))
+            for number, (name, shape) in enumerate(SHAPES.items())
+        }
+        worst = max(hard, key=lambda name: whole_process(hard[name]))
+        for name, path in (
+            ("shared root, states unobserved", HARD / "slow-shared-5.jsonl"),
+            ("missing lifecycle events", HARD / "slow-missing-207.jsonl"),
+            (f"worst generated ({worst})", hard[worst]),
+        ):
+            base = REALISTIC / "one-fci.jsonl"
+            pairs = [(whole_process(path), whole_process(base)) for _ in range(rounds)]
+            _add_row(table, f"{name} / one FCI, with start-up", pairs, 20)
     return table
+
+
+def _add_row(table: Table, name: str, pairs: Sequence[tuple[float, float]], target: float) -> None:
+    seconds = " / ".join(f"{median(times):.2f}" for times in zip(*pairs, strict=True))
+    table.add_row(name, _spread([ours / other for ours, other in pairs]), str(target), seconds)
+
+
+def whole_process(path: Path) -> float:
+    """Return the CPU time of `clusckpt check` in its own process, which must give a verdict."""
+    command, before = [sys.executable, "-m", "clusckpt", "check", str(path)], os.times()
+    result = subprocess.run(command, capture_output=True, text=True, check=False)  # noqa: S603 - our own command
+    after = os.times()
+    if result.returncode not in {0, 1, 3} or not result.stdout:
+        message = f"{path}: status {result.returncode}: {result.stderr}"
+        raise RuntimeError(message)
+    return (
+        after.children_user + after.children_system - before.children_user - before.children_system
+    )
 
 
 def _conforming(work: Callable[[], int]) -> float:
@@ -161,11 +197,11 @@ def timed(work: Callable[[], int]) -> tuple[float, int]:
     return process_time() - began, answer
 
 
-def checked(path: Path, reading: Reading) -> int:
+def checked(path: Path, reading: Reading, *more: str) -> int:
     """Run `clusckpt check` with its output hidden, and return the exit status."""
     options = [] if reading is WINDOWS_OBSERVED else ["--reading", reading.name]
     with redirect_stdout(io.StringIO()), redirect_stderr(io.StringIO()):
-        status: int = app(["check", str(path), *options], standalone_mode=False)
+        status: int = app(["check", str(path), *options, *more], standalone_mode=False)
     return status
 
 

@@ -199,7 +199,8 @@ def sorted_outcomes(state: ClusterState, event: AnyEvent, rules: Rulebook) -> li
 
 def size_of(state: ClusterState) -> int:
     """Estimate how slow a state is to step, hash and compare."""
-    return len(state.nodes) + len(state.resources) + len(state.copies)
+    saved = sum(4 * (1 + len(backup.resources)) for backup in state.backups.values())
+    return len(state.nodes) + len(state.resources) + len(state.copies) + saved
 
 
 def _outcome_sort_key(outcome: Outcome) -> tuple[int, str, str]:

@@ -11,9 +11,11 @@ search enumerates how many lines of each clock may have happened, not their perm
 from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from heapq import nlargest
 from itertools import accumulate, groupby
 from typing import Final, Generic
 
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import MAX_CANDIDATES, NoLikelyState
 from clusckpt.oracle.state_set import States
 from clusckpt_spec.formats.trace import TraceLine
@@ -77,27 +79,34 @@ class Ordering:
 
     def next_lines(self, prefix: Prefix) -> dict[int, Prefix]:
         """Return the indexes of the lines that can come next, ascending, with the new prefixes."""
+        spend(5 + len(prefix) + len(prefix) ** 2 // 50)
+        return dict(self._following(prefix))
+
+    def _following(self, prefix: Prefix) -> Iterator[tuple[int, Prefix]]:
         heads = self._heads(prefix)
         deadline = min((self._end[index] for index, _ in heads), default=(0, 0.0))
-        return {
-            index: (*prefix[:clock], prefix[clock] + 1, *prefix[clock + 1 :])
-            for index, clock in heads
-            if self._begin[index] <= deadline
-        }
+        for index, clock in heads:
+            if self._begin[index] <= deadline:
+                yield index, (*prefix[:clock], prefix[clock] + 1, *prefix[clock + 1 :])
 
     def remaining(self, prefix: Prefix) -> Iterator[tuple[int, Prefix]]:
         """Yield the lines after a prefix in the possible order that is nearest to file order."""
-        while following := self.next_lines(prefix):
-            index, prefix = next(iter(following.items()))
-            yield index, prefix
+        while following := next(self._following(prefix), None):
+            prefix = following[1]
+            yield following
 
     def is_forced(self, prefix: Prefix) -> bool:
         """Return whether every line of a prefix precedes every other line."""
+        chains = enumerate(zip(self._chains, prefix, strict=True))
+        # One of the two latest ends belongs to another clock than the one that it is compared with.
+        latest = nlargest(
+            2, ((self._end[chain[done - 1]], at) for at, (chain, done) in chains if done)
+        )
         return all(
-            self._end[chain[done - 1]] < self._begin[index]
+            end < self._begin[index]
             for index, clock in self._heads(prefix)
-            for other, (chain, done) in enumerate(zip(self._chains, prefix, strict=True))
-            if done and other != clock
+            for end, other in latest
+            if other != clock
         )
 
 

@@ -50,6 +50,9 @@ MAX_VIOLATIONS: Final = 100
 
 _T = TypeVar("_T")
 
+RunSearch = Callable[[States], tuple[States, list[Step]] | None]
+"""Takes the initial states, and returns a run with the states after it, if it finds one."""
+
 
 class BaseFollower(ABC, Generic[States]):
     """Checks a trace line by line under one reading, with any representation of the state set.
@@ -220,7 +223,7 @@ class BaseFollower(ABC, Generic[States]):
             lambda bare, lines: self._restarted(bare).follow_all(lines)
         ):
             return False, violation
-        if self._replace_run(lambda start: backtrack(start, header, log.lines, log.run, index)):
+        if self._backtrack(lambda start: backtrack(start, header, log.lines, log.run, index)):
             return True, None
         if not can_enumerate(header, log.lines):
             return False, None
@@ -229,9 +232,13 @@ class BaseFollower(ABC, Generic[States]):
             return False, self.violation_if_next(log.lines[index])
         return self._replace_run(lambda start: log.replayed(start, run)), None
 
-    def _replace_run(self, search: Callable[[States], tuple[States, list[Step]] | None]) -> bool:
+    def _backtrack(self, search: RunSearch[States]) -> bool:
+        """Look for another run. The search is incomplete, so a subclass may sample its states."""
+        return self._replace_run(search)
+
+    def _replace_run(self, search: RunSearch[States], fresh: Self | None = None) -> bool:
         """Run a search on the initial states, and continue from the run that it finds, if any."""
-        fresh, found = self._restarted(self._header), None
+        fresh, found = fresh or self._restarted(self._header), None
         with suppress(*UNDECIDED_ERRORS):
             found = fresh._attempt(search, ())  # noqa: SLF001
         if found is not None:

@@ -26,7 +26,7 @@ from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, LineApplier
 from clusckpt.oracle.factored.upper_bound import UpperBound
 from clusckpt.oracle.missing.impossible import TraceFacts
-from clusckpt.oracle.replay import UNDECIDED_ERRORS, Follower
+from clusckpt.oracle.replay import UNDECIDED_ERRORS, Follower, RunSearch
 from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_spec.formats.trace import Header, TraceLine
 
@@ -38,6 +38,8 @@ _CONTROLS_AFTER_A_LOSS: Final = 256
 
 _THOROUGH_SHARE: Final = 0.75
 """The rest of the work budget is kept for later lines, which the upper bound may reject."""
+
+_REPLAY_SHARE: Final = 0.1
 
 
 class FactoredFollower(ProductFollower):
@@ -120,7 +122,9 @@ class FactoredFollower(ProductFollower):
 
     def _become_thorough(self) -> bool:
         """Follow the lines so far again; return whether that can tell more."""
-        if self._is_thorough or not self._has_cut_controls or is_out_of_work():
+        has_shared_cell = any(len(cell.checkpoints) > 1 for cell in self._states.layout.cells)
+        hit_low_limit = self._has_cut_controls or (self._lost_at and has_shared_cell)
+        if self._is_thorough or not hit_low_limit or is_out_of_work():
             return False
         self._is_thorough, states = True, self._states
         other = FactoredFollower(
@@ -134,6 +138,18 @@ class FactoredFollower(ProductFollower):
         if is_better := not other.is_undecided and len(other._violations) >= len(self._violations):
             vars(self).update(vars(other))
         return is_better
+
+    def _backtrack(self, search: RunSearch[FactoredStates]) -> bool:
+        """Search with the low limit first: an assumed failure multiplies the control states."""
+        quick = self._restarted(self._header)
+        quick._states = replace(quick._states, max_controls=QUICK_CONTROLS)  # noqa: SLF001
+        if not self._replace_run(search, quick):
+            return bool(quick._lost_at) and self._replace_run(search)  # noqa: SLF001
+        if quick._lost_at:  # noqa: SLF001
+            # Exact states are needed to show a violation later.
+            with share_of_budget(_REPLAY_SHARE):
+                self._replace_run(lambda start: self._log.replayed(start, self._log.run))
+        return True
 
     def _continue_undecided(self, line: TraceLine) -> None:
         self._undecided = super().report()

@@ -21,13 +21,13 @@ from clusckpt.core.registry import (
 )
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
-from clusckpt.oracle.factored.cell import key_path, place_of, valid_value, with_value
+from clusckpt.oracle.factored.cell import key_path, place_of, valid_value
 from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.provenance import MAX_REGISTRY_CHANGES
 from clusckpt.oracle.factored.shapes import Place
 from clusckpt.oracle.factored.states import FactoredStates
-from clusckpt.oracle.factored.versions import Tree, summarized, summarized_apart
+from clusckpt.oracle.factored.versions import Tree, summarized, summarized_apart, with_value
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

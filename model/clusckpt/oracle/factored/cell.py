@@ -17,7 +17,6 @@ from clusckpt.core.registry import (
     find,
     key_fits,
     observed_matches,
-    put_key,
     value_name_fits,
     value_of,
 )
@@ -65,15 +64,6 @@ def place_of(event: KeyEvent, platform: Platform) -> Place:
 def key_path(key: str, view: View = "native", platform: Platform = "x64") -> FoldedPath:
     """Return the canonical, folded path of a key."""
     return fold_path(canonical(parse_path(key), view, platform=platform))
-
-
-def with_value(tree: RegistryKey, path: Sequence[str], value: Value) -> RegistryKey:
-    """Return the tree with a value set; the same object if that changes nothing."""
-    key = (find(tree, tuple(path)) or EMPTY_KEY) if path else tree
-    old = key.values.get(fold(value.name))
-    if old is not None and old.content == value.content and old.type == value.type:
-        return tree
-    return put_key(tree, tuple(path), key.with_value(value))
 
 
 @dataclass(eq=False, slots=True)
@@ -221,7 +211,7 @@ class CellStates:
                     case,
                     context,
                     top,
-                    with_value(tree, path[len(top.path) :], value),
+                    self.model.with_value(tree, path[len(top.path) :], value),
                     (place.path,),
                 )
             else:
@@ -383,6 +373,7 @@ class CellStates:
 
 def _match(tree: Tree, path: FoldedPath, key: ObservedKey) -> Mapping[Tree, Tree] | None:
     """Return the substitution that makes a tree agree with an observed key, or None."""
+    spend(len(key or ()) * (2 if isinstance(tree, RegistryKey) else len(tree.later)))
     if isinstance(tree, RegistryKey):
         return {} if observed_matches(find(tree, path), key) else None
     indexes = tuple(

@@ -35,6 +35,8 @@ MAX_PRODUCTS_PER_CONTROL: Final = 128
 
 _MAX_SAMPLED_PRODUCTS: Final = 48
 _SMALL_CONTROL: Final = 16
+_SHAPES_PER_CONTROL: Final = 4
+"""A low limit on control states also lowers the limit on the shapes of shared cells."""
 
 
 _START = events.BringOnline | events.DllOnline
@@ -126,6 +128,10 @@ class Component(Struct, frozen=True):
             with_log: whether states that differ only in their log entries are kept apart.
             max_controls: with more control states than this, `TooManyControls` is raised.
         """
+        if max_controls < MAX_PRODUCTS and self.precision < Precision.SAMPLED:
+            weight = max(map(_shared_weight, self.products), default=0)
+            if weight > max_controls * _SHAPES_PER_CONTROL:
+                raise TooManyCandidates
         if self.is_idle or self.is_sample:
             return replace(self, products=[*map(self.with_closed_cells, self.products)])
         known: dict[object, list[Product]] = defaultdict(list)
@@ -310,6 +316,12 @@ class Component(Struct, frozen=True):
             product for product in self.products if not _has_snapshots(product.control.state)
         ]
         return Component(products or self.products, self.model, precision).map_cells(reduced)
+
+
+def _shared_weight(product: Product) -> int:
+    """Return the weight of the heaviest cell that several checkpoints share."""
+    shared = (states for cell, states in product.cells.items() if len(cell.checkpoints) > 1)
+    return max((states.weight for states in shared), default=0)
 
 
 def _has_snapshots(state: ClusterState) -> bool:

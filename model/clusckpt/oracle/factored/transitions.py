@@ -13,7 +13,7 @@ from msgspec import Struct, structs
 
 from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, FoldedPath, join_path
-from clusckpt.core.registry import RegistryKey
+from clusckpt.core.registry import RegistryKey, Value, find
 from clusckpt.core.rules import Change, Move, Part, Rulebook
 from clusckpt.core.state import CheckpointName, ClusterState
 from clusckpt.core.steps import Outcome, internal_events
@@ -33,7 +33,7 @@ from clusckpt.oracle.factored.symmetry import (
     placeholders,
     renamed_data,
 )
-from clusckpt.oracle.factored.versions import Tree
+from clusckpt.oracle.factored.versions import Tree, with_value
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
@@ -105,6 +105,7 @@ class Transitions:
         self.edges = lru_cache(CACHE_SIZE)(self._edges)
         self.write_edges = lru_cache(CACHE_SIZE)(self._write_edges)
         self.internal_edges = lru_cache(CACHE_SIZE)(self._internal_edges)
+        self.with_value = lru_cache(256)(self._with_value)
         self.relaxed = lru_cache(CACHE_SIZE)(self._relaxed)
         self.locate = lru_cache(CACHE_SIZE)(Shape.locate)
         self._renumbered = lru_cache(CACHE_SIZE)(self._renumber)
@@ -114,6 +115,7 @@ class Transitions:
         self._anonymous = lru_cache(MAX_CANDIDATES)(self._anonymize)
         self._anonymous_event = lru_cache(MAX_CANDIDATES)(ControlNaming.anonymous_event)
         self._own = lru_cache(MAX_CANDIDATES)(self._own_context)
+        self._intern_tree: Callable[[Any], RegistryKey] = lru_cache(256)(lambda tree: tree)
         self._joined = lru_cache(16)(lambda context, shape: in_context(context.state, shape.state))
 
     def row(self, data: ClusterState, cell: Cell) -> tuple[Shape, tuple[RegistryKey, ...]]:
@@ -125,6 +127,11 @@ class Transitions:
             return self._interned_shape(cell, state), trees
         source = self._interned_shape(anonymous.cell, renamed_data(state, naming, anonymous))
         return self._named_shape(source, self._intern(naming)), trees
+
+    def _with_value(self, tree: RegistryKey, path: tuple[str, ...], value: Value) -> RegistryKey:
+        """Write to a tree. Rows share the result, because comparing two equal copies is slow."""
+        spend(10 + len((find(tree, path) or tree).values) // 2)
+        return self._intern_tree(with_value(tree, path, value))
 
     def _interned_shape(self, cell: Cell, state: ClusterState) -> Shape:
         return self._shapes.setdefault((cell, state), Shape(cell, state))

@@ -52,13 +52,16 @@ class UpperBound:
         """
         self._questions += 1
         seen, units = line.observed or Observation(), units_of(sample, number)
+        needs_snapshots = sample.needs_snapshots or seen.stored or self._rules.spreads_copies
         for unit in units:
             about = structs.replace(projected(seen, unit), states=seen.states, groups=seen.groups)
             if _explains(sample, structs.replace(line, observed=about)):
                 continue
+            # Snapshots multiply the states of shared roots, and few traces depend on them.
+            is_coarse = len(unit.checkpoints) > 1 and not needs_snapshots
             # With a single unit, the first view would be as large as the component itself.
             for only in chain([None] * (len(units) > 1), self._values(sample, unit, earlier, line)):
-                view = self.view(unit, only, earlier, line)
+                view = self.view(unit, only, earlier, line, is_coarse=is_coarse)
                 with suppress(*UNDECIDED_ERRORS):
                     if view and (violation := view.copy().follow(line)):
                         return _with_readable_data(violation)
@@ -100,21 +103,33 @@ class UpperBound:
         return frozenset(fold(group) for name, group in members if fold(name) in unit.resources)
 
     def view(
-        self, unit: Cell, only: OneValue | None, earlier: Sequence[TraceLine], *later: TraceLine
+        self,
+        unit: Cell,
+        only: OneValue | None,
+        earlier: Sequence[TraceLine],
+        *later: TraceLine,
+        is_coarse: bool = False,
     ) -> View | None:
-        """Return a view that has followed the earlier lines; None if it cannot."""
+        """Return a view that has followed the earlier lines; None if it cannot.
+
+        A coarse view has no snapshots, so it cannot reject a line that depends on them.
+        """
         groups = self._groups(unit, (*earlier, *later))
-        view, followed = self._views.get((unit, groups, only)) or (
-            View(self._header, self._rules, unit, groups, only),
-            0,
-        )
+        key = unit, groups, only, is_coarse
+        view, followed = self._views.get(key, (None, 0))
+        if key not in self._views:
+            view = View(self._header, self._rules, unit, groups, only)
+            if is_coarse:
+                view.states = view.states.mapped(
+                    view.states.components, lambda part: part.with_precision(Precision.NO_SNAPSHOTS)
+                )
         try:
             if view is not None:
                 for line in earlier[followed:]:
                     view.follow(line)
         except UNDECIDED_ERRORS:
             view = None
-        self._views[unit, groups, only] = view, len(earlier)
+        self._views[key] = view, len(earlier)
         return view
 
     def completed(

@@ -16,7 +16,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from clusckpt.core.registry import RegistryKey
+from clusckpt.core.names import fold
+from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, find, put_key
 from clusckpt.oracle.budget import spend
 
 
@@ -85,6 +86,15 @@ class Version(Struct, frozen=True, cache_hash=True):
 Tree = RegistryKey | Version
 
 _WRITES: Final = 3
+
+
+def with_value(tree: RegistryKey, path: Sequence[str], value: Value) -> RegistryKey:
+    """Return the tree with a value set; the same object if that changes nothing."""
+    key = (find(tree, tuple(path)) or EMPTY_KEY) if path else tree
+    old = key.values.get(fold(value.name))
+    if old is not None and old.content == value.content and old.type == value.type:
+        return tree
+    return put_key(tree, tuple(path), key.with_value(value))
 
 
 def summarized(trees: Sequence[RegistryKey]) -> Sequence[Tree]:

@@ -195,6 +195,8 @@ class View:
                 request = needed
             except Overflow as overflow:
                 self.states = with_lower_precision(self.states, overflow)
+                if any(component.is_sample for component in self.states.components.values()):
+                    raise  # a sample cannot reject a line
             else:
                 return violation
 

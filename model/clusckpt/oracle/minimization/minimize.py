@@ -175,7 +175,7 @@ class NotViolated(ValueError):
     """The violation to minimize is not the first violation of the trace."""
 
 
-def minimize_trace(  # noqa: PLR0913 - the last three are options
+def minimize_trace(
     header: Header,
     lines: Iterable[TraceLine],
     rules: Rulebook,
@@ -234,9 +234,7 @@ def _violation(header: Header, lines: Lines, trials: TrialRunner) -> Violation |
     return trials.follower(header, trials.rules).follow_all(lines).violation
 
 
-def _related_trace(
-    header: Header, trace: Iterable[TraceLine], trials: TrialRunner
-) -> Trace | None:
+def _related_trace(header: Header, trace: Iterable[TraceLine], trials: TrialRunner) -> Trace | None:
     """Drop the unrelated roots of a wide trace. This makes trials cheap, so it is not budgeted."""
     wanted = trials.wanted
     if (

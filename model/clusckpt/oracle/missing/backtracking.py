@@ -5,7 +5,7 @@ within the clock skew. Few changes near the rejected line come first. Any run th
 valid, but finding none shows nothing.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from heapq import heappop, heappush
 from itertools import count
@@ -17,6 +17,7 @@ from clusckpt.oracle.clock_skew import Ordering, Prefix
 from clusckpt.oracle.missing.alphabet import likely_events
 from clusckpt.oracle.missing.run import Events, Step, apply_lines, apply_with_inference, expanded
 from clusckpt.oracle.state_set import States
+from clusckpt_spec.formats.events import FailClusterResource, RegistryWrite
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 MAX_BACKTRACKING_STEPS: Final = 1_500
@@ -27,6 +28,10 @@ MAX_LOOKBACK: Final = 200
 
 _REVISED_ASSUMPTIONS: Final = 3
 """The events that could explain this many earlier lines are tried again, in other places."""
+
+_STEPS_BEFORE_REPEATS: Final = 100
+_MAX_REPEATS: Final = 32
+"""Repeated failures are tried after so many steps, and only over so many lines."""
 
 _INFERENCE_STEPS: Final = 3
 """About as many lines as `apply_with_inference` applies."""
@@ -57,6 +62,12 @@ def backtrack(
     return _Search[States](header, lines, run, rejected).result(start)
 
 
+def _shows_restore(line: TraceLine) -> bool:
+    return bool(line.observed and line.observed.registry) and not isinstance(
+        line.event, RegistryWrite
+    )
+
+
 class _Search(Generic[States]):
     """A priority queue of moves that were not tried yet: the next line, or events to assume."""
 
@@ -75,6 +86,7 @@ class _Search(Generic[States]):
 
     def result(self, start: States) -> tuple[States, list[Step]] | None:
         node = _Node(start, self._ordering.start, ())
+        anchor = None if self._kept else node
         for position, step in enumerate(self._run):
             is_recent = position >= self._kept
             if is_recent:
@@ -84,8 +96,20 @@ class _Search(Generic[States]):
                 return None
             prefix = self._ordering.next_lines(node.prefix)[step.index]
             node = _Node(states, prefix, (*node.run, step) if is_recent else ())
+            if is_recent and _shows_restore(self._lines[step.index]):
+                anchor = node
         self._expand(node, 0.0)
+        end = self._best_first(anchor)
+        return end and (end.states, [*self._run[: self._kept], *end.run])
+
+    def _best_first(self, anchor: _Node[States] | None) -> _Node[States] | None:
+        """Return the end of a whole run. `anchor` is after the last line that shows a restore."""
+        repeats_at = self._budget - _STEPS_BEFORE_REPEATS
         while self._queue and self._budget > 0:
+            if anchor and self._budget < repeats_at:
+                if end := self._with_repeats(anchor):
+                    return end
+                anchor = None
             cost, _, _, node, move = heappop(self._queue)
             if isinstance(move, int):
                 reached = self._after_line(node, move)
@@ -95,9 +119,39 @@ class _Search(Generic[States]):
             if reached is None:
                 continue
             if self._depth(reached) == len(self._lines):
-                return reached.states, [*self._run[: self._kept], *reached.run]
+                return reached
             self._expand(reached, cost)
         return None
+
+    def _with_repeats(self, start: _Node[States]) -> _Node[States] | None:
+        """Assume a failure before every remaining line, and then keep only the needed ones.
+
+        A resource that failed several times is out of reach of the search by single insertions.
+        """
+        rest = [index for index, _ in self._ordering.remaining(start.prefix)]
+        failures = [events for events in self._events if isinstance(events[0], FailClusterResource)]
+        for events in failures if len(rest) <= _MAX_REPEATS else ():
+            if best := self._through(start, rest, dict.fromkeys(rest, events)):
+                for index in rest:
+                    steps = best.run[len(start.run) :]
+                    fewer = {step.index: step.before for step in steps if step.index != index}
+                    best = self._through(start, rest, fewer) or best
+                return best
+        return None
+
+    def _through(
+        self, node: _Node[States], indexes: Sequence[int], before: Mapping[int, Events]
+    ) -> _Node[States] | None:
+        """Apply lines, each after the events that are assumed before it, if it allows them."""
+        for index in indexes:
+            for assumed in dict.fromkeys((before.get(index, ()), ())):
+                step = Step(index, assumed)
+                if states := apply_lines(node.states, expanded(step, self._lines[index])):
+                    break
+            else:
+                return None
+            node = _Node(states, self._ordering.next_lines(node.prefix)[index], (*node.run, step))
+        return node
 
     def _depth(self, node: _Node[States]) -> int:
         return self._kept + len(node.run)
