@@ -1,8 +1,8 @@
 """Two claims that are false in general, and true with `--without faults`."""
 
-from z3 import And, Consts, ForAll, Implies, Not
+from z3 import And, Implies, Not
 
-from clusckpt_proofs.queries import ONLINE, ONLINE_PENDING, invariant, step_property
+from clusckpt_proofs.queries import ONLINE, ONLINE_PENDING, for_all, invariant, step_property
 
 
 @invariant(r="resource", p="key")
@@ -14,8 +14,11 @@ def every_checkpoint_has_a_copy(s, r, p):
 @step_property(r="resource", p="key", k="key")
 def comes_online_with_its_copy(s, t, r, p, k):
     """Rule 3, unless the resource has nested roots or its tree changed after the restore."""
-    i, j = Consts("i j", s.sorts.key)
-    flat = ForAll([i, j], Implies(And(s.claims(r, i), s.claims(r, j), s.under(i, j)), i == j))
+    flat = for_all(
+        lambda i, j: Implies(And(s.claims(r, i), s.claims(r, j), s.under(i, j)), i == j),
+        i="key",
+        j="key",
+    )
     comes_online = And(s.status(r) == ONLINE_PENDING, t.status(r) == ONLINE)
     return Implies(
         And(comes_online, s.checkpoint(r, p), s.under(p, k), flat, Not(s.dirty(r, p))),

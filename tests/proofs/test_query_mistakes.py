@@ -25,6 +25,7 @@ def mine(s, t, r, n):
     helpers = online, up
 """
 BODY_LINE = 9
+TEST, CONSTANT = "depends on a Python test of a term", "Python computed the constant"
 
 
 def write(folder, text):
@@ -41,7 +42,7 @@ def formula_of(request, tmp_path):
     def build(body):
         path = write(tmp_path, f"{HELPERS}    {body}\n")
         if request.param == "file":
-            return load_queries(path)[0].formula(STATE)
+            return check_invariant(load_queries(path)[0], timeout=0)
         return check_invariant(runpy.run_path(str(path))["mine"], timeout=0)
 
     return build
@@ -50,48 +51,65 @@ def formula_of(request, tmp_path):
 @pytest.mark.parametrize(
     ("body", "message"),
     [
-        ("return And(s.status(r) in {ONLINE, FAILED})", "Python set"),
-        ("return And(s.status(r) not in frozenset([ONLINE]))", "Python set"),
-        ("return And(ONLINE in {s.status(r)})", "Python set"),
-        ("return And({ONLINE: True}.get(s.status(r), False))", "dictionary key"),
-        ("d = {s.status(r): 1}; return And(ONLINE in d)", "dictionary key"),
-        ("import operator; return And(operator.is_(s.status(r), ONLINE))", "Python's is"),
-        ("return And(not online)", "not called"),
-        ("return s.up(n) if online else t.up(n)", "not called"),
+        ("return And(s.status(r) in {ONLINE, FAILED})", TEST),
+        ("return And(s.status(r) not in frozenset([ONLINE]))", TEST),
+        ("return And(ONLINE in {s.status(r)})", TEST),
+        ("return And({ONLINE: True}.get(s.status(r), False))", TEST),
+        ("d = {s.status(r): 1}; return And(ONLINE in d)", TEST),
+        ("import operator; return And(operator.is_(s.status(r), ONLINE))", TEST),
+        ("return And(not online)", CONSTANT),
         ("return And(s.status(r) in [ONLINE])", "use z3's And"),
-        ("return And(s.status(r) in ['Online'])", "Python object 'Online'"),
-        ("return And(s.status(r) is ONLINE)", "Python's is"),
-        ("return And(s.status(r) is not t.status(r))", "Python's is"),
-        ("return And(s.owner(r) is n)", "Python's is"),
-        ("return And(s.up(n) is True)", "Python's is"),
-        ("return And(s.owner(r) is None)", "Python's is"),
-        ("o = s.owner(r); return s.up(n) if o is None else t.up(n)", "Python's is"),
-        ("return s.up(n) if s.status(r) is ONLINE else t.up(n)", "Python's is"),
-        ("return Or([s.status(r) is x for x in (ONLINE, FAILED)])", "Python's is"),
-        ("return And((lambda x: x is ONLINE)(s.status(r)))", "Python's is"),
+        ("return And(s.status(r) in ['Online'])", "compare terms of one sort"),
+        ("return And(s.status(r) is ONLINE)", TEST),
+        ("return And(s.status(r) is not t.status(r))", TEST),
+        ("return And(s.owner(r) is n)", TEST),
+        ("return And(s.up(n) is True)", CONSTANT),
+        ("return And(s.owner(r) is None)", CONSTANT),
+        ("return s.up(n) if s.status(r) is ONLINE else t.up(n)", TEST),
+        ("return Or([s.status(r) is x for x in (ONLINE, FAILED)])", TEST),
+        ("return And((lambda x: x is ONLINE)(s.status(r)))", TEST),
         ("return And(s.backed_up == True)", "not called"),
-        ("return And(s.backed_up is True)", "not called"),
+        ("return And(s.backed_up is True)", CONSTANT),
         ("return And(s.up != t.up)", "not called"),
         ("return And(not s.backed_up)", "not called"),
         ("return BoolVal(s.backed_up)", "BoolVal"),
-        ("return And(online == True)", "not called"),
+        ("return And(online == True)", CONSTANT),
         ("return BoolVal(online)", "not called"),
         ("return And(s.reading == 'mscs-page')", "s.reading.name"),
-        ("return And(s.status(r).decl().name() == 'online')", "text of a term"),
+        ("return And(s.status(r).decl().name() == 'online')", TEST),
         ("return And(s == t)", "whole state"),
-        ("return s.status(r) == 'Online'", "Python object 'Online'"),
-        ("return And(s.owner(r) != None)", "Python object None"),
-        ("return And(s.sorts.node == n)", "Python object"),
+        ("return s.status(r) == 'Online'", "compare terms of one sort"),
+        ("return And(s.owner(r) != None)", CONSTANT),
+        ("return And(s.sorts.node == n)", CONSTANT),
         ("return And(any(s.status(r) == x for x in (ONLINE, FAILED)))", "any or all"),
         ("return And(all([s.up(n), t.up(n)]))", "any or all"),
         ("return And(s.owner(r) == t.owner(r) == n)", "use z3's And"),
         ("return And((s.owner(r), r) == (n, r))", "use z3's And"),
-        ("return And(s.status(r).eq(ONLINE))", "how a term is written"),
-        ("return And(is_true(s.up(n)))", "how a term is written"),
-        ("return BoolVal(s.status(r) == ONLINE)", "how a term is written"),
-        ("return And(str(s.status(r)) == 'online')", "text of a term"),
+        ("return And(s.status(r).eq(ONLINE))", TEST),
+        ("return And(is_true(s.up(n)))", TEST),
+        ("return BoolVal(s.status(r) == ONLINE)", "any or all"),
+        ("return And(str(s.status(r)) == 'online')", TEST),
         ("return Implies(s.up(n), t.up(n), online(s, r))", "too many arguments"),
         ("return Not(s.up(n), t.up(n))", "too many arguments"),
+        ("return s.up(n) if s.owner(r) is n else t.up(n)", TEST),
+        ("return s.up(n) if s.owner(r) in {n} else t.up(n)", TEST),
+        ("return t.up(n) if t.owner(r) is s.owner(r) else s.up(n)", TEST),
+        ("d = s.owner(r); return Implies(s.up(n), d is not None)", CONSTANT),
+        ("known = s.owner(r) is not None; return Implies(s.up(n), known)", CONSTANT),
+        ("has = lambda d: d is not None; return Implies(s.up(n), has(s.owner(r)))", CONSTANT),
+        ("return Implies(s.up(n), all(x is not None for x in [s.owner(r)]))", CONSTANT),
+        ("return Implies(s.up(n), isinstance(s.owner(r), ExprRef))", CONSTANT),
+        ("return Implies(n is not None, s.owner(r) is not None)", CONSTANT),
+        ("return Implies(s.up(n), True if s.owner(r) is not None else False)", CONSTANT),
+        ("f = lambda d: False if d is None else True; return Implies(s.up(n), f(n))", CONSTANT),
+        ("name = str(n); first = name == 'N1'; return Implies(first, s.up(n))", CONSTANT),
+        ("name = str(n); return Implies(name == 'N1', s.up(n))", CONSTANT),
+        ("return Implies(len({n, s.owner(r)}) == 1, Not(s.up(n)))", TEST),
+        ("return And([x for x in [s.up(n)] if isinstance(x, bool)])", CONSTANT),
+        ("return for_all(lambda m: Implies(s.up(m), m is not None), m='node')", CONSTANT),
+        ("return for_all(lambda m: s.up(m))", "has no variable"),
+        ("return for_all(lambda m: s.up(m), m='nod')", "unknown sort"),
+        ("return there_exists(lambda m: m is None, m='node')", "returned False"),
     ],
 )
 @pytest.mark.filterwarnings("ignore::SyntaxWarning")
@@ -116,6 +134,12 @@ def test_python_evaluation_is_rejected(formula_of, body, message):
         ("d = {x: s.up(x) for x in (n, s.owner(r))}; return d[n]", "s.up(n)"),
         ("d = {s.owner(r): n}; return s.up(d[s.owner(r)])", "s.up(n)"),
         ("return And([s.up(x) for x in {n, s.owner(r)}])", "And(s.up(n), up(s, r))"),
+        ("o = s.owner(r); return s.up(n) if o is None else t.up(n)", "t.up(n)"),
+        (
+            "xs = [s.owner(r), None]; return Or([a == n for a in xs if a is not None])",
+            "s.owner(r) == n",
+        ),
+        ("return Or([a == b for a in (n, n) for b in (n, n) if a is not b])", "And(False)"),
         ("print(s.status(r)); return s.up(n)", "s.up(n)"),
         ("x = iter([1, None]); return And(next(x) is not None, s.up(n))", "s.up(n)"),
     ],
@@ -151,15 +175,42 @@ def test_error_is_reported_even_if_a_helper_catches_it(tmp_path):
     assert sys.gettrace() is previous
 
 
-def test_comparison_without_source_code_is_rejected():
-    """Only a test of plain variables can be shown to be harmless."""
+def test_a_function_without_source_code_is_checked_like_any_other():
+    """That is a function typed at the prompt."""
     names = {"z3": z3, "ONLINE": ONLINE}
     wrong = eval("lambda s, r: z3.And(s.status(r) is ONLINE)", names)  # noqa: S307
-    right = eval("lambda s, x=None: s.backed_up() if x is None else x", names)  # noqa: S307
+    right = eval(  # noqa: S307
+        "lambda s, r: z3.Implies(z3.And([x for x in (s.status(r) == ONLINE, None) if x is not None]"
+        " + [z3.Not(s.up(s.owner(r)))]), False)",
+        names,
+    )
 
-    assert invariant(right).formula(STATE).eq(STATE.backed_up())
-    with pytest.raises(UnusableInput, match="source is not available"):
+    assert check_invariant(invariant(right, r="resource")).verdict == "proved"
+    with pytest.raises(UnusableInput, match=TEST):
         check_invariant(invariant(wrong, r="resource"))
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "return Implies(And(online(s, r), Not(up(s, r, s.owner(r)))), False)",
+        "key = str(r); return Implies(And(online(s, r), Not(up(s, r))), False)",
+        "given = n is not None; return Implies(And(given, online(s, r)), up(s, r))",
+        "return Implies(online(s, r), And(True, *[x for x in (up(s, r), None) if x is not None]))",
+        "text = f'{n}'; start = True; return Implies(online(s, r), And(start, up(s, r)))",
+        "xs = sorted([up(s, r)], key=str); return Implies(online(s, r), And(True, *xs))",
+        "assert is_expr(n); start = True; return Implies(online(s, r), And(start, up(s, r)))",
+        "xs = [n, n]; return Implies(len(xs) < 2, s.up(n))",
+        "import functools as f; g = f.cache(up); g(s, r); return Or(True, g(s, r))",
+        "return And([s.up(n) for _ in range(0)])",
+        "return Implies(s.reading.name == 'other', s.up(n))",
+    ],
+)
+def test_an_innocent_or_harmless_constant_is_proved(tmp_path, body):
+    """The constant came from no term, or the proof does not depend on it."""
+    (query,) = load_queries(write(tmp_path, f"{HELPERS}    {body}\n"))
+
+    assert check_invariant(query).verdict == "proved"
 
 
 def test_python_booleans_in_formulas_are_rejected():
@@ -213,12 +264,62 @@ def test_an_undecorated_function_is_never_a_pass(tmp_path, text, statuses):
         "for x in (ONLINE, FAILED):\n invariant(lambda s, r: s.status(r) != x, r='resource')",
         "[invariant(lambda s, r: s.status(r) != x, r='resource') for x in (ONLINE, FAILED)]",
         "f = lambda s: And(x)\nfor x in (False, True):\n step_property(lambda s, t: f(s))",
+        "for x in (False, True):\n invariant(lambda s: later(x))\nlater = And",
+        "xs = []\nfor x in (False, True):\n xs.append(x)\n invariant(lambda s: Or(xs))",
+        "xs = []\nfor x in (False, True):\n xs.append(x)\n invariant(lambda s: f(xs))\nf = Or",
+        "class C: pass\nfor C.x in (False, True):\n invariant(lambda s: And(C.x))",
+        "xs = iter([False])\ninvariant(lambda s: And(list(xs)))",
     ],
 )
-def test_a_late_bound_loop_variable_is_rejected(tmp_path, text):
-    """Every query would be checked with the last value."""
-    with pytest.raises(UnusableInput, match="reads x, which changes"):
-        load_queries(write(tmp_path, text))
+def test_a_formula_that_changes_after_its_definition_is_rejected(tmp_path, text):
+    """The query would be checked with the last value of a variable, or with an empty list."""
+    query, *_ = load_queries(write(tmp_path, text))
+
+    with pytest.raises(UnusableInput, match=r"mine.py:\d: .* builds a different formula"):
+        check_invariant(query)
+
+
+def test_an_iterator_that_was_exhausted_earlier_is_rejected(tmp_path):
+    """The function builds the same formula each time, but from nothing."""
+    text = "xs = iter([False])\nlist(xs)\ninvariant(lambda s: And([x for x in xs]))"
+
+    with pytest.raises(UnusableInput, match=CONSTANT):
+        check_invariant(*load_queries(write(tmp_path, text)))
+
+
+def test_a_cache_does_not_hide_a_mistake(tmp_path):
+    """Only the first call runs the helper."""
+    text = (
+        "memo = {}\n@invariant(n='node')\ndef f(s, n):\n"
+        " if 0 not in memo: memo[0] = Implies(s.up(n), n is not None)\n return memo[0]"
+    )
+
+    with pytest.raises(UnusableInput, match=f"mine.py:6: {CONSTANT}"):
+        check_invariant(*load_queries(write(tmp_path, text)))
+
+
+def test_each_file_imports_its_own_neighbours(tmp_path):
+    """Two folders have modules of one name. Neither stays on the module path."""
+    text = "import near\n@invariant\ndef f(s):\n from near import VALUE\n return And(VALUE)"
+    path, formulas = [*sys.path], []
+    for value in (True, False):
+        (folder := tmp_path / str(value)).mkdir()
+        (folder / "near.py").write_text(f"VALUE = {value}", "utf-8")
+        formulas.append(z3.simplify(load_queries(write(folder, text))[0].formula(STATE)))
+
+    assert [*map(bool, formulas)] == [True, False]
+    assert (sys.path, "near" in sys.modules) == (path, False)
+
+
+def test_a_query_file_can_define_dataclasses(tmp_path):
+    """They look up their module, if annotations are strings."""
+    path = tmp_path / "mine.py"
+    text = "@dataclass(frozen=True)\nclass V:\n s: State\ninvariant(lambda s: V(s).s.backed_up())"
+    path.write_text(
+        f"from __future__ import annotations\nfrom dataclasses import dataclass\n{IMPORTS}{text}"
+    )
+
+    assert load_queries(path)[0].formula(STATE).eq(STATE.backed_up())
 
 
 def test_only_queries_imported_by_name_are_checked(tmp_path, monkeypatch):

@@ -4,14 +4,13 @@ import pytest
 import z3
 
 from clusckpt_proofs.recheck.solvers import unsafe_reason
-from clusckpt_proofs.recheck.statement import same_structure
 from clusckpt_proofs.smtlib import text
 from clusckpt_proofs.unbounded import unbounded_obligations
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import unbounded
-from clusckpt_spec.system.terms import Term
+from clusckpt_spec.system.terms import Term, same_structure
 
 
 def _some() -> list[list[Term]]:

@@ -15,8 +15,8 @@ from clusckpt_proofs.queries import (
     step_property,
 )
 from clusckpt_proofs.queries.bounded import FiniteRun
+from clusckpt_proofs.queries.building import SYMBOLS
 from clusckpt_proofs.queries.narration import SENTENCES
-from clusckpt_proofs.queries.query import SYMBOLS
 from clusckpt_proofs.queries.replay import describe
 from clusckpt_proofs.witness_run import checkpoint_program, checkpoint_witness_run, run
 from clusckpt_spec.readings import READINGS

@@ -6,9 +6,15 @@ Start reading at `checking`. The names in `__all__` are public.
 from clusckpt_proofs.queries.bounded import Bounds
 from clusckpt_proofs.queries.checking import QueryResult, QueryVerdict, check_invariant
 from clusckpt_proofs.queries.loading import load_queries
-from clusckpt_proofs.queries.query import Query, invariant, reachable
+from clusckpt_proofs.queries.query import (
+    Query,
+    for_all,
+    invariant,
+    reachable,
+    step_property,
+    there_exists,
+)
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.step_property import step_property
 from clusckpt_spec.system.symbols import (
     DELETED,
     FAILED,
@@ -31,8 +37,10 @@ __all__ = [
     "QueryVerdict",
     "State",
     "check_invariant",
+    "for_all",
     "invariant",
     "load_queries",
     "reachable",
     "step_property",
+    "there_exists",
 ]

@@ -17,7 +17,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs.queries.bounded import Bounds, Constraints, Encoding, FiniteRun, is_satisfiable
 from clusckpt_proofs.queries.design import Design, load_design
 from clusckpt_proofs.queries.design_runs import design_trace, with_names
-from clusckpt_proofs.queries.design_system import search_constraints, with_design
+from clusckpt_proofs.queries.design_system import for_design, search_constraints, with_design
 from clusckpt_proofs.queries.formulas import (
     in_next_state,
     is_finite,
@@ -26,9 +26,11 @@ from clusckpt_proofs.queries.formulas import (
     sources,
     state_symbols,
 )
+from clusckpt_proofs.queries.printing import formula_text, printable
 from clusckpt_proofs.queries.query import Property, Query, as_query
 from clusckpt_proofs.queries.replay import describe, trace_of, violates
-from clusckpt_proofs.queries.search import default_scopes, schedule
+from clusckpt_proofs.queries.search import default_scopes, for_search, schedule
+from clusckpt_proofs.queries.suspicions import doubts, reject_computed_constants
 from clusckpt_proofs.queries.without import excluded_actions, specification_without
 from clusckpt_proofs.stratification import sort_cycle
 from clusckpt_proofs.unbounded import after_action
@@ -66,7 +68,7 @@ class QueryResult:
 
     `steps` are the actions of the shortest run or of the counterexample to induction, and
     `counterexample` prints them with their states. `trace` is the run on the reference model.
-    The verdict is valid only under its `assumptions`.
+    The verdict is valid only under its `assumptions`. `formula` is what was checked, as text.
     """
 
     name: str
@@ -78,6 +80,7 @@ class QueryResult:
     trace: Trace | None = None
     warnings: tuple[str, ...] = ()
     assumptions: tuple[str, ...] = ()
+    formula: str = ""
 
     @property
     def status(self) -> int:
@@ -92,6 +95,7 @@ class QueryResult:
         return "\n  ".join(
             (
                 f"{self.verdict}: {self.name} ({self.reading})",
+                *(f"  {line}" for line in printable(self.formula).splitlines()),
                 *self.assumptions,
                 self.summary,
                 *self.counterexample,
@@ -155,10 +159,12 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
     excluded = excluded_actions(without)
     cluster = None if design is None else load_design(design, resources)
     system = _system(chosen, excluded, cluster)
+    formula, evaluation = first.evaluate(system.before)
+    cluster = cluster and for_search(cluster, formula)
     scopes = (
         [bounds if steps is None else replace(bounds, steps=steps)]
         if bounds
-        else default_scopes(normalized(first.formula(system.before)), cluster, steps)
+        else default_scopes(normalized(formula), cluster, steps)
     )
     assumptions = (
         *(
@@ -168,8 +174,15 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
         ),
         *(cluster.assumptions if cluster else ()),
     )
-    result = _Check(first, others, system, scopes, timeout, cluster).result()
-    return replace(result, assumptions=assumptions)
+    check = partial(_Check, first, others, system, scopes, timeout, cluster)
+    reject_computed_constants(formula, evaluation, lambda hardest: check(hardest).is_proved())
+    result = check(formula).result()
+    return replace(
+        result,
+        assumptions=assumptions,
+        warnings=(*doubts(formula, evaluation), *result.warnings),
+        formula=formula_text(formula, asks_reachable=first.asks_reachable),
+    )
 
 
 def _reject_option(option: str, problem: str) -> None:
@@ -204,13 +217,14 @@ class _Check:
         scopes: Sequence[Bounds],
         timeout: float,
         design: Design | None,
+        formula: Term,
     ) -> None:
         self._query, self._system, self._scopes, self._design = query, system, scopes, design
-        self._written = query.formula(system.before)
-        self._formula = normalized(self._written)
+        self._written = formula
+        self._formula = self._normalized(self._written)
         # A step property is proved from invariants, so as a lemma it would add nothing to them.
         self._lemmas = [
-            (lemma.name, normalized(lemma.formula(system.before)))
+            (lemma.name, self._normalized(lemma.formula(system.before)))
             for lemma in lemmas
             if not lemma.is_step
         ]
@@ -218,17 +232,25 @@ class _Check:
         self._hypothesis = [] if query.is_step else [self._formula]
         self._unproved: list[str] = []
         state, after = cast("State", system.before), cast("State", system.after)
-        constraints = search_constraints(state, after, design) if design else Constraints()
-        self._encoding = cache(
-            lambda scope: Encoding(system, scope, state_symbols(self._written), constraints)
-        )
+
+        def encoding(scope: Scope) -> Encoding:
+            part = design.parts[scope.resource] if design else None
+            constraints = search_constraints(state, after, part) if part else Constraints()
+            return Encoding(system, scope, state_symbols(self._written), constraints)
+
+        self._encoding = cache(encoding)
         self._deadline = time.monotonic() + timeout
         self._result = partial(QueryResult, query.name, system.reading.name)
 
-    def result(self) -> QueryResult:
+    def is_proved(self) -> bool:
+        return self._failure() is None
+
+    def _failure(self) -> _Failure | None:
         failure = self._induction(self._formula, [], is_step=self._query.is_step)
-        if failure and self._lemmas:
-            failure = self._induction_with_lemmas()
+        return self._induction_with_lemmas() if failure and self._lemmas else failure
+
+    def result(self) -> QueryResult:
+        failure = self._failure()
         if failure is None:
             if self._query.asks_reachable:
                 subject = "No run of this design" if self._design else "No cluster of any size"
@@ -242,6 +264,10 @@ class _Check:
             )
         violation = self._violation()
         return self._undecided(failure) if violation is None else violation
+
+    def _normalized(self, formula: Term) -> Term:
+        state = cast("State", self._system.before)
+        return normalized(for_design(formula, state, self._design) if self._design else formula)
 
     def _induction_with_lemmas(self) -> _Failure | None:
         """Drop lemmas until the rest are inductive together with the query (Houdini)."""
@@ -419,6 +445,7 @@ class _Check:
         never = premise_never_met(self._written)
         if never is None:
             return ()
+        never = self._normalized(never)
         if self._induction(never, self._hypothesis, is_step=self._query.is_step) is None:
             return ("its premise is never met, so it holds vacuously",)
         if next(self._runs_violating(never), None):

@@ -5,7 +5,7 @@ from contextlib import suppress
 import z3
 
 from clusckpt_proofs.mutation.evaluation import Node, Reader
-from clusckpt_proofs.queries.query import NEXT, SORTS, SYMBOLS
+from clusckpt_proofs.queries.building import NEXT, SORTS, SYMBOLS
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.symbols import variables
 from clusckpt_spec.system.system import TransitionSystem

@@ -2,21 +2,21 @@
 
 import ast
 import codecs
-import dis
 import inspect
+import sys
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
-from types import CodeType, FunctionType
+from types import ModuleType
 from typing import Any, Final
 
 from clusckpt.files.source_text import read_source
-from clusckpt_proofs.queries.evaluation import SYNTAX_TREE
-from clusckpt_proofs.queries.mistakes import error_at, located, reject
-from clusckpt_proofs.queries.query import SYMBOLS, Query, as_query
+from clusckpt_proofs.queries.building import SYMBOLS
+from clusckpt_proofs.queries.importing import FOLDER, MODULE_NAME, importing_beside
+from clusckpt_proofs.queries.mistakes import located, reject
+from clusckpt_proofs.queries.query import Query, as_query
 from clusckpt_spec.system.step_property import DECLARED, StepProperty
 
 _STATE_NAMES: Final = ("s", "state", "before")
@@ -35,17 +35,16 @@ def load_queries(path: str | Path) -> list[Query]:
     with located(str(path), None):
         is_utf16 = source.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
         tree = ast.parse(source.decode("utf-16") if is_utf16 else source, str(path))
-        defined = Counter(node.name for node in tree.body if isinstance(node, ast.FunctionDef))
-        if twice := [name for name, times in defined.items() if times > 1]:
-            reject(f"{twice[0]} is defined twice", "rename one of them")
-        names: dict[str, Any] = {"__name__": "__query__", "__file__": str(path), SYNTAX_TREE: tree}
+        module = sys.modules[MODULE_NAME] = ModuleType(MODULE_NAME)  # dataclasses look it up
+        names = vars(module)
+        names |= {"__file__": str(path), FOLDER: str(Path(path).resolve().parent)}
         declared = _Declarations(names)
         token = DECLARED.set(declared)
         try:
-            exec(compile(tree, str(path), "exec"), names)  # noqa: S102 - as documented
+            with importing_beside(names):
+                exec(compile(tree, str(path), "exec"), names)  # noqa: S102 - as documented
         finally:
             DECLARED.reset(token)
-        declared.check_variables()
         imported = {
             id(value): value
             for value in names.values()
@@ -59,6 +58,9 @@ def load_queries(path: str | Path) -> list[Query]:
                 "decorate a function with @invariant, @reachable or @step_property from "
                 "clusckpt_proofs.queries",
             )
+        defined = Counter(node.name for node in tree.body if isinstance(node, ast.FunctionDef))
+        if twice := [query.name for query in queries if defined[query.name] > 1]:
+            reject(f"{twice[0]} is defined twice", "rename one of them")
         forgotten = [
             Query(lambda _: None, label=name, undecorated_at=f"{path}:{line}")
             for name, line in _undecorated(tree)
@@ -67,12 +69,11 @@ def load_queries(path: str | Path) -> list[Query]:
 
 
 class _Declarations(list[Any]):
-    """The queries that a file declares, and the outer variables that each read at that time."""
+    """The queries that a file declares itself."""
 
     def __init__(self, names: dict[str, Any]) -> None:
         super().__init__()
         self._names = names
-        self._seen: list[tuple[FunctionType, dict[tuple[int, str], object]]] = []
 
     def append(self, declared: Any) -> None:  # noqa: ANN401 - the type of DECLARED
         frame = inspect.currentframe()
@@ -82,51 +83,14 @@ class _Declarations(list[Any]):
         if frame and frame.f_globals is not self._names and frame.f_globals.get("__spec__"):
             return
         super().append(declared)
-        function = as_query(declared).function
-        if isinstance(function, FunctionType):
-            self._seen.append((function, dict(self._outer_variables(function, set()))))
-
-    def check_variables(self) -> None:
-        """Reject late binding: queries from a loop would all be checked with the last value."""
-        for function, then in self._seen:
-            for key, value in self._outer_variables(function, set()):
-                if then.get(key, value) is not value:
-                    code, name = function.__code__, key[1]
-                    raise error_at(
-                        code.co_filename,
-                        code.co_firstlineno,
-                        f"{function.__name__} reads {name}, which changes after it is declared",
-                        f"bind the value with a default argument, as in {name}={name}",
-                    )
-
-    def _outer_variables(
-        self, function: FunctionType, visited: set[FunctionType]
-    ) -> Iterator[tuple[tuple[int, str], object]]:
-        visited.add(function)
-        code = function.__code__
-        values = {name: self._names[name] for name in _globals_read(code) if name in self._names}
-        values = values if function.__globals__ is self._names else {}
-        for name, cell in zip(code.co_freevars, function.__closure__ or (), strict=True):
-            with suppress(ValueError):  # The variable has no value yet.
-                values[name] = cell.cell_contents
-        for name, value in values.items():
-            yield (id(function), name), value
-        for value in (*values.values(), *(function.__defaults__ or ())):
-            if isinstance(value, FunctionType) and value not in visited:
-                yield from self._outer_variables(value, visited)
-
-
-def _globals_read(code: CodeType) -> Iterator[str]:
-    yield from (each.argval for each in dis.get_instructions(code) if each.opname == "LOAD_GLOBAL")
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield from _globals_read(constant)
 
 
 def _undecorated(tree: ast.Module) -> Iterator[tuple[str, int]]:
     """Yield the name and line of each function of a state that nothing decorates or uses."""
     uses = _uses(tree)
-    for node in ast.walk(tree):
+    classes = (node for node in ast.walk(tree) if isinstance(node, ast.ClassDef))
+    methods = {part for node in classes for part in node.body}  # Python may call them unnamed
+    for node in (node for node in ast.walk(tree) if node not in methods):
         function: ast.FunctionDef | ast.Lambda
         match node:
             case ast.FunctionDef(name=name, decorator_list=[]):

@@ -16,8 +16,8 @@ from clusckpt_proofs.explanation import facts
 from clusckpt_proofs.mutation.evaluation import Reader
 from clusckpt_proofs.mutation.finite import Case, rows, sizes
 from clusckpt_proofs.queries.bounded import FiniteRun
+from clusckpt_proofs.queries.building import NEXT, SYMBOLS
 from clusckpt_proofs.queries.narration import SENTENCES
-from clusckpt_proofs.queries.query import NEXT, SYMBOLS
 from clusckpt_proofs.witness_run import run as execute
 from clusckpt_spec.formats.cluster import Group
 from clusckpt_spec.formats.events import AnyEvent, RegSetKeySecurity

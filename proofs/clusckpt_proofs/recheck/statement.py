@@ -18,7 +18,7 @@ from clusckpt_proofs.recheck.solvers import declares
 from clusckpt_spec.system.compiler import Table
 from clusckpt_spec.system.solver import new_context
 from clusckpt_spec.system.symbols import Declaration, Sorts, declarations
-from clusckpt_spec.system.terms import Sort, Term, elements
+from clusckpt_spec.system.terms import Term, elements, same_structure
 
 _DECLARED = re.compile(r"^\(declare-[a-z]+ \(*([^ ()]+)")
 _NAME = re.compile(r"[^ ()]+")
@@ -54,54 +54,6 @@ def _key(line: str, declared: Mapping[str, str], term: Term) -> _Key:
     mentioned = sorted(set(_NAME.findall(line)) & declared.keys())
     sorts = sorted(line for line in declared.values() if not line.startswith("(declare-fun"))
     return line, (*(declared[name] for name in mentioned), *sorts), term.get_id()
-
-
-def same_structure(term: Term, other: Term) -> bool:
-    """Return whether two terms, possibly from different contexts, are structurally equal.
-
-    >>> flag = z3.Bool("flag")
-    >>> same_structure(z3.Not(flag), z3.Not(flag).translate(new_context()))
-    True
-    >>> same_structure(flag, z3.Not(flag))
-    False
-    """
-    return _same_structure(term, other, set())
-
-
-def _same_structure(term: Term, other: Term, known: set[tuple[int, int]]) -> bool:
-    key = term.get_id(), other.get_id()
-    if key in known:
-        return True
-    alike = _same_head(term, other)
-    parts = zip(term.children(), other.children(), strict=False)
-    if alike and all(_same_structure(part, other_part, known) for part, other_part in parts):
-        known.add(key)
-        return True
-    return False
-
-
-def _same_head(term: Term, other: Term) -> bool:
-    """Return whether two terms are equal at the top level, ignoring their children."""
-    if z3.is_app(term) and z3.is_app(other):
-        return _head(term) == _head(other)
-    if z3.is_quantifier(term) and z3.is_quantifier(other):
-        return term.is_forall() == other.is_forall() and _variables(term) == _variables(other)
-    if z3.is_var(term) and z3.is_var(other):
-        return bool(z3.get_var_index(term) == z3.get_var_index(other))
-    return False
-
-
-def _head(term: Term) -> tuple[int, str, str, int]:
-    declaration = term.decl()
-    return declaration.kind(), str(declaration.name()), _name(term.sort()), term.num_args()
-
-
-def _variables(term: Term) -> list[str]:
-    return [_name(term.var_sort(index)) for index in range(term.num_vars())]
-
-
-def _name(sort: Sort) -> str:
-    return str(sort.name())
 
 
 def equations(run: Run, text: str) -> Iterator[str]:

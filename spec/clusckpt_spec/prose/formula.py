@@ -104,7 +104,7 @@ def formula(term: Term) -> Formula:
         )
     kind = term.decl().kind()
     parts = tuple(formula(part) for part in term.children())
-    if kind in _RELATIONS:
+    if kind in _RELATIONS and len(parts) == len(("left", "right")):
         equivalence = kind == z3.Z3_OP_EQ and z3.is_bool(term.arg(0))
         return Relation(IFF if equivalence else _RELATIONS[kind], *parts)
     if kind in _JUNCTIONS:
@@ -185,7 +185,8 @@ def _in_case(condition: Formula, value: Formula) -> Formula:
 
 def application(term: Term, arguments: tuple[Formula, ...]) -> Formula:
     """Return a name applied to arguments. Resource states are printed with spaces for `_`."""
-    name = str(term.decl().name())
+    is_number = z3.is_int_value(term) or z3.is_rational_value(term) or z3.is_bv_value(term)
+    name = str(term if is_number else term.decl().name())
     if term.decl().kind() == z3.Z3_OP_DT_CONSTRUCTOR:
         name = name.replace("_", " ")
     return Atom(name, arguments)

@@ -94,3 +94,52 @@ def mentioned(term: Term) -> frozenset[str]:
     """The names of all symbols and operators in a term."""
     own = frozenset([term.decl().name()] if z3.is_app(term) else [])
     return own.union(*map(mentioned, term.children()))
+
+
+def same_structure(term: Term, other: Term) -> bool:
+    """Return whether two terms, possibly from different contexts, are equal up to bound names.
+
+    >>> from clusckpt_spec.system.solver import new_context
+    >>> flag = z3.Bool("flag")
+    >>> same_structure(z3.Not(flag), z3.Not(flag).translate(new_context()))
+    True
+    >>> same_structure(flag, z3.Not(flag))
+    False
+    """
+    return _same_structure(term, other, set())
+
+
+def _same_structure(term: Term, other: Term, known: set[tuple[int, int]]) -> bool:
+    key = term.get_id(), other.get_id()
+    if key in known:
+        return True
+    alike = _same_head(term, other)
+    parts = zip(term.children(), other.children(), strict=False)
+    if alike and all(_same_structure(part, other_part, known) for part, other_part in parts):
+        known.add(key)
+        return True
+    return False
+
+
+def _same_head(term: Term, other: Term) -> bool:
+    """Return whether two terms are equal at the top level, ignoring their children."""
+    if z3.is_app(term) and z3.is_app(other):
+        return _head(term) == _head(other)
+    if z3.is_quantifier(term) and z3.is_quantifier(other):
+        return term.is_forall() == other.is_forall() and _variables(term) == _variables(other)
+    if z3.is_var(term) and z3.is_var(other):
+        return bool(z3.get_var_index(term) == z3.get_var_index(other))
+    return False
+
+
+def _head(term: Term) -> tuple[int, str, str, int]:
+    declaration = term.decl()
+    return declaration.kind(), str(declaration.name()), _name(term.sort()), term.num_args()
+
+
+def _variables(term: Term) -> list[str]:
+    return [_name(term.var_sort(index)) for index in range(term.num_vars())]
+
+
+def _name(sort: Sort) -> str:
+    return str(sort.name())

@@ -1,0 +1,303 @@
+"""Build the formula of a user's function, and check that the function describes one formula.
+
+A function that only combines terms gives the same formula whenever it is called. It also commutes
+with substitution: called with a state in which `status` is always `ONLINE`, it gives its usual
+formula with `ONLINE` in place of `status`. A function that branches on `s.status(r) in {ONLINE}`
+does not, although that test leaves no trace in the formula.
+"""
+
+import io
+from collections import Counter, deque
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import redirect_stdout, suppress
+from copy import copy
+from dataclasses import dataclass, replace
+from functools import partial
+from itertools import product
+from types import CellType, FunctionType
+from typing import Final, NoReturn, cast
+
+import z3
+
+from clusckpt.files.messages import did_you_mean
+from clusckpt_proofs.queries.evaluation import Evaluation, Opaque, evaluate
+from clusckpt_proofs.queries.importing import importing_beside
+from clusckpt_proofs.queries.mistakes import QueryError, error_at, reject
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+from clusckpt_spec.system import symbols
+from clusckpt_spec.system.solver import check_interruptibly
+from clusckpt_spec.system.state import State
+from clusckpt_spec.system.symbols import (
+    Declaration,
+    Symbol,
+    Symbols,
+    declarations,
+    declare,
+    unbounded,
+)
+from clusckpt_spec.system.terms import Term, same_structure
+
+SORTS: Final = ("node", "resource", "key", "data", "status")
+SYMBOLS: Final = {symbol.name: symbol for symbol in declarations(State)}
+NEXT: Final = "_next"
+"""The suffix of a symbol in the successor state."""
+
+_STATUSES: Final = (
+    *(symbols.ONLINE, symbols.ONLINE_PENDING, symbols.OFFLINE, symbols.OFFLINE_PENDING),
+    *(symbols.FAILED, symbols.DELETED),
+)
+_MAX_TERMS: Final = 4
+"""How many terms of one symbol are replaced in turn."""
+
+_COMPARISON_STEPS: Final = 2_000_000
+"""Z3's resource limit for showing that two formulas are equivalent."""
+
+_RECENT_STATES: Final[deque[object]] = deque(maxlen=10_000)
+"""Keeps the states of recent calls alive, so that a cache keyed on `id(s)` cannot mix them up."""
+
+
+def sort_named(name: str) -> Term:
+    """Return the sort that a user names, or reject the name."""
+    if name not in SORTS:
+        reject(f"unknown sort {name!r}", did_you_mean(str(name), SORTS, f"use {', '.join(SORTS)}"))
+    return unbounded().named(name)
+
+
+@dataclass(frozen=True)
+class Arguments:
+    """The states and the variables with which a function is called."""
+
+    states: tuple[Symbols, ...]
+    variables: Mapping[str, Term]
+
+    @classmethod
+    def of(cls, state: Symbols, sorts: Mapping[str, str], *, is_step: bool) -> "Arguments":
+        """Return the arguments for a state, and for its successor if `is_step`."""
+        after = [declare(State, state.sorts, state.reading, NEXT)] if is_step else []
+        # The mark keeps a variable from being captured by a quantifier or clashing with a symbol.
+        named = {name: z3.Const(f"{name}!", sort_named(sort)) for name, sort in sorts.items()}
+        return cls((state, *after), named)
+
+    def call(self, function: Callable[..., Term]) -> Evaluation:
+        """Call a function with these arguments."""
+        used: Counter[str] = Counter()
+        states = [_CheckedState(state, used) for state in self.states]
+        _RECENT_STATES.extend(states)
+        with importing_beside(function.__globals__):
+            evaluation = evaluate(partial(function, *states, **self.variables))
+        evaluation.calls = used
+        return evaluation
+
+    def try_call(self, function: Callable[..., Term]) -> Evaluation | None:
+        """Call a function only for comparison: without output, and with None for a failure."""
+        with suppress(Exception, SystemExit), redirect_stdout(io.StringIO()):
+            if z3.is_bool((evaluation := self.call(function)).term):
+                return evaluation
+        return None
+
+
+class Definition:
+    """What a function built when it was declared. Outer variables may have changed since."""
+
+    def __init__(
+        self, function: Callable[..., Term], sorts: Mapping[str, str], *, is_step: bool
+    ) -> None:
+        """Call the function, or save its outer variables if it needs a name that comes later."""
+        self._function, self._sorts, self._is_step = function, sorts, is_step
+        self._first: Evaluation | None = None
+        self._error: QueryError | None = None
+        try:
+            with redirect_stdout(io.StringIO()):
+                self._first = self._arguments().call(function)
+        except QueryError as error:
+            self._error = error  # kept, because a cache may hide it from later calls
+        except (Exception, SystemExit):  # noqa: BLE001 - reported when the query is checked
+            self._as_declared = _with_current_variables(function)
+
+    def _arguments(self) -> Arguments:
+        state = declare(State, unbounded(), WINDOWS_OBSERVED)
+        return Arguments.of(state, self._sorts, is_step=self._is_step)
+
+    def check(self) -> Evaluation | None:
+        """Return the first evaluation. Reject the function if it now builds another formula."""
+        if self._error:
+            raise self._error
+        arguments = self._arguments()
+        first = self._first or arguments.try_call(self._as_declared())
+        now = first and arguments.try_call(self._function)
+        if first and now and not (z3.is_bool(first.term) and _equivalent(first.term, now.term)):
+            _reject_as_changing(self._function)
+        return first
+
+
+def _with_current_variables(function: Callable[..., Term]) -> Callable[[], Callable[..., Term]]:
+    """Return a maker of the function with its outer variables as now, and later ones added."""
+
+    def saved(value: object) -> object:
+        return copy(value) if type(value) in {list, dict, set} else value
+
+    names = {name: saved(value) for name, value in function.__globals__.items()}
+    defaults = tuple(map(saved, function.__defaults__ or ()))
+    cells = list(function.__closure__ or ())
+    for index, cell in enumerate(cells):
+        with suppress(ValueError):  # The variable has no value yet.
+            cells[index] = CellType(saved(cell.cell_contents))
+
+    def make() -> Callable[..., Term]:
+        made = FunctionType(
+            function.__code__, function.__globals__ | names, None, defaults, tuple(cells)
+        )
+        made.__kwdefaults__ = function.__kwdefaults__
+        return made
+
+    return make
+
+
+def build(
+    function: Callable[..., Term], arguments: Arguments, definition: Definition | None
+) -> Evaluation:
+    """Return the formula of a function, with its variables free.
+
+    The error for a function that describes no single formula is to be raised within `located`.
+    """
+    evaluation = arguments.call(function)
+    if not z3.is_bool(evaluation.term):
+        reject(
+            f"{function.__name__} returned {evaluation.term!r}",
+            "return a Boolean z3 formula; a constant is called too, as in s.absent()",
+        )
+    again = arguments.try_call(function)
+    if again is None or not _equivalent(evaluation.term, again.term):
+        _reject_as_changing(function)
+    if first := definition and definition.check():
+        evaluation.suspects += first.suspects
+        evaluation.inspections += first.inspections
+        evaluation.calls |= first.calls
+    if evaluation.inspections:
+        _check_substitutions(function, arguments, evaluation)
+    return evaluation
+
+
+def _reject_as_changing(function: Callable[..., Term]) -> NoReturn:
+    reject(
+        f"{function.__name__} builds a different formula on a later call",
+        "replace an iterator with a list, and bind an outer variable or a list that changes with a "
+        "default argument, as in status=status or states=tuple(states)",
+    )
+
+
+def _check_substitutions(
+    function: Callable[..., Term], arguments: Arguments, evaluation: Evaluation
+) -> None:
+    """Reject a function whose formula depends on how a term is written, not on its value."""
+    for changed, substitute in _substitutions(arguments, evaluation.calls):
+        other = changed.try_call(function)
+        if other and not _equivalent(substitute(evaluation.term), substitute(other.term)):
+            path, line = evaluation.inspections[-1]
+            raise error_at(
+                path,
+                line,
+                "the formula depends on a Python test of a term, such as is, in or a dictionary "
+                "lookup, which cannot see the term's value",
+                "use z3's Or or If with ==, as in Or(s.status(r) == ONLINE, s.status(r) == FAILED)",
+            )
+
+
+def _substitutions(
+    arguments: Arguments, calls: Counter[str]
+) -> Iterator[tuple[Arguments, Callable[[Term], Term]]]:
+    """Yield the arguments with one term or status variable replaced, and that substitution."""
+    first, variables = cast("State", arguments.states[0]), arguments.variables
+    constants = [*_STATUSES, *variables.values(), first.absent(), first.empty()]
+    constants += [z3.BoolVal(val=True), z3.BoolVal(val=False)]
+    for (index, state), name in product(enumerate(arguments.states), calls):
+        symbol = getattr(state, name)
+        values: list[Symbol] = [getattr(first, name)] if index else []
+        values += [
+            lambda *_, term=term: term for term in constants if term.sort() == symbol.range()
+        ]
+        places = [z3.Var(at, symbol.domain(at)) for at in range(symbol.arity())]
+        for value, position in product(values, range(min(calls[name], _MAX_TERMS))):
+            states = [*arguments.states]
+            states[index] = state.updated(**{name: _replacing_one(symbol, position, value)})
+            substitute = partial(_with_symbol, (symbol, value(*places)))
+            yield replace(arguments, states=tuple(states)), substitute
+    for name, variable in variables.items():
+        for status in _STATUSES if variable.sort() == symbols.STATUS else ():
+            changed = replace(arguments, variables={**variables, name: status})
+            yield changed, partial(_with_variable, (variable, status))
+
+
+def _replacing_one(symbol: Symbol, position: int, value: Symbol) -> Symbol:
+    """Replace only one of a symbol's terms, since `a is not b` may validly tell them apart."""
+    seen: dict[int, tuple[int, Term]] = {}
+
+    def call(*given: Term) -> Term:
+        term = symbol(*given)
+        is_chosen = seen.setdefault(term.get_id(), (len(seen), term))[0] == position
+        return value(*given) if is_chosen else term
+
+    return call
+
+
+def _with_symbol(pair: tuple[Symbol, Term], term: Term) -> Term:
+    return z3.substitute_funs(term, pair)
+
+
+def _with_variable(pair: tuple[Term, Term], term: Term) -> Term:
+    return z3.substitute(term, pair)
+
+
+def _equivalent(first: Term, second: Term) -> bool:
+    if same_structure(first, second):
+        return True
+    solver = z3.Solver()
+    solver.set("rlimit", _COMPARISON_STEPS)
+    solver.add(first != second)
+    return bool(check_interruptibly(solver) == z3.unsat)
+
+
+class _CheckedState(Opaque):
+    """A state whose symbols explain wrong names and arguments."""
+
+    def __init__(self, state: Symbols, used: Counter[str]) -> None:
+        self._state, self.sorts, self.reading = state, state.sorts, state.reading
+        self._used = used
+
+    def __getattr__(self, name: str) -> "_CheckedSymbol":
+        if name.startswith("__"):  # a library asks whether a protocol is supported
+            raise AttributeError(name)
+        if name not in SYMBOLS:
+            reject(
+                f"unknown symbol {name!r}", did_you_mean(name, SYMBOLS, f"use {', '.join(SYMBOLS)}")
+            )
+        return _CheckedSymbol(SYMBOLS[name], self._state, self._used)
+
+    def _refuse(self) -> NoReturn:
+        reject("a whole state is used as a value", "compare its symbols, as in t.up(n) == s.up(n)")
+
+
+class _CheckedSymbol(Opaque):
+    """A symbol that can only be called, with arguments of the right sorts."""
+
+    def __init__(self, symbol: Declaration, state: Symbols, used: Counter[str]) -> None:
+        self._symbol, self._state, self._used = symbol, state, used
+
+    def __repr__(self) -> str:
+        return f"s.{self._symbol.name}"
+
+    def _refuse(self) -> NoReturn:
+        reject(f"{self} is not called", f"write {self}({', '.join(self._symbol.domain)})")
+
+    def __call__(self, *arguments: Term) -> Term:
+        symbol = self._symbol
+        given = tuple(
+            term.sort().name().lower() if z3.is_expr(term) else repr(term) for term in arguments
+        )
+        if given != symbol.domain:
+            reject(
+                f"wrong sorts in {symbol.name}({', '.join(given)})",
+                f"write {symbol.name}({', '.join(symbol.domain)})",
+            )
+        self._used[symbol.name] += 1
+        return getattr(self._state, symbol.name)(*arguments)

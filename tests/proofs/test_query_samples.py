@@ -1,0 +1,121 @@
+# ruff: noqa: RUF001 - the expected text is in mathematical notation
+"""Query files that were written without sight of the checks, and the formula in each verdict.
+
+The files in `tests/data/queries/unseen` are model-written and model-labelled.
+"""
+
+import io
+import sys
+from functools import reduce
+from pathlib import Path
+
+import pytest
+import z3
+
+from clusckpt.files.errors import UnusableInput
+from clusckpt_proofs.queries import (
+    ONLINE,
+    check_invariant,
+    for_all,
+    invariant,
+    load_queries,
+    reachable,
+    step_property,
+    there_exists,
+)
+
+DATA = Path(__file__).parents[1] / "data/queries"
+VALID = [*sorted(DATA.glob("ok_*.py")), *sorted(DATA.glob("unseen/valid_*.py"))]
+MISTAKES = [*sorted(DATA.glob("slip_*.py")), *sorted(DATA.glob("unseen/mistake_*.py"))]
+WARNED = {
+    "slip_capture": "binds k again",
+    "mistake_captured_variable": "binds r again",
+    "mistake_cache_without_state": "compares a term with itself",
+    "mistake_class_attribute": "compares a term with itself",
+    "mistake_same_constant_twice": "compares a term with itself",
+    "mistake_dropped_result": "uses backup_stored, dirty, but",
+    "mistake_spent_generator": "uses backup_stored, dirty, but",
+}
+"""The mistakes whose formula could be meant, so they get a warning instead of an error."""
+
+
+def formula(query):
+    """The printed formula of a query, which need not be decided."""
+    return check_invariant(query, timeout=0).formula
+
+
+@pytest.mark.parametrize("path", VALID, ids=lambda path: path.stem)
+def test_valid_python_is_proved(path):
+    """Every query of the file is proved, and no helper is reported as a forgotten query."""
+    assert {check_invariant(query).verdict for query in load_queries(path)} == {"proved"}
+
+
+@pytest.mark.parametrize("path", MISTAKES, ids=lambda path: path.stem)
+def test_a_mistake_is_never_a_silent_proof(path):
+    """It is rejected at a line of its file, or gets a warning."""
+    query, *_ = load_queries(path)
+
+    if path.stem in WARNED:
+        assert WARNED[path.stem] in " ".join(check_invariant(query).warnings)
+    else:
+        with pytest.raises(UnusableInput, match=rf"{path.name}:\d+: "):
+            check_invariant(query)
+
+
+def test_quantifier_helpers_do_not_capture():
+    """The helper and its caller both use the name `k`, and the false claim is violated."""
+
+    def has_subkey(s, p):
+        return there_exists(lambda k: z3.And(s.under(p, k), k != p), k="key")
+
+    result = check_invariant(lambda s: for_all(lambda k: z3.Not(has_subkey(s, k)), k="key"))
+
+    assert (result.verdict, result.warnings) == ("violated", ())
+    assert result.formula == "∀ k : Key. ¬(∃ k₁ : Key. under(k, k₁) ∧ k₁ ≠ k)"
+
+
+@pytest.mark.parametrize(
+    ("query", "text"),
+    [
+        (invariant(lambda s, n: z3.Implies(s.up(n), True), n="node"), "∀ n : Node. up(n) → true"),  # noqa: FBT003
+        (
+            reachable(lambda s, r: s.status(r) == ONLINE, r="resource"),
+            "∃ r : Resource. status(r) = online",
+        ),
+        (reachable(lambda s: s.backed_up()), "backed_up"),
+        (step_property(lambda s, t: t.backed_up() == s.backed_up()), "backed_up′ ↔ backed_up"),
+        (
+            invariant(lambda _, a, b, c: z3.Distinct(a, b, c), a="node", b="node", c="node"),
+            "∀ a, b, c : Node. distinct(a, b, c)",
+        ),
+        (
+            invariant(lambda s: z3.If(s.backed_up(), 1, 0) < 2),
+            "<(1 if backed_up; 0 otherwise, 2)",
+        ),
+    ],
+)
+def test_the_verdict_has_the_formula(query, text):
+    """It is in the notation of the specification, whatever the verdict."""
+    assert formula(query) == text
+
+
+def test_a_long_formula_is_shortened():
+    """Its conclusion is still shown, although the premise has a million subterms."""
+
+    def doubled(s, n):
+        premise = reduce(lambda part, _: z3.Or(part, z3.Not(part)), range(20), s.up(n))
+        return z3.Implies(premise, z3.Or(s.backed_up(), z3.Not(s.backed_up())))
+
+    text = formula(invariant(doubled, n="node"))
+
+    assert len(text.splitlines()) < 60
+    assert "…" in text
+    assert text.endswith("→ backed_up ∨ ¬backed_up")
+
+
+def test_a_result_can_be_printed_in_a_code_page(monkeypatch):
+    """A program that prints its results to a file on Windows gets ASCII notation."""
+    result = check_invariant(invariant(lambda s, n: z3.Implies(s.up(n), s.up(n)), n="node"))
+    monkeypatch.setattr(sys, "stdout", io.TextIOWrapper(io.BytesIO(), "cp1252"))
+
+    assert str(result).splitlines()[1] == "    forall n : Node. up(n) -> up(n)"
