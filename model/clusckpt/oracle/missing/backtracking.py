@@ -100,7 +100,7 @@ class _Search(Generic[States]):
                 anchor = node
         self._expand(node, 0.0)
         end = self._best_first(anchor)
-        return end and (end.states, [*self._run[: self._kept], *end.run])
+        return (end.states, [*self._run[: self._kept], *end.run]) if end else None
 
     def _best_first(self, anchor: _Node[States] | None) -> _Node[States] | None:
         """Return the end of a whole run. `anchor` is after the last line that shows a restore."""
