@@ -4,7 +4,14 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from clusckpt.core.names import fold
-from clusckpt.design.collisions import CheckpointedRoot, Conflict, Effect, Undecided, find_witness
+from clusckpt.design.collisions import (
+    CheckpointedRoot,
+    Conflict,
+    Effect,
+    ModelBug,
+    Undecided,
+    find_witness,
+)
 from clusckpt.design.collisions.failures import Failure
 from clusckpt.design.collisions.hosts import hosts_of_resources
 from clusckpt.design.collisions.pairs import Pair
@@ -165,7 +172,12 @@ def _witness(review: Review, conflict: Conflict) -> written.Witness | None:
         )
         if not conflict.nodes:
             return None
-    witness = find_witness(review.given.cluster, conflict, review.options.rules)
+    try:
+        witness = find_witness(review.given.cluster, conflict, review.options.rules)
+    except ModelBug:
+        if review.options.rules.reading.product.restore_same_node:
+            raise
+        return None  # The schedule restarts a resource in place, which restores nothing here.
     steps = tuple(
         written.Step(event_text(step.event), step.status.name, tuple(map(_change, step.changed)))
         for step in witness.steps
