@@ -7,6 +7,7 @@ from contextlib import suppress
 import pytest
 from hypothesis import HealthCheck, settings
 
+from clusckpt.files.secondary_output import RAISE_VARIABLE
 from tests.programs import perl
 from tests.thorough import THOROUGH
 
@@ -23,6 +24,9 @@ settings.load_profile("seeded")
 
 # A pytest subprocess does not read this file. With CI set, Hypothesis seeds its tests too.
 os.environ.setdefault("CI", "true")
+
+# In a user's run, an internal error in a secondary output is only reported.
+os.environ[RAISE_VARIABLE] = "1"
 
 # Hypothesis also draws literals from every project module that is imported, so the examples of a
 # seeded test would depend on the tests that ran before it in the same worker. There is no setting

@@ -93,7 +93,7 @@ FORBIDDEN = {
     "oracle": {"importers"},
     "testkit": {"design", "explain"},
     "stateful": {"design", "explain", "checking"},
-    "pytest_plugin": {"design", "explain", "testkit", "checking", "stateful"},
+    "pytest_plugin": {"design", "explain", "testkit", "stateful"},
 }
 """Lower layers of the model that a layer must not import either."""
 

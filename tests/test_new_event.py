@@ -13,7 +13,7 @@ from clusckpt.core.steps import Outcome, step
 from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.core.steps.restore import REGISTRY_RESTORE_FAILED
 from clusckpt.files.trace_line import CALLS
-from clusckpt.oracle.blame import ONLINE_TRIGGERS, is_online_trigger, rule_of_impossible_event
+from clusckpt.oracle.blame import is_online_trigger, rule_of_impossible_event
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.factored import cell
 from clusckpt.oracle.factored.layout import initial_layout
@@ -317,7 +317,7 @@ def test_classification_follows_the_traits(consumer, yes, no):
 
 def test_online_triggers_are_the_events_that_reports_rely_on():
     """A change to this set changes which rule is blamed and which failures are assumed."""
-    assert set(get_args(ONLINE_TRIGGERS)) == {
+    assert set(filter(is_online_trigger, get_args(events.AnyEvent))) == {
         events.OnlineClusterResource,
         events.MoveClusterGroup,
         events.FailClusterResource,

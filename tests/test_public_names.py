@@ -99,6 +99,8 @@ def test_every_fixture_marker_and_option_is_listed(pytester: pytest.Pytester) ->
     assert names == {
         "--clusckpt-assume-failures",
         "--clusckpt-fail-undecided",
+        "--clusckpt-strict",
+        "clusckpt_strict",
         "clusckpt_assume_failures",
         "clusckpt_fail_undecided",
         "checkpoint_cluster",

@@ -13,7 +13,7 @@ from clusckpt.checking.html import draw_trace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import TraceFile, load_trace, parse_trace
 from clusckpt.oracle.evidence import explains
-from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
 from clusckpt_spec.formats.check import CheckReport, TraceReport
@@ -164,13 +164,13 @@ def test_the_plugin_assumes_failures_only_on_request():
 
 def test_advice_and_coverage_need_no_second_pass(monkeypatch):
     """Each line is followed once, although the trace loses a setting."""
-    followed, follow = [], FactoredFollower.follow
+    followed, follow = [], ProductFollower.follow
 
     def counted(follower, line):
         followed.append(line.number)
         follow(follower, line)
 
-    monkeypatch.setattr(FactoredFollower, "follow", counted)
+    monkeypatch.setattr(ProductFollower, "follow", counted)
     report = _report(_trace(STARTED, OFFLINE | {"returned": 0}, WRITE, STARTED, _moved(1)))
 
     assert report.recovery

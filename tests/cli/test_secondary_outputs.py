@@ -8,6 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from clusckpt.files.secondary_output import RAISE_VARIABLE
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
@@ -29,6 +30,12 @@ EXPLAIN = ("explain", "--setting", "Port", "--online", "no", "--then", "start")
 STORED = ("--file", str(DATA / "exports" / "sql-key-management"), "--reg", "copy.reg")
 PROGRESS = Path("out") / quick.PROGRESS_FILE
 WARNING = "clusckpt: warning: could not "
+
+
+@pytest.fixture(autouse=True)
+def as_for_a_user(monkeypatch):
+    """Let an internal error in a secondary output be a warning, which it is not in other tests."""
+    monkeypatch.delenv(RAISE_VARIABLE)
 
 
 @pytest.fixture(autouse=True)

@@ -131,8 +131,8 @@ def test_begin_raises_the_violation_of_the_previous_trace(oracle: CheckpointOrac
             'got invalid value "N1" at nodes; allowed: a list; ',
         ),
         (
-            lambda one: one.begin("cluster.yaml"),
-            'got invalid value "cluster.yaml"; allowed: a Header; ',
+            lambda one: one.begin(7),
+            "got invalid value 7; allowed: a Header; ",
         ),
         (lambda one: one.saw(NodeCrash), '\'>; allowed: an event such as NodeCrash("N1"), or '),
         (lambda one: one.saw(None), "got invalid value null; allowed: an event such as"),

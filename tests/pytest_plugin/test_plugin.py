@@ -248,14 +248,14 @@ def test_summary_ignores_unrelated_properties() -> None:
 
 UNDECIDED = """
 from clusckpt.oracle import Report, VerdictKind
-from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.replay import BaseFollower
 
 def test_undecided(checkpoint_cluster, checkpoint_oracle, monkeypatch):
     checkpoint_oracle.begin(checkpoint_cluster)
     checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
     report = Report("windows-observed", VerdictKind.UNDECIDED, 0, decisive="observe more")
     with monkeypatch.context() as patch:
-        patch.setattr(FactoredFollower, "report", lambda _: report)
+        patch.setattr(BaseFollower, "report", lambda _: report)
         checkpoint_oracle.begin(checkpoint_cluster)
     checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
 

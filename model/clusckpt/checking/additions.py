@@ -10,6 +10,7 @@ from clusckpt.core.names import fold_path, parse_path
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, evidence
 from clusckpt.oracle.evidence import with_choice
+from clusckpt.oracle.ordinary import OrdinaryRun
 from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -43,10 +44,16 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
             violation,
             max_work=MAX_WORK if checked.options.writes_slice else QUICK_SLICE_WORK,
             progress=progress,
+            follower=checked.follower,
         )
     except NotViolated:
         # The violation depends on unlogged events, or on lines whose order is unknown.
         return checked
+    if checked.options.strict:
+        # The trials do not look ahead, so a slice may show a resource as pending and be ordinary.
+        short = minimized.trace
+        if OrdinaryRun(short.header, short.lines, checked.rules).report().violation is None:
+            return checked
     return replace(checked, slice=minimized)
 
 

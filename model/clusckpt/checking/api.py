@@ -5,7 +5,7 @@ from pathlib import Path
 
 from clusckpt.checking.document import document_of
 from clusckpt.checking.inputs import read_trace
-from clusckpt.checking.options import ALL, CheckOptions
+from clusckpt.checking.options import ALL, CheckOptions, checked_budget
 from clusckpt.checking.verdict import check_trace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import invalid
@@ -25,6 +25,8 @@ def check(
     assume_failures: bool | None = None,
     evidence: bool = False,
     other_readings: bool = True,
+    strict: bool = False,
+    budget: float = 1,
 ) -> CheckReport:
     """Check traces or trace files, and return the document of `clusckpt check --format json`.
 
@@ -47,7 +49,7 @@ def check(
         wrong = next((source for source in given if not isinstance(source, Source)), given)
         place, allowed = "check", "Trace objects or file paths"
         raise UnusableInput(place, None, invalid(wrong), allowed, 'use check("trace.jsonl")')
-    flags: tuple[object, ...] = (assume_failures, evidence, other_readings)
+    flags: tuple[object, ...] = (assume_failures, evidence, other_readings, strict)
     for flag in flags:
         if not isinstance(flag, bool | None):
             place, allowed = "check", "True or False"
@@ -60,6 +62,8 @@ def check(
         assume_failures=assume_failures,
         other_readings=other_readings,
         evidence=evidence,
+        strict=bool(strict),
+        budget=checked_budget("check", budget),
     )
     checked, unreadable = [], []
     for number, source in enumerate(sources, 1):

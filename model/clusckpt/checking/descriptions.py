@@ -75,6 +75,8 @@ def qualification(trace: TraceReport) -> str:
         limits.append(f"only under {'an assumption' if count == 1 else f'{count} assumptions'}")
     if trace.rests_on is not None and _tested_nothing(trace.rests_on):
         limits.append("no rule was tested")
+    if trace.errors:
+        limits.append("an internal error left the report incomplete")
     return f", but {', and '.join(limits)}" if limits else ""
 
 
@@ -83,12 +85,13 @@ def _tested_nothing(basis: RestsOn) -> bool:
 
 
 def describe_assumptions(trace: TraceReport) -> Iterator[tuple[str, str]]:
-    """Yield (heading, text) pairs for each assumption and the observation that would decide it."""
+    """Yield (heading, text) pairs for each assumption with what would decide it, and errors."""
     for assumption in trace.assumptions[:MAX_ASSUMPTIONS]:
         yield "assumed", assumption.text
         yield "to decide", f"record {assumption.decisive}"
     if (more := len(trace.assumptions) - MAX_ASSUMPTIONS) > 0:
         yield "assumed", f"{more} more; use --format json to list all"
+    yield from (("error", message) for message in trace.errors)
 
 
 def describe_coverage(basis: RestsOn | None) -> Iterator[tuple[str, str]]:

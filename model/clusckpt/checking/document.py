@@ -6,9 +6,10 @@ from typing import Final
 import msgspec
 from msgspec import UNSET
 
+from clusckpt.checking.additions import SLICEABLE
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.secondary_output import secondary_output
+from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.oracle import JudgementKind, Report, VerdictKind, Violation
 from clusckpt.oracle.rule_coverage import VerdictBasis
 from clusckpt.oracle.verdict import Slice
@@ -70,6 +71,8 @@ def _trace_report(checked: CheckedTrace, *, with_recovery: bool) -> doc.TraceRep
         doc.SilenceRecord(item.reading, item.ambiguity.value, item.choice)
         for item in judgement.open_choices
     )
+    with failed_outputs() as errors:
+        recovery = _recovery(checked) if with_recovery else ()
     report = doc.TraceReport(
         trace=checked.path,
         verdict=_VERDICTS[judgement.kind],
@@ -80,15 +83,20 @@ def _trace_report(checked: CheckedTrace, *, with_recovery: bool) -> doc.TraceRep
         rests_on=_rests_on(checked.grounds),
         advice=checked.advice,
         lost_setting=incident.observed.steps if incident and incident.observed else (),
-        recovery=_recovery(checked) if with_recovery else (),
+        recovery=recovery,
         slice=_slice(checked.slice),
         evidence=_evidence(checked.weighed),
+        strict=checked.options.strict,
+        errors=(*checked.errors, *errors),
     )
     if len(judgement.reports) == 1:
         fields = msgspec.structs.asdict(_reading_report(judgement.deciding_report))
         return msgspec.structs.replace(report, **fields | {"verdict": report.verdict})
     return msgspec.structs.replace(
         report,
+        violations=tuple(map(_violation, judgement.deciding_report.violations))
+        if judgement.kind in SLICEABLE
+        else (),
         deciding=judgement.deciding,
         consistent_with=judgement.consistent,
         silences=silences,

@@ -8,6 +8,7 @@ from typing import Final
 from clusckpt.checking import descriptions
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.oracle.accepted_run import accepted_lines
+from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt.pages.descriptions import describe_other_rule
 from clusckpt.pages.diagram import Diagram
@@ -45,14 +46,18 @@ class Drawing:
 def draw_trace(checked: CheckedTrace) -> Drawing:
     """Draw the run that the oracle accepted. If it is too large, draw its slice or first steps."""
     header, report = checked.header, checked.judgement.deciding_report
+    # A pass is drawn with every state that the rules allow, also in strict mode.
+    follower = checked.follower if report.violation else follower_for
     first = tuple(islice(accepted_lines(checked.lines, report), MAX_STEPS + 1))
     is_large = len(first) > MAX_STEPS or count_checkpoints(header) > MAX_ROOTS
     if checked.slice is None or not is_large:
-        diagram = build_diagram(header, first[:MAX_STEPS], checked.rules)
+        diagram = build_diagram(header, first[:MAX_STEPS], checked.rules, follower)
         if checked.slice is None or all(step.cells is not None for step in diagram.steps):
             rest = max(0, report.explained - len(diagram.steps))
             return Drawing(header, replace(diagram, steps_left_out=rest))
-    diagram = build_diagram(checked.slice.trace.header, checked.numbered_slice(), checked.rules)
+    diagram = build_diagram(
+        checked.slice.trace.header, checked.numbered_slice(), checked.rules, follower
+    )
     return Drawing(header, diagram, is_slice=True)
 
 

@@ -9,6 +9,7 @@ from clusckpt.checking.descriptions import (
     describe_assumptions,
     describe_counterexample,
     describe_coverage,
+    qualification,
     reading_reports,
 )
 from clusckpt.checking.inputs import unreadable_error
@@ -75,6 +76,8 @@ def _details(trace: TraceReport) -> Iterator[str]:
 
 
 def _output(trace: TraceReport) -> Iterator[str]:
+    if but := qualification(trace):
+        yield f"{trace.verdict}{but}"
     yield from (f"{heading}: {text}" for heading, text in describe_assumptions(trace))
     for report in reading_reports(trace):
         where = "".join(f" {first.rule} at line {first.line}" for first in report.violations[:1])

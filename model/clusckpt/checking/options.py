@@ -3,13 +3,32 @@
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.files.messages import shell_command
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import invalid, shell_command
 from clusckpt.oracle import WINDOWS_READINGS
 from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
 ALL: Final = "all"
 """The name that selects every built-in reading."""
+
+MAX_BUDGET: Final = 1_000_000
+
+
+def checked_budget(place: str, factor: object) -> float:
+    """Return a factor for the work budget.
+
+    Raises:
+        UnusableInput: if it is not a positive number of at most `MAX_BUDGET`.
+    """
+    if (
+        isinstance(factor, bool)
+        or not isinstance(factor, int | float)
+        or not 0 < factor <= MAX_BUDGET
+    ):
+        allowed = f"a number above 0, up to {MAX_BUDGET}"
+        raise UnusableInput(place, None, invalid(factor), allowed, "use 10 for ten times the work")
+    return factor
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,6 +45,8 @@ class CheckOptions:
             false, they check violations only.
         evidence: whether to report which ambiguity choices the trace supports or refutes.
         writes_slice: whether the slice will be written, which gives it a larger budget.
+        strict: whether only the ordinary run may explain the trace.
+        budget: the factor by which the work budget is multiplied.
     """
 
     reading: Reading | None = None
@@ -35,6 +56,8 @@ class CheckOptions:
     other_readings: bool = True
     evidence: bool = False
     writes_slice: bool = False
+    strict: bool = False
+    budget: float = 1
 
     @property
     def deciding(self) -> tuple[Reading, ...]:
@@ -54,10 +77,11 @@ class CheckOptions:
 
         By default they are under `windows-observed`, named or not, which describes real clusters.
         `conform` records every failure that it causes, so its traces need no assumption.
+        Strict mode assumes nothing.
         """
         if self.assume_failures is not None:
             return self.assume_failures
-        return header.conform is None and self.deciding == (WINDOWS_OBSERVED,)
+        return not self.strict and header.conform is None and self.deciding == (WINDOWS_OBSERVED,)
 
     def named(self, name: str) -> Reading:
         """Return the reading that a report names."""
@@ -71,4 +95,8 @@ class CheckOptions:
         is_flipped = self.by_all and reading == WINDOWS_OBSERVED.name
         failures = bool(self.assume_failures) if is_flipped else self.assume_failures
         chosen = ("--reading", reading) if reading else ()
-        return shell_command(("clusckpt", "check", *chosen, *flags[failures], path))
+        strict = ("--strict",) if self.strict else ()
+        budget = () if self.budget == 1 else ("--budget", f"{self.budget:g}")
+        return shell_command(
+            ("clusckpt", "check", *strict, *chosen, *flags[failures], *budget, path)
+        )

@@ -10,6 +10,8 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.explain.diagnosis import Incident
 from clusckpt.oracle import Evidence, Judgement
 from clusckpt.oracle.accepted_run import accepted_lines
+from clusckpt.oracle.followers import FollowerFactory, follower_for
+from clusckpt.oracle.ordinary import OrdinaryFollower
 from clusckpt.oracle.rule_coverage import VerdictBasis
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import Slice
@@ -46,6 +48,7 @@ class CheckedTrace:
         grounds: the rules that a conforming trace tested, if known.
         assumptions: what a passing trace needs but does not show.
         incident: the last setting that the trace loses, if any.
+        errors: the parts of the report that are missing because of an internal error.
     """
 
     path: str
@@ -59,6 +62,7 @@ class CheckedTrace:
     grounds: VerdictBasis | None = None
     assumptions: tuple[AssumptionRecord, ...] = ()
     incident: Incident | None = None
+    errors: tuple[str, ...] = ()
 
     @property
     def again(self) -> str:
@@ -71,6 +75,11 @@ class CheckedTrace:
     def rules(self) -> Rulebook:
         """The rulebook of the deciding report, relaxed as the header says."""
         return rulebook_for(self.header, self.options.named(self.judgement.deciding_report.reading))
+
+    @property
+    def follower(self) -> FollowerFactory:
+        """What replays the lines, or a slice of them, with the same result."""
+        return OrdinaryFollower if self.options.strict else follower_for
 
     @property
     def run(self) -> Iterable[TraceLine]:

@@ -8,6 +8,8 @@ from clusckpt.checking.additions import SLICEABLE
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import secondary_output
+from clusckpt.oracle.followers import follower_for
+from clusckpt.oracle.verdict import Slice
 from clusckpt.testkit.regression_files import slice_file_names, write_slice
 
 
@@ -24,7 +26,9 @@ def write_slices(checked: Sequence[CheckedTrace], folder: Path) -> Iterator[str]
             )
             continue
         with secondary_output(f"write the slice of {result.path}") as writing:
-            written = write_slice(folder, name, result.slice, result.rules)
+            written = write_slice(
+                folder, name, result.slice, result.rules, _why_no_vector(result, result.slice)
+            )
         if writing.failed:
             continue
         reading = result.judgement.deciding_report.reading
@@ -32,6 +36,17 @@ def write_slices(checked: Sequence[CheckedTrace], folder: Path) -> Iterator[str]
         yield f"   slice    {written.trace}"
         yield f"   vector   {written.vector or written.why_no_vector}"
         yield f"   rerun    {result.options.command(str(written.trace), reading)}"
+
+
+def _why_no_vector(result: CheckedTrace, found: Slice) -> str:
+    """A vector binds every implementation, so a violation of the ordinary run is not enough."""
+    trace = found.trace
+    if (
+        result.options.strict
+        and not follower_for(trace.header, result.rules).follow_all(trace.lines).violation
+    ):
+        return "no vector: the rules allow these lines outside the ordinary run"
+    return ""
 
 
 def reject_overwriting_traces(traces: Sequence[Path], folder: Path) -> None:

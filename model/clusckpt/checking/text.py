@@ -30,8 +30,11 @@ from clusckpt_spec.formats.check import (
 from clusckpt_spec.register import rule
 
 
-def show_report(console: Console, report: CheckReport) -> None:
-    """Print each trace's verdict and, with several readings, which readings allow all traces."""
+def show_report(console: Console, report: CheckReport, *, diagnose: bool = False) -> None:
+    """Print each trace's verdict and, with several readings, which readings allow all traces.
+
+    The recovery steps after a violation are printed only with `diagnose`.
+    """
     by_several = any(len(trace.deciding) > 1 for trace in report.traces)
     for trace in report.traces:
         show_verdict(console, trace)
@@ -43,7 +46,7 @@ def show_report(console: Console, report: CheckReport) -> None:
             _print_readings(console, trace)
         if trace.evidence is not None:
             _print_evidence(console, trace.evidence)
-        _print_recovery_steps(console, trace)
+        _print_recovery_steps(console, trace, diagnose=diagnose)
     if by_several and report.together is not None:
         _print_together(console, report, report.together)
     for entry in report.unreadable:
@@ -63,9 +66,11 @@ def _print_together(console: Console, report: CheckReport, together: TogetherRep
         console.print(escape(f"{rejection}, {against.trace}"))
 
 
-def _print_recovery_steps(console: Console, trace: TraceReport) -> None:
+def _print_recovery_steps(console: Console, trace: TraceReport, *, diagnose: bool) -> None:
     """Print how to recover a lost setting, or only the command that prints those steps."""
-    if trace.recovery:
+    if trace.recovery and trace.violations and not diagnose:
+        console.print("  a setting was lost; for its diagnosis and recovery steps, add --diagnose")
+    elif trace.recovery:
         console.print()
         console.out("\n".join(trace.recovery), highlight=False)
     elif trace.lost_setting:
@@ -112,8 +117,10 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
         console.print(
             f"  {len(report.violations)} violations; checking resumed from each observed state"
         )
+    if trace.strict:
+        console.print("  strict   only the ordinary run was checked; a slow cluster may be allowed")
     if not trace.all_choices_tried:
-        console.print("  the trace is long, so not every choice for ambiguous rules was tried")
+        console.print("  a limit was reached, so not every choice for ambiguous rules was tried")
     if also := other_readings_note(trace):
         console.print(f"  note     {escape(also)}")
     if trace.slice is not None:

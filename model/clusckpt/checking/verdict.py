@@ -1,54 +1,41 @@
-"""Decide the verdict on one trace, and collect what the report says about it."""
+"""Check one trace, and collect what the report says about it besides the verdict."""
 
-from collections.abc import Callable, Iterable
-from contextlib import AbstractContextManager
-from dataclasses import dataclass, replace
-from itertools import islice
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import replace
 from typing import Final
 
 from clusckpt.checking import additions
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
+from clusckpt.checking.search import MAX_SEARCHED_LINES, BudgetedLines, Decision, decide
 from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.traces import LossWatcher, incident_in_run
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.secondary_output import secondary_output
+from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind, with_open_choices
-from clusckpt.oracle.accepted_run import accepted_lines, exact_header, is_exact
-from clusckpt.oracle.conditions import MAX_CONDITION_LINES, conditions
-from clusckpt.oracle.followers import Watcher, follow_watched, follower_for
+from clusckpt.oracle import JudgementKind, with_open_choices
+from clusckpt.oracle.accepted_run import exact_header
+from clusckpt.oracle.budget import OutOfWork, Progress
 from clusckpt.oracle.initial_values import header_hint
-from clusckpt.oracle.resource_failures import WithImpliedFailures, assumed_failures
 from clusckpt.oracle.rule_coverage import BasisWatcher, verdict_basis
-from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for, tolerance_notes
-from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE, log_assumptions
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt.oracle.saved_by_conform import tolerance_notes
+from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
+from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
-MAX_SEARCHED_LINES: Final = 100
-"""If a trace has no slice, only this many lines are searched for a lost setting."""
+ADDITION_SHARE: Final = 0.25
+"""The budget of each part of the report other than the verdict, relative to the full search."""
 
-_LONG_TRACE_NOTE: Final = (
-    f"only the first {MAX_CONDITION_LINES} lines were searched for an assumed pending resource or "
-    "failed restore"
-)
-
-
-@dataclass(frozen=True, slots=True)
-class _Pass:
-    """The result of one pass over a trace, with what was collected on the way."""
-
-    lines: Iterable[TraceLine]
-    judgement: Judgement
-    basis: BasisWatcher | None = None
-    losses: LossWatcher | None = None
+REQUESTED_SHARE: Final = 100
+"""The same, for a part that the user asked for."""
 
 
 def check_trace(
     trace: TraceFile,
     options: CheckOptions,
     progress: Callable[[int, int], None] | None = None,
+    searching: Progress | None = None,
 ) -> CheckedTrace:
     """Check one trace and return its verdict with assumptions, advice, rule coverage and slice.
 
@@ -56,140 +43,105 @@ def check_trace(
         trace: The trace.
         options: The readings to use, and what to assume.
         progress: Called for each trial of the minimizer.
+        searching: Called as a search uses up its work budget.
 
     Raises:
         UnusableInput: A line of the trace is invalid.
     """
-    done, checked = _decide(trace, options)
-    if options.evidence:
-        with _addition("collect the evidence", trace, requested=True):
-            checked = replace(checked, weighed=additions.collect_evidence(checked))
-    if checked.judgement.kind in {JudgementKind.CONFORMS, JudgementKind.ALLOWED_ONLY_UNDER}:
-        with _addition("list the assumptions", trace):
-            checked = _with_assumptions(checked)
-    if checked.judgement.kind is JudgementKind.CONFORMS:
-        with _addition("list the tested rules", trace):
-            checked = _with_basis(checked, done.basis)
-    with _addition("look for a recreated key", trace):
-        if additions.loses_recreated_key(trace, checked):
-            checked = replace(checked, advice=(*checked.advice, RECREATED_KEY_ADVICE))
-    if violation := checked.judgement.deciding_report.violation:
-        with _addition("look for a value that the header lacks", trace):
-            if hint := header_hint(trace.header, trace.lines, violation):
-                checked = replace(checked, advice=(*checked.advice, hint))
-    with _addition("build the slice", trace, requested=options.writes_slice):
-        checked = additions.with_slice(checked, progress)
-    checked = _with_open_choices(checked)
-    if len(checked.judgement.reports) == 1 and options.reading is None:
-        with secondary_output(f"check {trace.path} under other readings", requested=False):
-            checked = additions.with_other_readings(checked)
-    if options.deciding == (WINDOWS_OBSERVED,):
-        with _addition("look for a lost setting", trace):
-            checked = replace(checked, incident=_lost_setting(checked, done.losses))
-    return checked
+    lines = BudgetedLines(trace.lines, options.budget, searching)
+    with failed_outputs() as errors:
+        done = decide(trace.header, lines, options)
+        checked = _Additions(trace, lines, done, options).added(progress)
+    return replace(checked, errors=tuple(errors))
 
 
-def _addition(
-    action: str, trace: TraceFile, *, requested: bool = False
-) -> AbstractContextManager[object]:
-    """Guard a part of the report other than the verdict. An invalid line is still an error."""
-    return secondary_output(
-        f"{action} for {trace.path}", requested=requested, reraise=(UnusableInput,)
-    )
+class _Additions:
+    """Adds the parts of a report that follow the verdict."""
 
+    def __init__(
+        self, trace: TraceFile, lines: BudgetedLines, done: Decision, options: CheckOptions
+    ) -> None:
+        self._trace, self._lines, self._done, self._options = trace, lines, done, options
 
-def _decide(trace: TraceFile, options: CheckOptions) -> tuple[_Pass, CheckedTrace]:
-    """Return the verdict. A resource failure is assumed only if the trace needs it."""
-    header, implied = trace.header, WithImpliedFailures(trace.lines)
-    is_assumed = options.assumes_failures(header)
-    done = _follow(header, implied if is_assumed else trace.lines, options)
-    failures, advice = [], []
-    if implied.failures:
-        strict = _follow(header, trace.lines, options)
-        if _progress(strict.judgement) >= _progress(done.judgement):
-            done = strict
-        else:
-            failures = assumed_failures(implied, strict.judgement.deciding_report)
-            reports = done.judgement.reports.items()
-            recounted = {name: implied.recounted(report) for name, report in reports}
-            done = replace(done, judgement=replace(done.judgement, reports=recounted))
-    elif not is_assumed and (violation := _rejected_failure(trace, done.judgement, options)):
-        advice.append(
-            f"line {violation} is allowed if the resource failed for a reason of its own; log "
-            "FailClusterResource, or use --assume-failures"
+    @contextmanager
+    def _part(self, action: str, *, requested: bool = False) -> Iterator[None]:
+        """Guard a part on which the verdict does not depend. An invalid line is still an error."""
+        with (
+            secondary_output(
+                f"{action} for {self._trace.path}", requested=requested, reraise=(UnusableInput,)
+            ),
+            suppress(*(() if requested else (OutOfWork,))),
+            self._lines.budget(REQUESTED_SHARE if requested else ADDITION_SHARE),
+        ):
+            yield
+
+    def added(self, progress: Callable[[int, int], None] | None) -> CheckedTrace:
+        trace, done, options = self._trace, self._done, self._options
+        checked = CheckedTrace(
+            trace.path,
+            trace.header,
+            self._replayed_lines(),
+            done.judgement,
+            options,
+            assumptions=done.assumptions,
         )
-    advice += tolerance_notes(header, done.judgement.deciding_report.reading)
-    checked = CheckedTrace(
-        trace.path,
-        header,
-        done.lines,
-        done.judgement,
-        options,
-        assumptions=tuple(failures),
-        advice=tuple(advice),
-    )
-    return done, checked
+        if options.evidence:
+            with self._part("collect the evidence", requested=True):
+                checked = replace(checked, weighed=additions.collect_evidence(checked))
+        if checked.judgement.kind is JudgementKind.CONFORMS:
+            with self._part("list the tested rules"):
+                checked = _with_basis(checked, done.watchers.basis if done.watchers else None)
+        checked = replace(checked, advice=tuple(self._advice(checked)))
+        with self._part("build the slice", requested=options.writes_slice):
+            checked = additions.with_slice(checked, progress)
+        with self._lines.budget(ADDITION_SHARE):
+            checked = _with_open_choices(checked)
+        if len(checked.judgement.reports) == 1 and options.reading is None and not options.strict:
+            with self._part("check under other readings"):
+                checked = additions.with_other_readings(checked)
+        if options.deciding == (WINDOWS_OBSERVED,):
+            with self._part("look for a lost setting"):
+                losses = done.watchers.losses if done.watchers else None
+                checked = replace(checked, incident=_lost_setting(checked, losses))
+        return checked
 
+    def _replayed_lines(self) -> Iterable[TraceLine]:
+        if not self._options.strict:
+            return self._done.lines
+        return self._done.ordinary[self._done.judgement.deciding_report.reading][0].timed_lines
 
-def _progress(judgement: Judgement) -> tuple[int, int]:
-    """Return a key that is greater for a judgement that explains more of a trace."""
-    if not set(judgement.consistent).isdisjoint(judgement.deciding):
-        return 2, 0
-    violation = judgement.deciding_report.violation
-    return (1, 0) if violation is None else (0, violation.line)
+    def _advice(self, checked: CheckedTrace) -> list[str]:
+        trace, report, advice = self._trace, checked.judgement.deciding_report, []
+        with self._part("try a resource failure"):
+            if line := self._rejected_failure():
+                advice.append(
+                    f"line {line} is allowed if the resource failed for a reason of its own; log "
+                    "FailClusterResource, or use --assume-failures"
+                )
+        advice += tolerance_notes(trace.header, report.reading)
+        with self._part("look for a recreated key"):
+            if additions.loses_recreated_key(trace, checked):
+                advice.append(RECREATED_KEY_ADVICE)
+        if report.violation:
+            with self._part("look for a value that the header lacks"):
+                advice += filter(None, [header_hint(trace.header, trace.lines, report.violation)])
+        return advice
 
-
-def _rejected_failure(trace: TraceFile, judgement: Judgement, options: CheckOptions) -> int | None:
-    """Return the violating line, if an assumed resource failure would explain it."""
-    violation = judgement.deciding_report.violation
-    if judgement.kind is not JudgementKind.VIOLATES or violation is None:
-        return None
-    if trace.header.conform is not None or "Failed" not in violation.got:
-        return None
-    implied, deciding = WithImpliedFailures(trace.lines), options.deciding
-    lenient = judge_as_saved(trace.header, implied, deciding, deciding, goes_on=False)
-    return violation.line if _progress(lenient) > _progress(judgement) else None
-
-
-def _follow(header: Header, lines: Iterable[TraceLine], options: CheckOptions) -> _Pass:
-    """Replay a trace. The pass of a single deciding reading also serves coverage and advice."""
-    readings, deciding = options.readings, options.deciding
-    if len(deciding) > 1 or not is_exact(header):
-        return _Pass(lines, judge_as_saved(header, lines, readings, deciding))
-    (reading,) = deciding
-    rules = rulebook_for(header, reading)
-    follower, basis = follower_for(header, rules, goes_on=True), BasisWatcher()
-    losses = LossWatcher(header, rules, MAX_SEARCHED_LINES) if reading == WINDOWS_OBSERVED else None
-    watchers: list[Watcher] = [basis] if losses is None else [basis, losses]
-    report = follow_watched(follower, lines, watchers)
-    if report.kind is VerdictKind.UNDECIDED:
-        # Looking at the states applies deferred writes early, which can cost precision.
-        return _Pass(lines, judge_as_saved(header, lines, readings, deciding))
-    others = [other for other in readings if other != reading]
-    found = {reading.name: report, **judge_as_saved(header, lines, others).reports}
-    reports = {other.name: found[other.name] for other in readings}
-    return _Pass(lines, Judgement(reports, (reading.name,)), basis, losses)
-
-
-def _with_assumptions(checked: CheckedTrace) -> CheckedTrace:
-    report = _accepting_report(checked.judgement)
-    rules = rulebook_for(checked.header, checked.options.named(report.reading))
-    run = list(islice(accepted_lines(checked.lines, report), MAX_CONDITION_LINES + 1))
-    found = [
-        *checked.assumptions,
-        *log_assumptions(report),
-        *conditions(exact_header(checked.header), run[:MAX_CONDITION_LINES], rules),
-    ]
-    note = (_LONG_TRACE_NOTE,) if len(run) > MAX_CONDITION_LINES else ()
-    ordered = tuple(sorted(found, key=lambda assumption: assumption.line))
-    return replace(checked, assumptions=ordered, advice=(*checked.advice, *note))
-
-
-def _accepting_report(judgement: Judgement) -> Report:
-    """Return the deciding report that conforms with the fewest unlogged events."""
-    reports = [judgement.reports[name] for name in judgement.deciding]
-    conforming = [report for report in reports if report.kind is VerdictKind.CONFORMS]
-    return min(conforming, key=lambda report: len(report.assumed) + len(report.order))
+    def _rejected_failure(self) -> int | None:
+        """Return the violating line, if an assumed resource failure would explain it."""
+        header, judgement = self._trace.header, self._done.judgement
+        violation = judgement.deciding_report.violation
+        if judgement.kind is not JudgementKind.VIOLATES or violation is None:
+            return None
+        if (
+            self._options.assumes_failures(header)
+            or header.conform
+            or "Failed" not in violation.got
+        ):
+            return None
+        options = replace(self._options, assume_failures=True, other_readings=False, evidence=False)
+        lenient = decide(header, self._lines, options)
+        return violation.line if lenient.progress > self._done.progress else None
 
 
 def _with_basis(checked: CheckedTrace, watcher: BasisWatcher | None) -> CheckedTrace:
@@ -201,7 +153,7 @@ def _with_basis(checked: CheckedTrace, watcher: BasisWatcher | None) -> CheckedT
 
 def _with_open_choices(checked: CheckedTrace) -> CheckedTrace:
     options, header = checked.options, checked.header
-    if options.reading is not None or header.conform is not None:
+    if options.reading is not None or options.strict or header.conform is not None:
         return checked
     # Choices that field reports have settled are not varied, even if the documents leave them open.
     settled = () if options.by_all else WINDOWS_OBSERVED.reasons

@@ -14,7 +14,7 @@ from rich.status import Status
 
 from clusckpt.checking import CheckedTrace, CheckOptions, check_trace, document_of, read_trace
 from clusckpt.checking.junit import junit
-from clusckpt.checking.options import ALL
+from clusckpt.checking.options import ALL, checked_budget
 from clusckpt.checking.text import show_report
 from clusckpt.cli.errors import print_error
 from clusckpt.cli.options import (
@@ -79,6 +79,26 @@ AssumeFailures = Annotated[
 NoAssumeFailures = Annotated[
     bool, typer.Option("--no-assume-failures", help="Never assume that; overrides the other.")
 ]
+Strict = Annotated[
+    bool,
+    typer.Option(
+        "--strict",
+        help="Check only the ordinary run, in which the cluster finishes each line's work before "
+        "the next line and nothing happens unseen. A pass that needs an assumption then fails.",
+    ),
+]
+BudgetFactor = Annotated[
+    float,
+    typer.Option(
+        "--budget", metavar="FACTOR", help="Multiply the work after which a trace is undecided."
+    ),
+]
+Diagnose = Annotated[
+    bool,
+    typer.Option(
+        "--diagnose", help="After a violation, print why a setting was lost and how to recover it."
+    ),
+]
 SliceFolder = Annotated[
     Path | None,
     typer.Option(
@@ -102,10 +122,14 @@ def check(  # noqa: PLR0913 - each parameter is an option
     with_evidence: WithEvidence = False,
     slices: SliceFolder = None,
     stand_ins: PseudonymsOption = None,
+    strict: Strict = False,
+    budget: BudgetFactor = 1,
+    diagnose: Diagnose = False,
 ) -> None:
     """Check traces against the reference model and report rule violations.
 
     Example: clusckpt check trace.jsonl
+    Example: clusckpt check trace.jsonl --strict
     Example: clusckpt check trace.jsonl --format html --output report.html
 
     The default reading is windows-observed, which is based on published field reports. The report
@@ -113,7 +137,7 @@ def check(  # noqa: PLR0913 - each parameter is an option
 
     Each violation shows the observed result (got), the valid results (allowed), and the rule with
     its source (because). For a conforming trace, the report lists what had to be assumed and
-    the rules that were tested. If a setting was lost, it adds recovery steps, even when the rules
+    the rules that were tested. If a setting was lost, it adds recovery steps, although the rules
     allow the loss.
 
     Exit status: 0 conforms, 1 violation, 2 unreadable trace (the others are still checked),
@@ -133,6 +157,8 @@ def check(  # noqa: PLR0913 - each parameter is an option
         other_readings=form is not CheckFormat.TEXT,
         evidence=with_evidence,
         writes_slice=slices is not None,
+        strict=strict,
+        budget=checked_budget("--budget", budget),
     )
     checked, unreadable, pseudonyms = [], [], open_pseudonyms(stand_ins)
     for path in traces:
@@ -146,7 +172,7 @@ def check(  # noqa: PLR0913 - each parameter is an option
     save_pseudonyms(pseudonyms, stand_ins)
     report = document_of(checked, unreadable)
     if checked or form not in {CheckFormat.TEXT, CheckFormat.HTML}:
-        _write_report(output, form, report, checked)
+        _write_report(output, form, report, checked, diagnose=diagnose)
     if output is not None or form is not CheckFormat.TEXT or not checked:
         for problem in unreadable:
             print_error(*problem.lines)
@@ -161,20 +187,30 @@ def _check_with_progress(trace: TraceFile, options: CheckOptions) -> CheckedTrac
 
         @cache
         def status() -> Status:
-            return stack.enter_context(stderr_console().status("minimizing"))
+            return stack.enter_context(stderr_console().status("checking"))
+
+        def searching(spent: int, units: int) -> None:
+            if spent > units // 20:  # most checks end before that
+                status().update(f"searching: {spent / units:.0%} of the work budget")
 
         return check_trace(
             trace,
             options,
             lambda trial, left: status().update(f"minimizing: {left} lines, run {trial}"),
+            searching,
         )
 
 
 def _write_report(
-    output: Path | None, form: CheckFormat, report: CheckReport, checked: Sequence[CheckedTrace]
+    output: Path | None,
+    form: CheckFormat,
+    report: CheckReport,
+    checked: Sequence[CheckedTrace],
+    *,
+    diagnose: bool,
 ) -> None:
     def as_text(console: Console) -> None:
-        show_report(console, report)
+        show_report(console, report, diagnose=diagnose)
 
     def render() -> str:
         if form is CheckFormat.JUNIT:

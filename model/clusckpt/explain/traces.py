@@ -30,7 +30,7 @@ from clusckpt.explain.scenarios import setting_of
 from clusckpt.explain.topology import locate
 from clusckpt.oracle import Report, VerdictKind
 from clusckpt.oracle.accepted_run import accepted_lines, exact_header, is_exact
-from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import Position, follow_watched, follower_for
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt_spec.api.states import ResourceState, state_label
@@ -159,7 +159,7 @@ class LossWatcher:
         if self._losses is not None:
             self._losses.after(position)
 
-    def finish(self, follower: FactoredFollower) -> None:
+    def finish(self, follower: ProductFollower) -> None:
         """Keep the final states of the lost value, from which a repair must work."""
         if self._losses and self._losses.last and not self._losses.rewritten:
             self._states = _settled(follower.states_for(self._losses.last.write.event))
@@ -262,11 +262,13 @@ def _state_at_write(
 class _Losses:
     """Tracks each written value, and records the last one that no possible state still has."""
 
-    def __init__(self, follower: FactoredFollower, header: Header) -> None:
+    def __init__(self, follower: ProductFollower, header: Header) -> None:
         self._follower = follower
         self._written: dict[tuple[FoldedPath, Folded], dict[_Place, _Write]] = defaultdict(dict)
         self._deleted: set[Folded] = set()
         self._crashed = False
+        self._recent: list[tuple[Folded, int]] = []  # the node and line of the latest writes
+        self._before_a_crash: set[int] = set()
         self.failed: set[Folded] = set()
         self.last: _Loss | None = None
         self.rewritten = self.has_log = False
@@ -280,8 +282,14 @@ class _Losses:
         self._crashed = isinstance(event, NodeCrash) or (
             self._crashed and _continues_failover(event)
         )
+        if isinstance(event, NodeCrash):
+            # The loss may show only at a later line, after the failover.
+            self._before_a_crash |= {at for node, at in self._recent if node == fold(event.node)}
         if isinstance(event, RegSetValueEx):
             self._record(event, line, is_assumed=is_assumed)
+            self._recent.append((fold(event.node), line.number))
+        elif not event.traits.is_write:
+            self._recent = []
         is_harmless = isinstance(event, RegSetValueEx | CaptureDelayPasses)
         self._before = position.sample() if position.may_restore and not is_harmless else None
 
@@ -351,7 +359,7 @@ class _Losses:
             listed=True,
             restore_failed=None if violated and violated is not RuleID.CAPTURE_ONLINE else blocked,
             recreated=write.recreated or (None if violated else False),
-            crashed=self._crashed,
+            crashed=self._crashed or bool(write.line and write.line.number in self._before_a_crash),
             lost=True,
             worked=write.line is None or None,
             started_outside=False if write.line is None else None,
@@ -375,7 +383,7 @@ def _is_stale(write: _Write, line: TraceLine) -> bool:
     )
 
 
-def _at_the_start(header: Header, follower: FactoredFollower) -> Iterator[tuple[_Place, _Write]]:
+def _at_the_start(header: Header, follower: ProductFollower) -> Iterator[tuple[_Place, _Write]]:
     """Yield the values that the header gives to the owner of each resource."""
     for node, tree in header.registry.items():
         for key, values in tree.items():

@@ -1,13 +1,14 @@
 """Keep a failed secondary output, such as a slice, an artifact or advice, from costing a verdict.
 
 Code that builds or writes one runs in a `secondary_output` block, which turns any error into a
-warning. The command line uses `missing_outputs` to learn whether a requested file is missing.
+warning. Nothing that a verdict depends on may run in one. A report lists what failed with
+`failed_outputs`, and the command line learns from `missing_outputs` whether a file is missing.
 """
 
 import os
 import sys
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass
 from types import TracebackType
@@ -19,6 +20,10 @@ from clusckpt.files.messages import cut, escaped
 TRACEBACK_VARIABLE: Final = "CLUSCKPT_TRACEBACK"
 """The environment variable that turns on tracebacks for internal errors."""
 
+RAISE_VARIABLE: Final = "CLUSCKPT_RAISE"
+"""The environment variable that makes an internal error end the program. The tests set it."""
+
+_FAILED: Final[ContextVar[list[str]]] = ContextVar("failed_outputs")
 _MISSING: Final[ContextVar[list[str]]] = ContextVar("missing_outputs")
 
 
@@ -45,25 +50,37 @@ def secondary_output(
         yield attempt
     except reraise:
         raise
-    except Exception as error:  # noqa: BLE001 - no error here may cost the verdict
-        attempt.failed = True
+    except Exception as error:
+        is_internal = not isinstance(error, UnusableInput | OSError | MemoryError)
+        if is_internal and os.environ.get(RAISE_VARIABLE):
+            raise
+        attempt.failed, message = True, f"could not {action}: {_cause(error)}"
+        _FAILED.get([]).append(message)
         if requested:
             _MISSING.get([]).append(action)
         # Not `warnings.warn`, which a filter can turn into an exception.
         with suppress(OSError):
-            sys.stderr.write(escaped(f"clusckpt: warning: could not {action}: {_cause(error)}"))
-            sys.stderr.write("\n")
+            sys.stderr.write(escaped(f"clusckpt: warning: {message}") + "\n")
+
+
+def missing_outputs() -> AbstractContextManager[list[str]]:
+    """Collect the action of each requested output that fails in a block."""
+    return _collecting(_MISSING)
+
+
+def failed_outputs() -> AbstractContextManager[list[str]]:
+    """Collect the warning for each output that fails in a block."""
+    return _collecting(_FAILED)
 
 
 @contextmanager
-def missing_outputs() -> Iterator[list[str]]:
-    """Yield a list that collects the action of each requested output that fails in the block."""
-    missing: list[str] = []
-    token = _MISSING.set(missing)
+def _collecting(variable: ContextVar[list[str]]) -> Iterator[list[str]]:
+    found: list[str] = []
+    token = variable.set(found)
     try:
-        yield missing
+        yield found
     finally:
-        _MISSING.reset(token)
+        variable.reset(token)
 
 
 def _cause(error: Exception) -> str:

@@ -23,7 +23,9 @@ from clusckpt.files.messages import closest, invalid
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import header_of
 from clusckpt.files.trace_line import CALLS, event_of, line_of
+from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.factored import replay as unchecked_replay
+from clusckpt.oracle.resource_failures import recounted
 from clusckpt.oracle.verdict import Report
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
@@ -115,7 +117,11 @@ def replay(
         _require_rulebook("replay", rules)
         require_iterable("replay", lines, "a list of TraceLine", _LINES_ADVICE)
         names = _cluster_names(header.cluster.nodes)
-        return unchecked_replay(header, (_checked_line(line, names) for line in lines), rules)
+        checked = (_checked_line(line, names) for line in lines)
+        if header.capture_delay is None:
+            return unchecked_replay(header, checked, rules)
+        timed = with_stated_delay(header, tuple(checked))
+        return recounted(unchecked_replay(header, timed, rules), timed)
 
 
 def rulebook(reading: Reading) -> Rulebook:

@@ -7,10 +7,8 @@ copies, a wrong copy becomes visible only after a restore, so the restore is bla
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from functools import reduce
-from operator import or_
-from types import MappingProxyType, UnionType
-from typing import Final, get_args
+from types import MappingProxyType
+from typing import Final
 
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, fold, fold_path, lies_under, overlap, parse_path
@@ -198,10 +196,6 @@ def is_online_trigger(event: events.Event | type[events.Event]) -> bool:
     traits = event.traits
     is_external = traits.origin != "service"
     return is_external and traits.starts != "none" and not traits.can_change("quorum", "lists")
-
-
-ONLINE_TRIGGERS: UnionType = reduce(or_, filter(is_online_trigger, get_args(events.AnyEvent)))
-"""The same events as a type."""
 
 
 def rule_of_side_effect(

@@ -7,10 +7,20 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Report
 from clusckpt_spec.formats.events import OfflineClusterResource
 from clusckpt_spec.formats.trace import Header, TraceLine
+
+
+class FollowerFactory(Protocol):
+    """Creates the follower of the full search, or that of the ordinary run."""
+
+    def __call__(
+        self, header: Header, rules: Rulebook, *, goes_on: bool = False
+    ) -> ProductFollower:
+        """Return a follower at the start of a trace."""
 
 
 def follower_for(header: Header, rules: Rulebook, *, goes_on: bool = False) -> FactoredFollower:
@@ -23,7 +33,7 @@ class Position:
     """A follower just before or just after a line. Its watchers share one sample state."""
 
     def __init__(
-        self, follower: FactoredFollower, line: TraceLine, same: "Position | None" = None
+        self, follower: ProductFollower, line: TraceLine, same: "Position | None" = None
     ) -> None:
         """Sample nothing until a watcher asks. `same` is this position, seen from another line."""
         self.follower, self.line = follower, line
@@ -59,15 +69,14 @@ class Watcher(Protocol):
     def after(self, position: Position) -> None:
         """Look at the states after a line."""
 
-    def finish(self, follower: FactoredFollower) -> None:
+    def finish(self, follower: ProductFollower) -> None:
         """Look at the final states. It is called only if the watcher saw every line."""
 
 
 def follow_watched(
-    follower: FactoredFollower, lines: Iterable[TraceLine], watchers: Sequence[Watcher]
+    follower: ProductFollower, lines: Iterable[TraceLine], watchers: Sequence[Watcher]
 ) -> Report:
     """Check lines whose order is known, and show each to the watchers until they are done."""
-    follower.can_reread(lines)
     follower.can_reread(lines)
     rest, position = iter(lines), None
     while watchers := [watcher for watcher in watchers if not watcher.is_done]:

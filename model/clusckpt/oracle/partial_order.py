@@ -51,7 +51,7 @@ def _independent_pending(state: ClusterState, online: frozenset[Folded]) -> Iter
             provider is not None and provider.state is ResourceState.ONLINE
             for provider in providers
         )
-        if ready and not _shares_data(state, name):
+        if ready and not shares_data(state, name):
             yield name
 
 
@@ -72,7 +72,7 @@ def _belongs_to(event: InternalEvent, resource: Resource) -> bool:
     return getattr(event, "resource", None) == resource.name
 
 
-def _shares_data(state: ClusterState, name: Folded) -> bool:
+def shares_data(state: ClusterState, name: Folded) -> bool:
     """Return whether another resource has a checkpoint on anything that this resource restores."""
     own = state.resources[name].checkpoints.values()
     others = (

@@ -12,7 +12,7 @@ from itertools import islice
 import msgspec
 
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle.blame import ONLINE_TRIGGERS
+from clusckpt.oracle.blame import is_online_trigger
 from clusckpt.oracle.verdict import Report
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
@@ -48,11 +48,12 @@ class WithImpliedFailures:
             yield from (_failure_line(line, name) for name in others)
             yield msgspec.structs.replace(_failure_line(line, last), observed=line.observed)
 
-    def recounted(self, report: Report) -> Report:
-        """Return a report on these lines, with only the recorded ones counted as explained."""
-        numbers = (line.number for line in self)
-        explained = set(islice(numbers, report.explained))
-        return replace(report, explained=len(explained - {next(numbers, None)}))
+
+def recounted(report: Report, lines: Iterable[TraceLine]) -> Report:
+    """Return a report in which an inserted line, which repeats a number, is not counted."""
+    numbers = (line.number for line in lines)
+    explained = set(islice(numbers, report.explained))
+    return replace(report, explained=len(explained - {next(numbers, None)}))
 
 
 def assumed_failures(implied: WithImpliedFailures, strict: Report) -> list[AssumptionRecord]:
@@ -80,7 +81,7 @@ def _observed_failures(line: TraceLine) -> list[str]:
 
     A call that returned ERROR_SUCCESS claims to have completed, so it implies no failure.
     """
-    if line.observed is None or not isinstance(line.event, ONLINE_TRIGGERS):
+    if line.observed is None or not is_online_trigger(line.event):
         return []
     if isinstance(line.event, FailClusterResource):
         return []

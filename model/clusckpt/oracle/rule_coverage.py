@@ -19,13 +19,13 @@ from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState
 from clusckpt.oracle.blame import Mismatch, can_affect, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
-from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.cell import key_path
+from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import Position, follow_watched, follower_for
 from clusckpt.oracle.log_observations import RULES_BY_EVENT_ID
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_spec.api.states import ResourceState
-from clusckpt_spec.formats.events import CryptGenKey, Hindrance, RegistryWrite
+from clusckpt_spec.formats.events import RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
 from clusckpt_spec.register import RuleID
 
@@ -43,7 +43,7 @@ def rules_tested(trace: Trace, rules: Rulebook) -> frozenset[RuleID]:
     return frozenset(tested if violation is None else tested | {violation.rule})
 
 
-def rules_of_line(follower: FactoredFollower, line: TraceLine) -> Iterator[RuleID]:
+def rules_of_line(follower: ProductFollower, line: TraceLine) -> Iterator[RuleID]:
     """Yield the rules tested by the line that a follower has just accepted."""
     for candidates, part in follower.witnesses(line):
         yield from blamable_rules(candidates, part)
@@ -167,8 +167,7 @@ def _extend_empty_basis(basis: VerdictBasis, lines: Iterable[TraceLine]) -> Verd
 
 def has_service_status(line: TraceLine) -> bool:
     """Return whether a line has a status from the Cluster service, not from other Windows APIs."""
-    is_windows_call = isinstance(line.event, RegistryWrite | Hindrance | CryptGenKey)
-    return line.returned is not None and not is_windows_call
+    return line.returned is not None and line.event.traits.origin != "application"
 
 
 class BasisWatcher:
@@ -203,7 +202,7 @@ class BasisWatcher:
             self._decided.update(_determining_rules(candidates[-1], part))
         self.is_done = follower.has_violations
 
-    def finish(self, follower: FactoredFollower) -> None:
+    def finish(self, follower: ProductFollower) -> None:
         """Note that every line was examined."""
         self._is_whole = not follower.has_ended
 

@@ -13,8 +13,8 @@ from clusckpt.core.steps.restore import TooManyOrders
 from clusckpt.files.messages import shortened
 from clusckpt.oracle import Violation
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, apply_event, closure
-from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.followers import follower_for
+from clusckpt.oracle.factored.follower import ProductFollower
+from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.line import status_matches
 from clusckpt.oracle.observation import mismatches
 from clusckpt.oracle.observation_text import describe_observation
@@ -62,6 +62,7 @@ def replay_lines(
     header: Header,
     lines: Iterable[TraceLine],
     rules: Rulebook,
+    create: FollowerFactory = follower_for,
 ) -> Iterator[ReplayedLine]:
     """Replay a trace under one reading, and yield each line with its possible states.
 
@@ -72,7 +73,7 @@ def replay_lines(
     >>> [line.violation is None for line in lines]
     [True, False]
     """
-    follower = follower_for(header, rules, goes_on=True)
+    follower = create(header, rules, goes_on=True)
     possible, is_sample = _possible_states(follower)
     for line in lines:
         if _has_ended(follower):
@@ -91,7 +92,7 @@ def replay_lines(
             yield ReplayedLine(line, possible, possible, is_sample=is_sample)
 
 
-def _possible_states(follower: FactoredFollower) -> tuple[list[Candidate], bool]:
+def _possible_states(follower: ProductFollower) -> tuple[list[Candidate], bool]:
     """Return the possible states, or a sample if there are too many, and whether it is a sample."""
     with suppress(TooManyCandidates):
         if len(every := follower.candidates(MAX_STATES)) <= MAX_STATES:
@@ -100,7 +101,7 @@ def _possible_states(follower: FactoredFollower) -> tuple[list[Candidate], bool]
     return follower.inspect(lambda states: states.samples(everywhere), everywhere), True
 
 
-def _has_ended(follower: FactoredFollower) -> bool:
+def _has_ended(follower: ProductFollower) -> bool:
     # A function, so that mypy does not assume that the property keeps its value across `follow`.
     return follower.has_ended
 
@@ -142,13 +143,19 @@ STEPS_AFTER: Final = 20
 """The number of steps kept from the first violation onward when a trace is truncated."""
 
 
-def build_diagram(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagram:
+def build_diagram(
+    header: Header,
+    lines: Sequence[TraceLine],
+    rules: Rulebook,
+    follower: FollowerFactory = follower_for,
+) -> Diagram:
     """Return the diagram of a trace under one reading.
 
     Args:
         header: the cluster at the start.
         lines: the lines to replay.
         rules: the rulebook of the reading.
+        follower: what replays them.
 
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
@@ -162,7 +169,7 @@ def build_diagram(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -
     """
     drawing = DiagramBuilder(header, scope_of(header, lines))
     start = drawing.cells(drawing.before)
-    replayed = list(replay_lines(header, lines, rules))
+    replayed = list(replay_lines(header, lines, rules, follower))
     steps = [drawing.step(number, line) for number, line in enumerate(replayed, 1)]
     first, last = _window(steps)
     return Diagram(

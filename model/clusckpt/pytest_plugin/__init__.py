@@ -44,6 +44,8 @@ _SWITCHES: Final = {
     "no result to check (default: warn)",
     "clusckpt_assume_failures": "let checkpoint_oracle assume that a resource that is observed as "
     "Failed may have failed for a reason of its own",
+    "clusckpt_strict": "let checkpoint_oracle check only the ordinary run, so that a test fails "
+    "if it passes only under an assumption",
 }
 """The help for each switch, by its ini name. Its command-line option has hyphens."""
 
@@ -112,6 +114,7 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
     oracle = CheckpointOracle(
         _selected_readings(request.config),
         assume_failures=_is_on(request.config, "clusckpt_assume_failures"),
+        strict=_is_on(request.config, "clusckpt_strict"),
     )
     _ORACLES[request.node] = oracle
     return oracle
@@ -122,7 +125,14 @@ def pytest_runtest_call(item: pytest.Item) -> None:
     """Check the verdict again after a test passes, in case it caught the oracle's exception."""
     __tracebackhide__ = True
     if item in _ORACLES:
+        from clusckpt.pytest_plugin.summary import ASSUMPTION_PROPERTY
+
         _ORACLES[item].check()
+        # Here an internal error fails the test, so a conditional pass never looks plain.
+        item.user_properties += [
+            (ASSUMPTION_PROPERTY, f"{item.nodeid}: assumed {found.text}; record {found.decisive}")
+            for found in _ORACLES[item].all_assumptions
+        ]
         _ORACLES[item].warn(fail=_is_on(item.config, "clusckpt_fail_undecided"))
 
 
@@ -157,16 +167,11 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle) -> None:
     from clusckpt.files.secondary_output import secondary_output
-    from clusckpt.pytest_plugin.summary import ASSUMPTION_PROPERTY, verdict_property
+    from clusckpt.pytest_plugin.summary import verdict_property
 
     item.user_properties += [
         verdict_property(kind.value, rules) for kind, rules in oracle.verdicts()
     ]
-    with secondary_output("list the assumptions of the trace", requested=False):
-        item.user_properties += [
-            (ASSUMPTION_PROPERTY, f"{item.nodeid}: assumed {found.text}; record {found.decisive}")
-            for found in oracle.assumptions
-        ]
     if oracle.is_broken:
         with secondary_output("attach the trace to the test report"):
             item.add_report_section("call", "trace for clusckpt check", oracle.text())

@@ -2,31 +2,34 @@
 
 import warnings
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from os import PathLike, fspath
 
+from clusckpt.checking.options import CheckOptions
+from clusckpt.checking.search import BudgetedLines, Decision, decide
+from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.files.trace_line import line_of
-from clusckpt.oracle import Judgement, JudgementKind, Report
-from clusckpt.oracle.accepted_run import accepted_lines, exact_header
+from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.api import checked_header, require_iterable, rulebook
-from clusckpt.oracle.conditions import MAX_CONDITION_LINES, conditions
+from clusckpt.oracle.budget import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.evidence import consistent_readings
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.followers import follower_for
-from clusckpt.oracle.resource_failures import WithImpliedFailures, assumed_failures
+from clusckpt.oracle.resource_failures import WithImpliedFailures
 from clusckpt.oracle.rule_coverage import rules_of_line
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import counterexample_lines
-from clusckpt.pages.descriptions import log_assumptions
 from clusckpt.pytest_plugin.arguments import line_fields
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt_spec.formats.check import AssumptionRecord
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
+from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID, rule
 
@@ -51,6 +54,8 @@ class CheckpointOracle:
         readings: the readings to apply. A trace is a violation only if all of them reject it.
         assume_failures: whether a resource that is observed as Failed may have failed for a reason
             of its own, without a `FailClusterResource` event.
+        strict: whether only the ordinary run may explain a trace. A later event can still show a
+            resource as pending, so `check` raises for that, and `saw` does not.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> oracle = CheckpointOracle([MSCS_PAGE])
@@ -65,14 +70,20 @@ class CheckpointOracle:
     ...
     """
 
-    def __init__(self, readings: Sequence[Reading], *, assume_failures: bool = False) -> None:
+    def __init__(
+        self, readings: Sequence[Reading], *, assume_failures: bool = False, strict: bool = False
+    ) -> None:
         """Set the readings. Call `begin` before recording any event."""
         require_iterable(
             _FIXTURE_NAME, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]"
         )
         self._readings = [rulebook(reading).reading for reading in readings]
         self._assumes_failures = assume_failures
-        self._strict: Report | None = None
+        self._is_strict = strict
+        self._has_failures = False
+        self._spent = 0
+        self._decisions: dict[str, Decision] = {}
+        self._earlier_assumptions: tuple[AssumptionRecord, ...] = ()
         self._followers: dict[str, FactoredFollower] = {}
         self._header: Header | None = None
         self._names: ClusterNames | None = None
@@ -83,8 +94,12 @@ class CheckpointOracle:
         self._has_results = False
         self._tested: set[RuleID] = set()
 
-    def begin(self, cluster: SmallCluster | Header) -> None:
+    def begin(self, cluster: SmallCluster | Header | Cluster | str | PathLike[str]) -> None:
         """End any previous trace and start a new one, with all nodes up and all resources offline.
+
+        Args:
+            cluster: the fixture, a trace header, a `Cluster` or the path of a cluster file. With
+                the last two, the registries are empty at the start.
 
         Raises:
             RuleBroken: if the previous trace violates a rule.
@@ -94,20 +109,20 @@ class CheckpointOracle:
         self.check()
         self._earlier = self.verdicts()
         self._earlier_undecided = self._earlier_undecided or self._why_undecided()
-        header = (
-            cluster.header
-            if isinstance(cluster, SmallCluster)
-            else checked_header(_FIXTURE_NAME, cluster)
-        )
+        self._earlier_assumptions = self.all_assumptions
+        header = _header_of(cluster)
         self._header, self._names, self._lines = header, ClusterNames.of(header.cluster), []
-        self._expected, self._tested, self._strict = None, set(), None
+        self._expected, self._tested, self._has_failures = None, set(), False
+        self._decisions = {}
         self._start_followers(header)
 
     def _start_followers(self, header: Header) -> None:
-        self._followers = {
-            reading.name: follower_for(header, rulebook_for(header, reading))
-            for reading in self._readings
-        }
+        self._spent = 0
+        with work_budget(0):  # for caches of their own, so that other tests do not affect the count
+            self._followers = {
+                reading.name: follower_for(header, rulebook_for(header, reading))
+                for reading in self._readings
+            }
 
     def saw(
         self,
@@ -136,31 +151,50 @@ class CheckpointOracle:
         fields = line_fields(call, observed, keywords, FileLine(_FIXTURE_NAME, number))
         line = line_of(fields | {"returned": returned}, _FIXTURE_NAME, number, names)
         self._lines.append(line)
+        self._decisions = {}
         self._has_results |= line.returned is not None or line.observed is not None
-        for step in [line] if self._strict is None else WithImpliedFailures([line]):
+        for step in WithImpliedFailures([line]) if self._has_failures else [line]:
             self._follow(step)
-        if self._assumes_failures and self._strict is None and self.is_broken:
+        if self._assumes_failures and not self._has_failures and self._is_rejected:
             self._retry_with_failures()
-        self.check()
+        if self._is_rejected:
+            self.check()
 
     def _retry_with_failures(self) -> None:
-        """Check the lines again with the failures that they imply. `check` does the same."""
+        """Check the lines again with the failures that they imply, as `clusckpt check` does."""
         implied = WithImpliedFailures(self._lines)
         steps = list(implied)
         if self._header is not None and implied.failures:
-            self._strict, self._tested = self.judgement.deciding_report, set()
+            self._has_failures, self._tested = True, set()
             self._start_followers(self._header)
             for step in steps:
                 self._follow(step)
 
     def _follow(self, line: TraceLine) -> None:
-        for follower in self._followers.values():
-            follower.follow(line)
-        first = next(iter(self._followers.values()))
-        if not first.has_ended:
-            self._tested.update(rules_of_line(first, line))
-        elif violation := first.report().violation:
-            self._tested.add(violation.rule)
+        units = default_budget(len(self._lines), len(self._followers)) - self._spent
+        with work_budget(units) as budget, suppress(OutOfWork):
+            for follower in self._followers.values():
+                follower.follow(line)
+            first = next(iter(self._followers.values()))
+            if not first.has_ended:
+                self._tested.update(rules_of_line(first, line))
+            elif violation := first.report().violation:
+                self._tested.add(violation.rule)
+        self._spent += budget.spent
+
+    @property
+    def _is_rejected(self) -> bool:
+        """Whether no run explains the events under any reading, whatever comes later."""
+        return all(follower.has_violations for follower in self._followers.values())
+
+    def _decision(self, header: Header, reading: Reading) -> Decision:
+        """Check the whole trace as `clusckpt check` does."""
+        if reading.name not in self._decisions:
+            options = CheckOptions(
+                reading, assume_failures=self._assumes_failures, strict=self._is_strict
+            )
+            self._decisions[reading.name] = decide(header, BudgetedLines(self._lines), options)
+        return self._decisions[reading.name]
 
     def check(self) -> None:
         """Assert that the events recorded so far violate no rule.
@@ -203,31 +237,36 @@ class CheckpointOracle:
     def judgement(self) -> Judgement:
         """The verdict on the events recorded so far, with a report for each reading."""
         reports = {name: follower.report() for name, follower in self._followers.items()}
+        if (header := self._header) is not None and not self._is_rejected:
+            for reading in self._readings:
+                # The followers know neither the ordinary run nor the times of the lines.
+                is_open = reports[reading.name].kind is VerdictKind.UNDECIDED
+                if is_open or self._is_strict or header.capture_delay is not None:
+                    reports[reading.name] = self._decision(
+                        header, reading
+                    ).judgement.deciding_report
         return Judgement(reports, tuple(reports))
 
     @property
     def is_broken(self) -> bool:
         """Whether every reading rejects the events recorded so far."""
-        return bool(self._lines) and all(
-            follower.has_violations for follower in self._followers.values()
-        )
+        return bool(self._lines) and self.judgement.kind is JudgementKind.VIOLATES
 
     @property
     def assumptions(self) -> tuple[AssumptionRecord, ...]:
-        """What the recorded trace needs in order to conform, but does not show."""
-        consistent = self.judgement.consistent
-        reading = next((entry for entry in self._readings if entry.name in consistent), None)
-        if self._header is None or reading is None:
+        """What the recorded trace needs in order to conform, beyond the ordinary run."""
+        header, consistent = self._header, self.judgement.consistent
+        if header is None:
             return ()
-        report, lines, failures = self.judgement.reports[reading.name], self._lines, []
-        if self._strict is not None:
-            implied = WithImpliedFailures(lines)
-            lines = list(implied)
-            failures = assumed_failures(implied, self._strict)
-        run = list(accepted_lines(lines[:MAX_CONDITION_LINES], report))
-        rules = rulebook_for(self._header, reading)
-        found = conditions(exact_header(self._header), run, rules)
-        return (*failures, *log_assumptions(report), *found)
+        readings = [reading for reading in self._readings if reading.name in consistent]
+        return min(
+            (self._decision(header, reading).needed() for reading in readings), key=len, default=()
+        )
+
+    @property
+    def all_assumptions(self) -> tuple[AssumptionRecord, ...]:
+        """The assumptions of every trace since the oracle was created."""
+        return (*self._earlier_assumptions, *self.assumptions)
 
     def warn(self, *, fail: bool = False) -> None:
         """Issue an `UndecidedWarning`, with advice, if the trace is undecided or tests nothing.
@@ -288,5 +327,15 @@ class CheckpointOracle:
         if self.trace is None or report.violation is None:
             return ""
         names = ", ".join(self._followers)
-        head = f"{report.violation.rule} is violated under {names}:"
+        run = ", in the ordinary run" if self._is_strict and not self._is_rejected else ""
+        head = f"{report.violation.rule} is violated under {names}{run}:"
         return "\n".join((head, *counterexample_lines(self.trace, report.violation)))
+
+
+def _header_of(cluster: SmallCluster | Header | Cluster | str | PathLike[str]) -> Header:
+    if isinstance(cluster, SmallCluster):
+        return cluster.header
+    if isinstance(cluster, str | PathLike):
+        cluster = load_cluster(fspath(cluster))
+    header = Header(TRACE_FORMAT, cluster) if isinstance(cluster, Cluster) else cluster
+    return checked_header(_FIXTURE_NAME, header)

@@ -13,6 +13,8 @@ MACHINE_PROPERTY: Final = "clusckpt_machine"
 ASSUMPTION_PROPERTY: Final = "clusckpt_assumption"
 """The name of the user property that holds one assumption under which a trace conforms."""
 
+_STRICT_ADVICE: Final = "to fail a test that needs an assumption, use --clusckpt-strict"
+
 
 def verdict_property(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
     """Return the user property for one trace: its verdict and the rules that it exercised.
@@ -47,10 +49,13 @@ def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
     rules = {rule for _, _, listed in split for rule in listed.split(", ") if rule}
     counts = ", ".join(f"{number} {verdict}" for verdict, number in sorted(verdicts.items()))
     names = f": {', '.join(sorted(rules))}" if rules else ""
+    assumed = [str(value) for name, value in properties if name == ASSUMPTION_PROPERTY]
+    but = f", but only under {_count(len(assumed), 'assumption')}" if assumed else ""
     return [
-        f"{_count(len(texts), 'trace')} checked: {counts}",
+        f"{_count(len(texts), 'trace')} checked: {counts}{but}",
         f"{_count(len(rules), 'rule')} exercised{names}",
-        *(str(value) for name, value in properties if name == ASSUMPTION_PROPERTY),
+        *assumed,
+        *([_STRICT_ADVICE] if assumed else []),
         *machines,
     ]
 

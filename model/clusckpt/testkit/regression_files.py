@@ -27,7 +27,9 @@ def slice_file_names(name: str) -> tuple[str, str]:
     return f"{name}.slice.jsonl", f"{name}.vector.json"
 
 
-def write_slice(folder: Path, name: str, found: Slice, rules: Rulebook) -> WrittenSlice:
+def write_slice(
+    folder: Path, name: str, found: Slice, rules: Rulebook, why_no_vector: str = ""
+) -> WrittenSlice:
     """Write a slice and the regression vector derived from it.
 
     Args:
@@ -35,6 +37,7 @@ def write_slice(folder: Path, name: str, found: Slice, rules: Rulebook) -> Writt
         name: the base name of the files.
         found: the slice.
         rules: the rulebook of the reading that finds its violation.
+        why_no_vector: a reason to write only the slice.
 
     Raises:
         UnusableInput: if the slice cannot be written. For the vector, a warning is printed.
@@ -44,6 +47,8 @@ def write_slice(folder: Path, name: str, found: Slice, rules: Rulebook) -> Writt
     write_file(trace, dump_trace(found.trace).encode(), "--slice")
     with secondary_output(f"write the test vector {vector}") as writing:
         vector.unlink(missing_ok=True)  # An old vector would not belong to the new slice.
+        if why_no_vector:
+            return WrittenSlice(trace, None, why_no_vector)
         try:
             file = regression_vector(found, rules, name)
         except NoVector as reason:

@@ -15,6 +15,17 @@ TraceVerdict = Literal[
 ]
 """The combined verdict on a trace under all deciding readings."""
 
+AssumptionKind = Literal[
+    "pending",
+    "failed restore",
+    "resource failure",
+    "unlogged events",
+    "order",
+    "late capture",
+    "unusual run",
+]
+"""Why the ordinary run does not explain a trace. It is an `unusual run` if no cause was found."""
+
 
 class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """What every structure of the format has in common."""
@@ -51,7 +62,7 @@ class AssumedEvents(_Part, frozen=True):
 class AssumptionRecord(_Part, frozen=True):
     """Something that a passing trace needs but does not show, and the observation that decides."""
 
-    kind: Literal["pending", "failed restore", "resource failure", "unlogged events", "order"]
+    kind: AssumptionKind
     line: int
     text: str
     decisive: str
@@ -136,7 +147,9 @@ class TraceReport(_Part, frozen=True, kw_only=True):
 
     If a single reading was selected, the fields from `reading` to `order` contain its report.
     Otherwise `readings` contains one report per reading, and `consistent_with` and `silences` are
-    set. `again` is the command that reproduces the verdict.
+    set; `violations` then repeats those of the deciding reading, if no reading passes the trace.
+    `again` is the command that reproduces the verdict. `strict` is true if only the ordinary run
+    was checked. `errors` lists the parts of the report that an internal error left out.
     """
 
     trace: str
@@ -160,6 +173,8 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     recovery: tuple[str, ...] = ()
     slice: SliceRecord | None = None
     evidence: EvidenceRecord | None = None
+    strict: bool = False
+    errors: tuple[str, ...] = ()
 
 
 class AgainstReading(_Part, frozen=True):

@@ -8,6 +8,7 @@ from typing import Annotated, Any, Final, Literal
 
 import msgspec
 
+from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import ByteCount, HexBytes, WrittenTree, WrittenValue
@@ -26,7 +27,7 @@ ObservedTree = dict[str, ObservedKey]
 
 Outcome = Literal["reported", "inferred"]
 
-Missing = Literal["registry", "lifecycle", "ownership", "hindrances"]
+Missing = events.Missing
 """The kinds of events that a trace may omit.
 
 They are registry writes; online, offline and failure; moves, crashes and joins; and opened keys and
@@ -81,6 +82,7 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     `missing` lists the kinds of event that the source logs incompletely or not at all. `skew` is
     the maximum difference between two clocks, in seconds. If it is omitted, the lines are in
     chronological order. `conform` is present in traces that `clusckpt conform` saved.
+    `capture_delay` is the longest time, in seconds, that the capture of a change can take.
     """
 
     format: Literal["clusckpt-trace/1"]
@@ -94,6 +96,7 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     missing: tuple[Missing, ...] = ()
     skew: Seconds | None = None
     conform: ConformSettings | None = None
+    capture_delay: Seconds | None = None
 
 
 class LoggedEvent(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -12,7 +12,7 @@ from clusckpt.core.registry.serialization import written_tree
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import step
-from clusckpt.core.steps.internal import internal_events
+from clusckpt.core.steps.internal import CaptureStep, internal_events
 from clusckpt.design.plans.plan import Action, CopyKey, ExportKey, ImportKey, OwnerOf, SetOwners
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
@@ -21,7 +21,6 @@ from clusckpt_spec.formats import events
 MAX_STATES: Final = 5_000
 
 _PENDING: Final = (ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
-_CAPTURES: Final = (events.CaptureCheckpoint, events.TakeSnapshot, events.StoreSnapshot)
 
 
 class StepRefused(Exception):
@@ -127,7 +126,7 @@ def with_captures(runs: Iterable[Run], keys: Sequence[FoldedPath], rules: Rulebo
             raise TooManyStates
         run = queue.pop()
         for event in internal_events(run.state, rules):
-            if isinstance(event, _CAPTURES) and _concerns(run.state, event, keys):
+            if isinstance(event, CaptureStep) and _concerns(run.state, event, keys):
                 found = {Run(end.state, run.files) for end in step(run.state, event, rules)}
                 queue += found - reached
                 reached |= found

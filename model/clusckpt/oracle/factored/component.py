@@ -129,7 +129,7 @@ class Component(Struct, frozen=True):
             max_controls: with more control states than this, `TooManyControls` is raised.
         """
         if max_controls < MAX_PRODUCTS and self.precision < Precision.SAMPLED:
-            weight = max(map(_shared_weight, self.products), default=0)
+            weight = max(map(shared_weight, self.products), default=0)
             if weight > max_controls * _SHAPES_PER_CONTROL:
                 raise TooManyCandidates
         if self.is_idle or self.is_sample:
@@ -318,7 +318,7 @@ class Component(Struct, frozen=True):
         return Component(products or self.products, self.model, precision).map_cells(reduced)
 
 
-def _shared_weight(product: Product) -> int:
+def shared_weight(product: Product) -> int:
     """Return the weight of the heaviest cell that several checkpoints share."""
     shared = (states for cell, states in product.cells.items() if len(cell.checkpoints) > 1)
     return max((states.weight for states in shared), default=0)

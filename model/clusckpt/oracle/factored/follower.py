@@ -41,6 +41,14 @@ class ProductFollower(BaseFollower[FactoredStates]):
         self._last: TraceLine | None = None
         self._deferred: TraceLine | None = None
 
+    @property
+    def is_undecided(self) -> bool:
+        """Whether some line is neither known to be possible, nor known to be a violation."""
+        return bool(self._decisive) and not self._violations
+
+    def can_reread(self, lines: Iterable[TraceLine]) -> None:
+        """Name the lines that will be followed, for a follower that may read them again."""
+
     def follow(self, line: TraceLine) -> None:
         """Check one more line, unless the report is final."""
         self._last = line

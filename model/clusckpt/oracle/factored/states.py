@@ -13,13 +13,13 @@ from clusckpt.core.names import fold, join_path
 from clusckpt.core.registry import EMPTY_KEY, find, put_key
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
-from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.candidates import Candidate, NoLikelyState, TooManyCandidates
 from clusckpt.oracle.factored.cell import CellStates, KeyEvent, observed_keys, place_of
 from clusckpt.oracle.factored.component import MAX_PRODUCTS, Component, Product, TooManyControls
 from clusckpt.oracle.factored.diagnosis import Diagnosis, with_control
 from clusckpt.oracle.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFine, initial_layout
+from clusckpt.oracle.factored.pace import Moment, Pace, advanced
 from clusckpt.oracle.factored.projection import backup_contents, checkpoint_lists, join
 from clusckpt.oracle.factored.provenance import LINE_START, NO_HISTORY
 from clusckpt.oracle.factored.regrouping import initial_components, merged, with_data
@@ -61,6 +61,7 @@ class FactoredStates:
     `needs_snapshots` is set once a line depends on the moment at which a copy was stored.
     `max_controls` limits the control states of a component that is followed exactly.
     `keeps_unfinished` makes a sample keep states in which the cluster service is behind.
+    With a `pace`, only the ordinary run is followed.
     """
 
     components: dict[int, Component]
@@ -71,6 +72,7 @@ class FactoredStates:
     needs_snapshots: bool = False
     max_controls: int = MAX_PRODUCTS
     keeps_unfinished: bool = True
+    pace: Pace | None = None
 
     def with_components(self, changed: Mapping[int, Component]) -> "FactoredStates":
         """Return a copy with some components replaced."""
@@ -83,6 +85,7 @@ class FactoredStates:
             self.needs_snapshots,
             self.max_controls,
             self.keeps_unfinished,
+            self.pace,
         )
 
     def route(self, line: TraceLine) -> Route:
@@ -200,9 +203,9 @@ def _mark_line_start(cells: Collection[Cell], states: CellStates) -> CellStates:
     )
 
 
-_NEEDS_SNAPSHOTS = (
-    CaptureStep | events.RestoreCheckpoint | events.QuorumEvent | events.BackupClusterDatabase
-)
+def _needs_snapshots(traits: events.Traits) -> bool:
+    return traits.reach == "checkpoint" or traits.can_change("copies", "quorum", "backups")
+
 
 _Stage = tuple[FactoredStates, Checks, ClusterState | None]
 """States, checks to apply to them, and data from other cells that the checks need."""
@@ -222,14 +225,18 @@ class LineApplier:
         self.suspects: set[Cell] = set()
 
     def _begun(self, states: FactoredStates) -> FactoredStates:
-        before = states.mapped(
-            self._route.components,
-            lambda component: component.begin_line().closed(
+        def begun(component: Component) -> Component:
+            if states.pace:
+                return advanced(
+                    component.begin_line(), states.pace, self._line, Moment.BEFORE_EVENT
+                )
+            return component.begin_line().closed(
                 with_log=self._with_log, max_controls=states.max_controls
-            ),
-        )
-        before.needs_snapshots |= bool(self._seen.stored or self._seen.logged) or isinstance(
-            self._line.event, _NEEDS_SNAPSHOTS
+            )
+
+        before = states.mapped(self._route.components, begun)
+        before.needs_snapshots |= bool(self._seen.stored or self._seen.logged) or _needs_snapshots(
+            self._line.event.traits
         )
         return before
 
@@ -261,7 +268,16 @@ class LineApplier:
             states = self._filtered(*stage(states))
             if self._empty_components(states):
                 return None
-        return states
+        return self._finished(states)
+
+    def _finished(self, states: FactoredStates) -> FactoredStates:
+        """In the ordinary run, finish the work that the observation came too early for."""
+        if states.pace is None or self._line.observed is None:
+            return states
+        finish = partial(
+            advanced, pace=states.pace, line=self._line, moment=Moment.AFTER_OBSERVATION
+        )
+        return states.mapped(self._route.components, finish)
 
     def _rejected(self, earlier: Observation | None) -> tuple[FactoredStates, Violation | None]:
         """Return the nearest states and the violation."""
@@ -335,6 +351,8 @@ class LineApplier:
         is_recent = self._line.observed is not None or not isinstance(self._line.event, KeyEvent)
 
         def closed(component: Component) -> Component:
+            if states.pace:
+                return advanced(component, states.pace, self._line, Moment.BEFORE_OBSERVATION)
             if component.is_sample:
                 keeps_unfinished = states.keeps_unfinished or is_recent
                 return sampled(component, self._seen, keeps_unfinished=keeps_unfinished)

@@ -1,0 +1,268 @@
+"""Say what a conforming trace assumes, if the ordinary run does not explain it.
+
+There is always an assumption, and it gives the ordinary run's violation. Its cause is named only if
+the ordinary run with just that exception explains the whole trace, within a small budget.
+"""
+
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from itertools import islice, pairwise
+from typing import Final
+
+from msgspec import structs
+
+from clusckpt.core.names import Folded, fold
+from clusckpt.oracle.accepted_run import accepted_lines
+from clusckpt.oracle.budget import BASE_UNITS, OutOfWork, spend, work_budget
+from clusckpt.oracle.ordinary.run import OrdinaryRun
+from clusckpt.oracle.ordinary.unfinished import RESTORE_FAILED
+from clusckpt.oracle.verdict import Report, VerdictKind, Violation
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.check import AssumptionKind, AssumptionRecord
+from clusckpt_spec.formats.trace import TraceLine
+
+MAX_LINES: Final = 2_000
+"""No cause is named in a longer trace."""
+
+MAX_CAUSES: Final = 3
+MAX_SWAP_DISTANCE: Final = 8
+
+_EVERYTHING: Final = "the states and owners of the resources after each line"
+
+
+def finding(report: Report) -> str:
+    """Say why the ordinary run does not explain a trace."""
+    if report.violation is None:
+        return f"the ordinary run is undecided: {report.decisive}"
+    violation = report.violation
+    return f"line {violation.line} violates {violation.rule} (got {violation.got})"
+
+
+def assumptions(
+    run: OrdinaryRun, ordinary: Report, accepted: Report, logged: Sequence[AssumptionRecord]
+) -> list[AssumptionRecord]:
+    """Return at least one assumption.
+
+    Args:
+        run: the trace.
+        ordinary: the report of its ordinary run, which does not conform.
+        accepted: the report of the full search, which does.
+        logged: the unlogged events and the orders that the full search assumed.
+    """
+    if ordinary.violation is None:
+        return [*logged, unnamed(ordinary)]
+    lines = list(islice(accepted_lines(run.lines, accepted), MAX_LINES + 1))
+    named = None
+    if len(lines) <= MAX_LINES:
+        with suppress(OutOfWork), work_budget(BASE_UNITS // 4):
+            named = _named(replace(run, lines=lines), None if logged else ordinary)
+    if named is None:
+        return [*logged, unnamed(ordinary)]
+    if not logged:
+        return named
+    *earlier, last = [entry for entry in logged if entry.line <= ordinary.violation.line] or logged
+    return [*earlier, _otherwise(last, ordinary), *logged[len(earlier) + 1 :], *named]
+
+
+def unnamed(ordinary: Report) -> AssumptionRecord:
+    """Return the assumption for a cause that was not found."""
+    if ordinary.violation is None:
+        text = f"the cluster may have been slow or acted unseen; {finding(ordinary)}"
+        return AssumptionRecord("unusual run", ordinary.explained + 2, text, _EVERYTHING)
+    text = "the cluster was slow, or did something that the trace does not show"
+    record = AssumptionRecord("unusual run", ordinary.violation.line, text, _EVERYTHING)
+    return _otherwise(record, ordinary)
+
+
+def _otherwise(record: AssumptionRecord, ordinary: Report) -> AssumptionRecord:
+    return structs.replace(record, text=f"{record.text}; otherwise {finding(ordinary)}")
+
+
+@dataclass(frozen=True, slots=True)
+class _Cause:
+    """A run with one more exception, and the assumption that describes it."""
+
+    run: OrdinaryRun
+    record: AssumptionRecord
+
+
+def _named(run: OrdinaryRun, report: Report | None) -> list[AssumptionRecord] | None:
+    """Add one exception for each violation. Return None unless the trace conforms in the end."""
+    report, found = report or _report(run), list[AssumptionRecord]()
+    while report.violation is not None and len(found) < MAX_CAUSES:
+        cause = next(_Search(run, report.violation).causes(), None)
+        if cause is None:
+            return None
+        found.append(_otherwise(cause.record, report))
+        run, report = cause.run, _report(cause.run)
+    return found if report.kind is VerdictKind.CONFORMS else None
+
+
+def _report(run: OrdinaryRun) -> Report:
+    spend(sum(20 for _ in run.lines))  # A follower defers writes, which costs it nothing.
+    return run.report()
+
+
+class _Search:
+    """Finds exceptions with which the ordinary run gets past one violation."""
+
+    def __init__(self, run: OrdinaryRun, violation: Violation) -> None:
+        self._run, self._violation, self._lines = run, violation, list(run.lines)
+        self._end = max(i for i, line in enumerate(self._lines) if line.number == violation.line)
+        self._earlier = self._lines[: self._end + 1]
+
+    def causes(self) -> Iterator[_Cause]:
+        """Yield the causes that help. Those that the trace itself suggests come first."""
+        yield from filter(self._helps, self._suggested())
+        names = self._suspects()
+        for name in names:
+            yield from self._slow({name: names[name]})
+        yield from filter(self._helps, [self._unseen_restart()])
+        yield from self._slow(names) if len(names) > 1 else ()
+
+    def _helps(self, cause: _Cause) -> bool:
+        report = _report(cause.run)
+        if report.violation is None:
+            return report.kind is VerdictKind.CONFORMS
+        return all(line.number != report.violation.line for line in self._earlier)
+
+    def _cause(self, kind: AssumptionKind, text: str, decisive: str, **changes: bool) -> _Cause:
+        run = replace(self._run, exceptions=replace(self._run.exceptions, **changes))  # type: ignore[arg-type]
+        return _Cause(run, AssumptionRecord(kind, self._violation.line, text, decisive))
+
+    def _suggested(self) -> Iterator[_Cause]:
+        number = self._violation.line
+        if any(isinstance(line.event, events.Hindrance) for line in self._earlier):
+            yield self._cause(
+                "failed restore",
+                f"a restore failed by line {number}, because a key or container was open or "
+                "protected",
+                f"event {' or '.join(map(str, RESTORE_FAILED))} of the System log "
+                f'("logged") up to line {number}',
+                failed_restores=True,
+            )
+        if any(line.at is not None for line in self._earlier):
+            yield self._cause(
+                "late capture",
+                f"a change was not captured in {_duration(self._shown_delay())}",
+                'the stored copy after each change, or the longest delay as "capture_delay" in '
+                "the header",
+                late_captures=True,
+            )
+        yield from self._swaps()
+
+    def _shown_delay(self) -> float:
+        """Return the longest delay that the ordinary run still rejects, of the obvious ones."""
+        times = [line.at for line in self._earlier if line.at is not None][-MAX_SWAP_DISTANCE:]
+        bound = self._run.capture_seconds
+        for gap in sorted((later - earlier for earlier, later in pairwise(times)), reverse=True)[
+            :2
+        ]:
+            delay = gap - (self._run.header.skew or 0)
+            header = structs.replace(self._run.header, capture_delay=max(delay * 0.999, bound))
+            if (
+                delay > bound
+                and _report(replace(self._run, header=header)).violation == self._violation
+            ):
+                return delay
+        return bound
+
+    def _swaps(self) -> Iterator[_Cause]:
+        """Move one line before the lines of other clocks that are within the skew."""
+        lines, skew = self._lines, self._run.header.skew
+        last = min(self._end + MAX_SWAP_DISTANCE, len(lines) - 1)
+        for index in range(last, 0, -1) if skew is not None else ():
+            moved = lines[index]
+            for place in range(index - 1, max(-1, index - MAX_SWAP_DISTANCE - 1), -1):
+                if not _can_swap(lines[place], moved, skew or 0):
+                    break
+                order = [*lines[:place], moved, *lines[place:index], *lines[index + 1 :]]
+                first = lines[place].number
+                text = f"line {moved.number} happened before line {first}, within the clock skew"
+                decisive = f"the times of lines {first} to {moved.number} with one clock"
+                record = AssumptionRecord("order", first, text, decisive)
+                yield _Cause(replace(self._run, lines=order), record)
+
+    def _unseen_restart(self) -> _Cause:
+        return self._cause(
+            "unlogged events",
+            f"a failed resource restarted, or a group moved by itself, before line "
+            f"{self._violation.line}",
+            _EVERYTHING,
+            unseen_restarts=True,
+        )
+
+    def _suspects(self) -> dict[Folded, str]:
+        """Return the names of the resources, first those that the violation mentions."""
+        got, resources = fold(self._violation.got), self._run.header.cluster.resources
+        ranked = sorted(
+            resources,
+            key=lambda entry: (
+                -max(
+                    (len(root.key) for root in entry.registry_checkpoints if fold(root.key) in got),
+                    default=0,
+                ),
+                fold(entry.name) not in got,
+            ),
+        )
+        created = [
+            line.event.resource
+            for line in self._earlier
+            if isinstance(line.event, events.CreateClusterResource)
+        ]
+        return {fold(name): name for name in (*(entry.name for entry in ranked), *created)}
+
+    def _slow(self, names: dict[Folded, str]) -> Iterator[_Cause]:
+        """Find the last line from which on some resources have to be slow."""
+        requests = [
+            line
+            for line in reversed(self._earlier)
+            if not isinstance(line.event, events.RegistryWrite | events.CaptureDelayPasses)
+        ]
+        if not requests or not self._helps(self._slow_from(requests[-1], names)):
+            return
+        index = bisect_left(
+            requests,
+            True,  # noqa: FBT003 - the value to find
+            hi=len(requests) - 1,
+            key=lambda line: self._helps(self._slow_from(line, names)),
+        )
+        yield self._slow_from(requests[index], names)
+
+    def _slow_from(self, line: TraceLine, names: dict[Folded, str]) -> _Cause:
+        exceptions, number = self._run.exceptions, line.number
+        slow = dict.fromkeys(names, number) | dict(exceptions.slow)
+        is_one = len(names) == 1
+        subject = next(iter(names.values())) if is_one else "some resources"
+        is_crash = isinstance(line.event, events.NodeCrash)
+        state = (
+            "had not started again" if is_crash else f"{'was' if is_one else 'were'} still pending"
+        )
+        record = AssumptionRecord(
+            "pending",
+            number,
+            f"{subject} {state} after line {number} ({type(line.event).__name__})",
+            f"the state of {subject if is_one else 'each resource'} at line {number} and at the "
+            "next lines",
+        )
+        return _Cause(replace(self._run, exceptions=replace(exceptions, slow=slow)), record)
+
+
+def _duration(seconds: float) -> str:
+    """Return a time in round units.
+
+    >>> _duration(86399), _duration(60), _duration(0.5)
+    ('24 hours', '60 seconds', '0.5 seconds')
+    """
+    for unit, size in (("hours", 3600), ("minutes", 60)):
+        if seconds >= 2 * size:
+            return f"{int(seconds / size + 0.01)} {unit}"
+    return f"{seconds:g} seconds"
+
+
+def _can_swap(first: TraceLine, second: TraceLine, skew: float) -> bool:
+    if first.at is None or second.at is None:
+        return False
+    return first.clock != second.clock and abs(second.at - first.at) <= skew

@@ -1,0 +1,253 @@
+"""A trace passes outright only if the ordinary run explains it. The results are model-labelled."""
+
+import json
+from pathlib import Path
+from unittest.mock import Mock
+
+import pytest
+from msgspec.structs import replace
+
+from clusckpt import check, load_trace, replay
+from clusckpt.checking import verdict
+from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.secondary_output import RAISE_VARIABLE
+from clusckpt.oracle.ordinary import causes
+from clusckpt_spec.formats.events import RegSetValueEx
+from clusckpt_spec.formats.trace import Trace, TraceLine
+from tests.commands import run
+
+DATA = Path(__file__).parents[1] / "data" / "ordinary"
+KEY = "Software\\App"
+
+CONDITIONAL = {
+    "crash-lost-write": ("pending", "R0 had not started again after line 3", 7),
+    "failed-readd": ("unusual run", "the cluster was slow, or did something", 7),
+    "skew-order-unnamed": ("order", "line 4 happened before line 3", 5),
+    "never_saves-iopending": ("pending", "SQL was still pending after line 2", 5),
+    "lost-write-8": ("pending", "R0 was still pending after line 2", 12),
+    "lost-write-12": ("pending", "R0 was still pending after line 2", 16),
+    "no-delay-crash": ("late capture", "a change was not captured in 24 hours", 4),
+    "missing-ownership-stale": ("unlogged events", "an unlogged event, just before line 10", 10),
+}
+
+
+def only(trace, **options):
+    """Return the report on one trace."""
+    return check(trace, other_readings=False, **options).traces[0]
+
+
+@pytest.mark.parametrize("name", CONDITIONAL)
+def test_pass_outside_the_ordinary_run_is_conditional(name):
+    """The assumption names the cause, and the line that strict mode rejects."""
+    kind, cause, line = CONDITIONAL[name]
+    report, strict = only(DATA / f"{name}.jsonl"), only(DATA / f"{name}.jsonl", strict=True)
+
+    (assumption,) = report.assumptions
+    assert (report.verdict, assumption.kind) == ("conforms", kind)
+    assert assumption.text.startswith(cause)
+    assert (strict.verdict, strict.violations[0].line) == ("violates", line)
+    assert f"otherwise line {line} violates {strict.violations[0].rule}" in assumption.text
+    assert strict.slice.lines[-1].line == line
+
+
+@pytest.mark.parametrize("form", ["text", "junit", "html"])
+def test_every_format_says_that_a_pass_is_conditional(form):
+    """Strict mode then fails in each."""
+    path = DATA / "crash-lost-write.jsonl"
+    result, strict = (run("check", path, "--format", form, *more) for more in ([], ["--strict"]))
+
+    assert (result.returncode, strict.returncode) == (0, 1)
+    assert "but only under an assumption" in result.stdout
+    assert "clusckpt check --strict" in strict.stdout
+
+
+def test_assumption_does_not_depend_on_the_length_or_on_finding_a_cause():
+    """No cause is searched for in a long trace, and the pass is still conditional."""
+    trace = load_trace(DATA / "crash-lost-write.jsonl")
+    filler = [TraceLine(0, RegSetValueEx("N1", "Software\\Other", "n", 1))] * causes.MAX_LINES
+    lines = [replace(line, number=n) for n, line in enumerate([*filler, *trace.lines], 2)]
+
+    (assumption,) = only(Trace(trace.header, tuple(lines))).assumptions
+
+    assert assumption.kind == "unusual run"
+    assert f"otherwise line {lines[-1].number} violates" in assumption.text
+
+
+def test_strict_slice_reproduces_the_violation_and_is_no_test_vector(tmp_path):
+    """A vector would demand of every implementation what only the ordinary run does."""
+    result = run("check", DATA / "never_saves-iopending.jsonl", "--strict", "--slice", tmp_path)
+
+    (written,) = tmp_path.iterdir()
+    assert result.returncode == 1
+    assert (check(written).status, check(written, strict=True).status) == (0, 1)
+
+
+def trace_file(folder, *lines, **header):
+    """Write a trace of a resource R in the group G, whose value `v` starts as 1 on N1."""
+    resource = {"name": "R", "group": "G", "registry_checkpoints": [{"key": KEY}]}
+    cluster = {
+        "format": "clusckpt-cluster/1",
+        "nodes": ["N1", "N2"],
+        "groups": [{"name": "G", "owner": "N1"}],
+        "resources": [resource],
+    }
+    first = {"format": "clusckpt-trace/1", "cluster": cluster, "registry": {"N1": {KEY: {"v": 1}}}}
+    path = folder / "trace.jsonl"
+    path.write_text("\n".join(map(json.dumps, [first | header, *lines])), encoding="utf-8")
+    return path
+
+
+def online(returned=0, **more):
+    """Return a request to bring R online."""
+    return {"call": "OnlineClusterResource", "resource": "R", "returned": returned, **more}
+
+
+def write(value, node="N1", **more):
+    """Return a write of `v`."""
+    return {"call": "RegSetValueEx", "node": node, "key": KEY, "name": "v", "value": value, **more}
+
+
+def seen(value, **more):
+    """Return the observation that R is online on N2 with a value."""
+    return {"states": {"R": "Online"}, "registry": {"N2": {KEY: {"v": value}}}, **more}
+
+
+def move(observed):
+    """Return a move to N2."""
+    return {"call": "MoveClusterGroup", "group": "G", "node": "N2", "observed": observed}
+
+
+def crash(value, **more):
+    """Return a crash of N1, after which N2 has a value."""
+    return {"call": "NodeCrash", "node": "N1", "observed": seen(value), **more}
+
+
+DELAY = {"call": "CaptureDelayPasses"}
+PENDING = {"states": {"R": "OnlinePending"}}
+BLOCK = [write(7, "N2"), {"call": "RegOpenKeyEx", "node": "N2", "key": KEY}]
+FAILURE = {"id": 1024, "resource": "R"}
+OFFLINE = {"call": "OfflineClusterResource", "resource": "R"}
+
+
+@pytest.mark.parametrize(
+    ("lines", "kinds"),
+    [
+        ([online(997), write(2), DELAY, move(seen(2))], []),
+        ([online(997), write(2, observed=PENDING), DELAY, move(seen(1))], []),
+        # A later line shows that the resource was pending at the write too.
+        ([online(997), write(2), DELAY | {"observed": PENDING}, move(seen(1))], []),
+        # A pending state excuses neither a later write, nor an earlier start.
+        (
+            [online(997, observed=PENDING), DELAY, DELAY, write(2), DELAY, move(seen(1))],
+            ["pending"],
+        ),
+        (
+            [online(997), write(2), DELAY, OFFLINE, online(997, observed=PENDING), move(seen(1))],
+            ["pending"],
+        ),
+        ([*BLOCK, online(), move(seen(7, logged=[FAILURE]))], []),
+        ([*BLOCK, online(), move(seen(7))], ["failed restore"]),
+        ([online(), write(2), crash(1)], []),
+        ([online(at=0), write(2, at=100), crash(1, at=159)], []),
+        ([online(at=0), write(2, at=100), crash(1, at=161)], ["late capture"]),
+        ([online(at=0), write(2, at=100), write(3, at=200), crash(2, at=201)], []),
+        ([online(at=0), write(2, at=100), write(3, at=200), crash(1, at=201)], ["late capture"]),
+    ],
+)
+def test_strict_mode_rejects_exactly_the_conditional_passes(tmp_path, lines, kinds):
+    """Each trace conforms."""
+    path = trace_file(tmp_path, *lines)
+    report, strict = only(path), only(path, strict=True)
+
+    assert (report.verdict, report.explained) == ("conforms", len(lines))
+    assert [assumption.kind for assumption in report.assumptions] == kinds
+    assert strict.verdict == ("violates" if kinds else "conforms")
+    assert not strict.assumptions
+
+
+@pytest.mark.parametrize(("seconds", "expected"), [(5, "violates"), (600, "conforms")])
+def test_stated_capture_delay_decides(tmp_path, seconds, expected):
+    """A bound in the header is a fact, so no assumption is left."""
+    lines = online(at=0), write(2, at=100), crash(1, at=200)
+    trace = load_trace(trace_file(tmp_path, *lines, capture_delay=seconds))
+
+    report = only(trace, reading="windows-observed")
+    replayed = replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
+
+    assert (report.verdict, report.assumptions, replayed.kind) == (expected, (), expected)
+    assert report.explained == replayed.explained == 2 + (expected == "conforms")
+
+
+def test_stated_capture_delay_proves_nothing_if_writes_are_missing(tmp_path):
+    """An unlogged write could have set the old value again."""
+    lines = online(at=0), write(2, at=100), crash(1, at=200)
+    report = only(trace_file(tmp_path, *lines, capture_delay=5, missing=["registry"]))
+
+    assert report.verdict == "conforms"
+    assert report.assumptions
+
+
+def test_trace_past_the_budget_is_undecided_with_the_ordinary_finding():
+    """The budget is of work, so the result is the same on every run."""
+    path = DATA.with_name("hard") / "slow-missing-207.jsonl"
+
+    report = only(path, budget=0.03)
+
+    assert report.verdict == "undecided"
+    assert "--budget; in the ordinary run, line 24 violates" in report.decisive
+    assert only(path, budget=0.03) == report
+    assert only(path, budget=1e-6, strict=True).verdict == "undecided"
+
+
+@pytest.mark.parametrize("factor", [0, -1, float("nan"), float("inf"), "2", True])
+def test_invalid_budget_is_rejected(factor):
+    """The message says what is allowed."""
+    with pytest.raises(UnusableInput, match="a number above 0"):
+        check(DATA / "lost-write-8.jsonl", budget=factor)
+
+
+def test_violation_fits_on_one_screen(tmp_path):
+    """The diagnosis is behind an option, and stays in the report object."""
+    path = trace_file(tmp_path, online(), write(2), DELAY, move(seen(1)))
+    short, full = (run("check", path, *more).stdout for more in ([], ["--diagnose"]))
+    report = check(path).traces[0]
+
+    assert len(short.splitlines()) <= 24
+    assert "--diagnose" in short
+    assert "What to do now" not in short
+    assert "What to do now" in full
+    assert report.recovery
+    assert [violation.line for violation in report.violations] == [5]
+
+
+def test_diagnosis_agrees_with_an_assumed_crash():
+    """The loss shows only at the move after the crash."""
+    steps = "\n".join(only(DATA / "missing-ownership-stale.jsonl").recovery)
+
+    assert "The node crashed within seconds of the change" in steps
+
+
+def test_error_in_the_assumptions_gives_no_pass(monkeypatch):
+    """They are part of the verdict."""
+    monkeypatch.delenv(RAISE_VARIABLE)
+    monkeypatch.setattr(causes, "assumptions", Mock(side_effect=KeyError("planted")))
+
+    result = run("check", DATA / "crash-lost-write.jsonl")
+
+    assert result.returncode not in {0, 1}
+    assert "conforms" not in result.stdout
+
+
+def test_error_in_another_part_is_reported_and_raises_in_these_tests(tmp_path, monkeypatch):
+    """The first line is then not that of a plain pass."""
+    path = trace_file(tmp_path, online())
+    monkeypatch.setattr(verdict, "_with_basis", Mock(side_effect=KeyError("planted")))
+    with pytest.raises(KeyError):
+        check(path)
+    monkeypatch.delenv(RAISE_VARIABLE)
+
+    (error,) = check(path).traces[0].errors
+
+    assert "could not list the tested rules" in error
+    assert "but an internal error" in run("check", path).stdout.splitlines()[0]
