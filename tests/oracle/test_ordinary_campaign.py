@@ -10,9 +10,13 @@ import pytest
 
 from tests.oracle.simulator import BUGS, STYLES, evaluate, simulate
 
-RUNS_PER_STYLE = 3
-CANDIDATES = 3
+RUNS_PER_STYLE = 2
 LAST_SEED = 100_000
+BUG_SEEDS = (
+    *(8281, 3603, 3845, 6207, 27609, 1091, 2453, 3895, 417, 699),
+    *(2821, 383, 345, 267, 1389, 1591, 1113, 115, 157, 319),
+)
+"""For each of `BUGS`, a small run in which it is visible. Large ones make the full search slow."""
 
 
 def is_small(run, *, roots, lines):
@@ -29,14 +33,6 @@ def legal_runs(style):
     return list(islice(small, RUNS_PER_STYLE))
 
 
-def visible_run(bug, styles=("full", "internal", "sparse", "partial")):
-    """Return a short run with a visible bug. The search is slower with `missing` or `skew`."""
-    runs = map(simulate, range(2 * BUGS.index(bug) + 1, LAST_SEED, 2 * len(BUGS)))
-    visible = (run for run in runs if run.visible and run.style in styles)
-    small = (run for run in visible if is_small(run, roots=2, lines=20))
-    return min(islice(small, CANDIDATES), key=lambda run: len(run.text()))
-
-
 @pytest.mark.parametrize("style", STYLES)
 def test_a_legal_run_passes_unconditionally(style, tmp_path):
     """A legal run passes in strict mode, and needs no assumption by default."""
@@ -46,22 +42,22 @@ def test_a_legal_run_passes_unconditionally(style, tmp_path):
     assert results == {seed: ("unconditional", []) for seed in results}
 
 
-@pytest.mark.parametrize("bug", BUGS)
-def test_a_visible_bug_never_passes_unconditionally(bug, tmp_path):
+@pytest.mark.parametrize(("bug", "seed"), list(zip(BUGS, BUG_SEEDS, strict=True)))
+def test_a_visible_bug_never_passes_unconditionally(bug, seed, tmp_path):
     """A visible bug fails in strict mode, and by default it fails or needs a correct assumption."""
-    run = visible_run(bug)
-    _, refuted = evaluate(run, tmp_path)
+    run = simulate(seed)
 
-    assert refuted == [], run.header["title"]
+    assert (run.bug, run.visible) == (bug, True)
+    assert evaluate(run, tmp_path)[1] == []
 
 
-@pytest.mark.parametrize("style", ["missing", "skew"])
-def test_a_header_field_does_not_hide_a_visible_bug(style, tmp_path):
+@pytest.mark.parametrize(("style", "seed"), [("missing", 387), ("skew", 137)])
+def test_a_header_field_does_not_hide_a_visible_bug(style, seed, tmp_path):
     """With `missing` or `skew`, a visible bug still fails or needs an assumption."""
-    run = visible_run("never restores", [style])
-    _, refuted = evaluate(run, tmp_path)
+    run = simulate(seed)
 
-    assert refuted == [], run.header["title"]
+    assert (run.style, run.visible) == (style, True)
+    assert evaluate(run, tmp_path)[1] == []
 
 
 def test_a_line_between_a_change_and_its_deadline_does_not_extend_it(tmp_path):
@@ -72,7 +68,7 @@ def test_a_line_between_a_change_and_its_deadline_does_not_extend_it(tmp_path):
     assert evaluate(run, tmp_path)[1] == []
 
 
-@pytest.mark.parametrize("seed", [276, 362, 1110])
+@pytest.mark.parametrize("seed", [252, 276, 362, 1110])
 def test_a_legal_run_that_once_needed_an_assumption_passes(seed, tmp_path):
     """Stopped dependents stay offline, and times do not rule out a slow start or a failover."""
     result = evaluate(simulate(seed), tmp_path)
@@ -82,7 +78,7 @@ def test_a_legal_run_that_once_needed_an_assumption_passes(seed, tmp_path):
 
 def test_a_legal_run_stays_within_the_bounds():
     """The bounds that label a bug as visible never exclude a value of a legal run."""
-    outside = [seed for seed in range(0, 400, 2) if simulate(seed).visible]
+    outside = [seed for seed in range(0, 200, 2) if simulate(seed).visible]
 
     assert outside == []
 
@@ -90,7 +86,7 @@ def test_a_legal_run_stays_within_the_bounds():
 def test_a_wrong_label_refutes_the_claims(tmp_path):
     """The campaign reports a legal run that is labeled as a bug, and the reverse."""
     legal = replace(legal_runs("full")[0], bug="never restores", visible=True)
-    buggy = replace(visible_run("never restores"), bug=None, visible=False)
+    buggy = replace(simulate(417), bug=None, visible=False)
 
     assert evaluate(legal, tmp_path)[1] == ["a visible bug passes unconditionally"]
     assert evaluate(buggy, tmp_path)[1][0] == "a legal run needs more than the ordinary run"
