@@ -127,6 +127,11 @@ DELAY = {"call": "CaptureDelayPasses"}
 PENDING = {"states": {"R": "OnlinePending"}}
 BLOCK = [write(7, "N2"), {"call": "RegOpenKeyEx", "node": "N2", "key": KEY}]
 FAILURE = {"id": 1024, "resource": "R"}
+QUERY = {
+    "call": "ClusterResourceControl",
+    "resource": "R",
+    "code": "CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS",
+}
 OFFLINE = {"call": "OfflineClusterResource", "resource": "R"}
 
 
@@ -151,6 +156,7 @@ OFFLINE = {"call": "OfflineClusterResource", "resource": "R"}
         ([online(), write(2), crash(1)], []),
         ([online(at=0), write(2, at=100), crash(1, at=159)], []),
         ([online(at=0), write(2, at=100), crash(1, at=161)], ["late capture"]),
+        ([online(at=0), write(2, at=100), QUERY | {"at": 150}, crash(1, at=161)], ["late capture"]),
         ([online(at=0), write(2, at=100), write(3, at=200), crash(2, at=201)], []),
         ([online(at=0), write(2, at=100), write(3, at=200), crash(1, at=201)], ["late capture"]),
     ],

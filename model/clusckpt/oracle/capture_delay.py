@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from clusckpt.oracle.accepted_run import is_exact
+from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine
 
@@ -30,9 +31,9 @@ def with_stated_delay(header: Header, lines: Iterable[TraceLine]) -> Iterable[Tr
 class WithCaptureDelay:
     """Trace lines in which a change is captured once it is more than `seconds` old.
 
-    A capture becomes visible only at a line that is not a plain write. The event goes before that
-    line, and before the writes that are still young then. It cannot go further back, because it
-    would force a capture too early. So it is left out while another kind of change is young.
+    Most calls cannot show whether a capture has happened. The event goes before the next line that
+    can, and before the writes that are still young then. It cannot go further back, because it
+    would force a capture too early. So it is left out while an earlier change is young.
     """
 
     lines: Iterable[TraceLine]
@@ -41,35 +42,45 @@ class WithCaptureDelay:
     def __iter__(self) -> Iterator[TraceLine]:
         """Yield the lines. An inserted one has the number of the line before it."""
         times: deque[tuple[int, float]] = deque()
-        held: deque[tuple[int, TraceLine]] = deque()  # the young writes since the last other line
-        old = last_change = -1  # the last line that is old, and the last change before `held`
-        is_captured, number = True, 0
+        held: deque[tuple[int, TraceLine]] = deque()  # the young lines that show no capture
+        old = -1  # the index of the last line that is old
+        change = None  # the index of the last change that was yielded, unless it is captured
+        number = 0
         for index, line in enumerate(self.lines):
             if line.at is not None:
                 times.append((index, line.at))
                 while times[0][1] + self.seconds < line.at:
                     old = times.popleft()[0]
-            while held and (held[0][0] <= old or len(held) > _MAX_HELD_LINES):
-                (last_change, write), is_captured = held.popleft(), False
-                number = write.number
-                yield write
-            if line.event.traits.is_write and not (line.observed and line.observed.stored):
-                held.append((index, line))
-                continue
-            if not is_captured and last_change <= old:
-                is_captured = True
-                yield TraceLine(number, IMPLIED_DELAY)
-            if held:
-                last_change, is_captured = held[-1][0], False
-            yield from (write for _, write in held)
-            yield line
-            held.clear()
-            number = line.number
-            if _may_need_capture(line.event.traits):
-                last_change, is_captured = index, False
-        yield from (write for _, write in held)
+            held.append((index, line))
+            is_revealing = may_show_capture(line)
+            while held and (is_revealing or held[0][0] <= old or len(held) > _MAX_HELD_LINES):
+                position, first = held.popleft()
+                is_due = change is not None and change <= old
+                if is_revealing and is_due and (position > old or first is line):
+                    change = None
+                    yield TraceLine(number, IMPLIED_DELAY)
+                yield first
+                number = first.number
+                change = position if _may_need_capture(first) else change
+        yield from (line for _, line in held)
 
 
-def _may_need_capture(traits: events.Traits) -> bool:
+def may_show_capture(line: TraceLine) -> bool:
+    """Return whether it can matter that a capture came before a line, and not after it."""
+    if line.observed and line.observed.stored:
+        return True
+    return line.event.traits.origin != "application" and not _is_query(line.event)
+
+
+def _is_query(event: events.Event) -> bool:
+    return (
+        isinstance(event, events.ClusterResourceControl)
+        and not control_code(event.code).needs_all_access
+    )
+
+
+def _may_need_capture(line: TraceLine) -> bool:
     """Return whether a tree can differ from its copy after an event. A restore can change both."""
-    return traits.starts != "none" or traits.can_change("registry", "containers", "lists", "copies")
+    traits = line.event.traits
+    can_change = traits.can_change("registry", "containers", "lists", "copies")
+    return traits.starts != "none" or (can_change and not _is_query(line.event))

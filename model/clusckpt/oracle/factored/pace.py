@@ -79,8 +79,9 @@ class Pace:
         before, after: what is unfinished before and after the line.
         is_quick: whether large shared cells are sampled, which is enough to show most passes.
         is_inserted: whether the trace does not have this line, so it ends no work.
-        parked: resources that a request took offline, although the model may start them again for
-            a dependent's persistent state. The value is false if a failover may have done so.
+        parked_before, parked: before and after the line, the resources that a request took offline,
+            although the model may start them again for a dependent's persistent state. The value
+            is false if a failover may have done so.
         slow, is_spontaneous: to find out why a trace is not ordinary, these resources may take
             any time, and there may be restarts and moves that nothing shows.
     """
@@ -89,7 +90,8 @@ class Pace:
     after: Unfinished = Unfinished()
     is_quick: bool = False
     is_inserted: bool = False
-    parked: dict[Folded, bool] = field(default_factory=dict)
+    parked_before: Mapping[Folded, bool] = field(default_factory=dict)
+    parked: Mapping[Folded, bool] = field(default_factory=dict)
     slow: frozenset[Folded] = frozenset()
     is_spontaneous: bool = False
 
@@ -152,6 +154,7 @@ class _Judge:
         self._component, self._pace, self._moment = component, pace, moment
         self._start = state = start.control.state
         self._unfinished = pace.before if moment is Moment.BEFORE_EVENT else pace.after
+        self._parked = pace.parked_before if moment is Moment.BEFORE_EVENT else pace.parked
         self._states = {fold(name): label for name, label in seen.states.items()}
         self._owners = {fold(group): fold(node) for group, node in seen.owners.items()}
         self._groups = {fold(group): label for group, label in seen.groups.items()}
@@ -248,11 +251,11 @@ class _Judge:
         if shown == state_label(resource.state):
             return _Urgency.FORBIDDEN
         is_failed = resource.state is ResourceState.FAILED
-        if is_failed or (resource.state is ResourceState.OFFLINE and name in self._pace.parked):
+        if is_failed or (resource.state is ResourceState.OFFLINE and name in self._parked):
             if is_failed and self._shown_owner(group) not in {None, owner}:
                 return _Urgency.FORBIDDEN  # it fails over first
             if shown not in _STARTED and owner == self._start.groups[group].owner:
-                may_start = self._pace.is_spontaneous or not (is_failed or self._pace.parked[name])
+                may_start = self._pace.is_spontaneous or not (is_failed or self._parked[name])
                 return _Urgency.OPTIONAL if may_start else _Urgency.FORBIDDEN
         may_wait = (
             group in self._behind

@@ -10,13 +10,15 @@ from msgspec import structs
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.accepted_run import exact_header
-from clusckpt.oracle.capture_delay import IMPLIED_DELAY, WithCaptureDelay
+from clusckpt.oracle.capture_delay import IMPLIED_DELAY, WithCaptureDelay, may_show_capture
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.factored.outline import Outline
 from clusckpt.oracle.factored.pace import PENDING, Pace, Unfinished
 from clusckpt.oracle.followers import Watcher, follow_watched
 from clusckpt.oracle.line import call_failed
+from clusckpt.oracle.ordinary.deadlines import Deadlines, captured
 from clusckpt.oracle.ordinary.unfinished import RESTORE_FAILED, unfinished_work
+from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.resource_failures import recounted
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.api.states import state_label
@@ -47,8 +49,14 @@ class Exceptions:
 NO_EXCEPTIONS: Final = Exceptions()
 
 
+def _longest_delay(header: Header) -> float:
+    """Return the most time that the clocks can show between a change and its capture."""
+    stated = CAPTURE_SECONDS if header.capture_delay is None else header.capture_delay
+    return stated + (header.skew or 0)
+
+
 class OrdinaryFollower(ProductFollower):
-    """Follows the ordinary run through lines in file order. It does not look at their times."""
+    """Follows the ordinary run through lines in file order."""
 
     def __init__(
         self,
@@ -71,6 +79,7 @@ class OrdinaryFollower(ProductFollower):
         )
         self._states = replace(self._states, pace=self._pace)
         self._is_settled = header.conform is not None and header.conform.settled
+        self._deadlines = None if exceptions.late_captures else Deadlines(_longest_delay(header))
         self.has_hindrances = False
 
     def follow(self, line: TraceLine) -> None:
@@ -86,17 +95,30 @@ class OrdinaryFollower(ProductFollower):
             # The full search decides this: it knows whether the resource could have finished.
             self._decisive = f"line {line.number} shows a pending resource in a settled trace"
         self._pace.is_inserted = line.event is IMPLIED_DELAY or line.extra is _INSERTED
+        self._pace.parked_before = self._pace.parked
         if not line.event.traits.is_write and not call_failed(line):
             self.has_hindrances |= line.event.traits.can_change("access")
             self._update_parked(line.event)
+        if self._deadlines and not self.has_ended:
+            if line.at is not None and may_show_capture(line):
+                self._capture_old_writes(self._deadlines, line, line.at)
+            self._deadlines.record(line)
         super().follow(line)
+
+    def _capture_old_writes(self, deadlines: Deadlines, line: TraceLine, now: float) -> None:
+        try:
+            for cell in deadlines.due(self._states, now):
+                self._flush_all([self._states.layout.cells[cell]])
+                self._states = captured(self._states, cell)
+        except UNDECIDED_ERRORS as reason:
+            self._give_up(reason, line)
 
     @cached_property
     def _outline(self) -> Outline:
         return Outline(self._header.cluster, self._rules)
 
     def _update_parked(self, event: events.Event) -> None:
-        parked = self._pace.parked
+        parked = self._pace.parked = dict(self._pace.parked)
         if isinstance(event, events.OfflineClusterResource):
             if dependents := self._outline.dependents.get(name := fold(event.resource)):
                 parked |= dict.fromkeys((name, *dependents), True)
@@ -125,16 +147,15 @@ class OrdinaryRun:
 
     @property
     def capture_seconds(self) -> float:
-        """The longest capture delay."""
-        stated = self.header.capture_delay
-        return CAPTURE_SECONDS if stated is None else stated
+        """The longest capture delay, without the clock skew."""
+        return _longest_delay(exact_header(self.header))
 
     @property
     def timed_lines(self) -> Iterable[TraceLine]:
         """The lines, with `CaptureDelayPasses` where their times imply it."""
         if self.exceptions.late_captures:
             return self.lines
-        return WithCaptureDelay(self.lines, self.capture_seconds + (self.header.skew or 0))
+        return WithCaptureDelay(self.lines, _longest_delay(self.header))
 
     def report(
         self, *, goes_on: bool = False, watch: Callable[[], Sequence[Watcher]] = tuple
