@@ -38,6 +38,7 @@ with suppress(ImportError, AttributeError):
     providers._get_local_constants = lambda: _NO_CONSTANTS  # noqa: SLF001 - see above
 
 collect_ignore = [
+    "data/queries",  # they are query files, and some import their neighbours
     "data/other_project",  # it has tests of its own, which tests/test_other_project.py runs
     "hives/hivex_program.py",  # it runs under Debian's own Python, which has hivex
 ]

@@ -7,7 +7,8 @@ from typer.testing import CliRunner
 
 from clusckpt import WINDOWS_OBSERVED_RULES, load_trace, replay
 from clusckpt.cli.app import app
-from clusckpt.oracle.factored.transitions import shared_transitions, transitions_for
+from clusckpt.oracle.budget import work_budget
+from clusckpt.oracle.factored.transitions import transitions_for
 from clusckpt_spec.formats import events
 from tests.benchmarks.width import WORKLOADS, save, through_plugin, wide_trace
 from tests.oracle.factored.clusters import header, line
@@ -81,9 +82,10 @@ def test_model_steps_grow_linearly(tmp_path):
     """Four times the roots take at most four times the steps of the model."""
     steps = []
     for roots in (4, 16):
-        shared_transitions.cache_clear()
-        through_plugin(load_trace(save(tmp_path / "t.jsonl", wide_trace(1, roots, "crashes"))))
-        steps.append(transitions_for(WINDOWS_OBSERVED_RULES).edges.cache_info().misses)
+        trace = load_trace(save(tmp_path / "t.jsonl", wide_trace(1, roots, "crashes")))
+        with work_budget(10**9):  # which has caches of its own
+            through_plugin(trace)
+            steps.append(transitions_for(WINDOWS_OBSERVED_RULES).edges.cache_info().misses)
 
     assert steps[0] < steps[1] <= 4 * steps[0]
 
