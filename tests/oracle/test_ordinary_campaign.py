@@ -1,6 +1,6 @@
 """A seeded campaign: an ordinary cluster passes outright, and one with a visible bug does not.
 
-`python -m tests.oracle.simulator --show SEED` prints the trace of a failure.
+`python -m tests.oracle.simulated_campaign --show SEED` prints the trace of a failure.
 """
 
 from dataclasses import replace
@@ -8,7 +8,8 @@ from itertools import islice
 
 import pytest
 
-from tests.oracle.simulator import BUGS, STYLES, evaluate, simulate
+from tests.oracle.simulated_campaign import evaluate
+from tests.oracle.simulator import BUGS, STYLES, simulate
 
 RUNS_PER_STYLE = 2
 LAST_SEED = 100_000
