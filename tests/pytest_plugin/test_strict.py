@@ -70,7 +70,7 @@ def test_option_fails_a_test_that_the_summary_calls_conditional(pytester):
     )
 
     default.assert_outcomes(passed=1)
-    default.stdout.fnmatch_lines(["2 traces checked: 2 conforms, but only under 1 assumption"])
+    default.stdout.fnmatch_lines(["2 traces checked: 2 conforms (only under 1 assumption)"])
     strict.assert_outcomes(failed=1)
     strict.stdout.fnmatch_lines(["*CKPT-CAPTURE-ONLINE is violated*in the ordinary run*"])
 

@@ -47,12 +47,14 @@ def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
     split = [text.partition(": ") for text in texts]
     verdicts = Counter(verdict for verdict, _, _ in split)
     rules = {rule for _, _, listed in split for rule in listed.split(", ") if rule}
-    counts = ", ".join(f"{number} {verdict}" for verdict, number in sorted(verdicts.items()))
     names = f": {', '.join(sorted(rules))}" if rules else ""
     assumed = [str(value) for name, value in properties if name == ASSUMPTION_PROPERTY]
-    but = f", but only under {_count(len(assumed), 'assumption')}" if assumed else ""
+    but = {"conforms": f" (only under {_count(len(assumed), 'assumption')})"} if assumed else {}
+    counts = ", ".join(
+        f"{number} {verdict}{but.get(verdict, '')}" for verdict, number in sorted(verdicts.items())
+    )
     return [
-        f"{_count(len(texts), 'trace')} checked: {counts}{but}",
+        f"{_count(len(texts), 'trace')} checked: {counts}",
         f"{_count(len(rules), 'rule')} exercised{names}",
         *assumed,
         *([_STRICT_ADVICE] if assumed else []),

@@ -1,0 +1,35 @@
+"""The ordinary run is one of the runs that the rules allow, under every reading."""
+
+from random import Random
+
+import pytest
+
+from clusckpt import check, rulebook
+from clusckpt.oracle.replay import Follower
+from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.readings import READINGS
+from tests.oracle.factored.traces import random_trace
+
+
+def compare(name, seed):
+    """Check one random trace in both modes and with the reference follower."""
+    rules = rulebook(READINGS[name])
+    header, lines = random_trace(Random(seed), rules, length=8)
+    reference = Follower(header, rules).follow_all(lines).kind
+    default, strict = (
+        check(
+            Trace(header, tuple(lines)), reading=name, assume_failures=False, strict=is_strict
+        ).traces[0]
+        for is_strict in (False, True)
+    )
+
+    assert reference in {default.verdict, "undecided"}
+    is_unconditional = default.verdict == "conforms" and not default.assumptions
+    assert strict.verdict == ("conforms" if is_unconditional else "violates")
+
+
+@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("name", READINGS)
+def test_strict_mode_passes_exactly_the_unconditional_passes(name, seed):
+    """The default verdict stays that of the reference follower."""
+    compare(name, seed)
