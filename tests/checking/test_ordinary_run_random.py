@@ -14,7 +14,7 @@ from tests.oracle.factored.traces import random_trace
 def compare(name, seed):
     """Check one random trace in both modes and with the reference follower."""
     rules = rulebook(READINGS[name])
-    header, lines = random_trace(Random(seed), rules, length=8)
+    header, lines = random_trace(Random(seed), rules, length=8)  # noqa: S311 - seeded
     reference = Follower(header, rules).follow_all(lines).kind
     default, strict = (
         check(
