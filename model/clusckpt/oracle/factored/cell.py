@@ -31,7 +31,7 @@ from clusckpt.oracle.factored.versions import Tree, Version
 from clusckpt.oracle.observation import container_mismatches, copy_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform, View
-from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.events import AnyEvent, KeyEvent
 from clusckpt_spec.formats.trace import Observation, ObservedKey
 
 MAX_ROWS: Final = 4096
@@ -50,9 +50,6 @@ def _cost(rows: "Rows") -> int:
 
 
 Rows = dict[Row, History]
-KeyEvent = (
-    events.RegistryWrite | events.RegOpenKeyEx | events.RegCloseKey | events.RegSetKeySecurity
-)
 
 
 def place_of(event: KeyEvent, platform: Platform) -> Place:

@@ -15,7 +15,7 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.candidates import Candidate, NoLikelyState, TooManyCandidates
-from clusckpt.oracle.factored.cell import CellStates, KeyEvent, observed_keys, place_of
+from clusckpt.oracle.factored.cell import CellStates, observed_keys, place_of
 from clusckpt.oracle.factored.component import MAX_PRODUCTS, Component, Product, TooManyControls
 from clusckpt.oracle.factored.diagnosis import Diagnosis, with_control
 from clusckpt.oracle.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFine, initial_layout
@@ -33,7 +33,7 @@ from clusckpt.oracle.partial_order import observed_online
 from clusckpt.oracle.verdict import Violation, impossible_event, wrong_status
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.events import AnyEvent, KeyEvent
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
 

@@ -26,7 +26,7 @@ from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.elementary import set_persistent_state
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import NoLikelyState
-from clusckpt.oracle.factored.cell import KeyEvent, key_path
+from clusckpt.oracle.factored.cell import key_path
 from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.layout import Cell, LayoutTooFine
 from clusckpt.oracle.factored.one_value import Alternatives, OneValue
@@ -44,7 +44,7 @@ from clusckpt.oracle.verdict import Violation
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Resource
-from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.events import AnyEvent, KeyEvent
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 _NO_EVENT: Alternatives = [()]
@@ -216,7 +216,7 @@ class View:
         event = line.event
         if isinstance(event, KeyEvent):
             return self._key_alternatives(event), False
-        if isinstance(event, events.CryptGenKey | events.CryptSetProvParam):
+        if isinstance(event, events.ContainerEvent):
             is_kept = container_id(event.container) in self._unit.containers
             return [(event,)] if is_kept else _NO_EVENT, is_kept
         name = getattr(event, "resource", None)
