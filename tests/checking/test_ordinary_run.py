@@ -257,3 +257,21 @@ def test_error_in_another_part_is_reported_and_raises_in_these_tests(tmp_path, m
 
     assert "could not list the tested rules" in error
     assert "but an internal error" in run("check", path).stdout.splitlines()[0]
+
+
+def test_second_failure_of_a_resource_is_an_assumption(tmp_path):
+    """Its first failure is logged, so that one needs none."""
+    failed = {"states": {"R": "Failed"}}
+    lines = [
+        online(),
+        {"call": "FailClusterResource", "resource": "R"},
+        {"call": "NodeCrash", "node": "N2", "observed": failed},
+        online(),
+        {"call": "NodeJoin", "node": "N2", "observed": failed},
+    ]
+    path = trace_file(tmp_path, *lines)
+
+    (assumption,) = only(path).assumptions
+
+    assert "otherwise line 6 violates" in assumption.text
+    assert only(path, strict=True).verdict == "violates"

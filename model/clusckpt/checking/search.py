@@ -107,7 +107,7 @@ class Decision:
         return self.judgement.kind in {JudgementKind.CONFORMS, JudgementKind.ALLOWED_ONLY_UNDER}
 
     def needed(self) -> tuple[AssumptionRecord, ...]:
-        """Return the assumptions of a trace that another search has passed, if this one did not."""
+        """Return the assumptions; if only another search passes the trace, the general one."""
         if self.has_passed:
             return self.assumptions
         return (causes.unnamed(self.ordinary[self.judgement.deciding_report.reading][1]),)
@@ -129,7 +129,8 @@ def decide(header: Header, lines: BudgetedLines, options: CheckOptions) -> Decis
             done = plain
         else:
             failures = assumed_failures(implied, plain.judgement.deciding_report)
-            done = replace(done, assumptions=tuple(failures))
+            # Only a resource's first failure is described, and a later one may be the assumed one.
+            done = replace(done, assumptions=tuple(failures) or plain.needed())
     if not done.has_passed:
         return done
     found = (*done.assumptions, *_assumptions(done))
