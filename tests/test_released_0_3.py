@@ -32,6 +32,8 @@ SYMBOLS = """up status owner possible under registry checkpoint stored copy snap
 backed_up backup_stored backup_copy alone origin absent empty"""
 """The symbols that the how-to on invariant queries lists."""
 
+STATUSES = {"conforms": 0, "violates": 1}
+
 in_folder = pytest.mark.usefixtures("folder")
 
 
@@ -264,10 +266,11 @@ def test_query_functions():
 
 
 @in_folder
-def test_database_program_runs_first():
-    """A run starts with the program that 0.3.0 saved with `--database`."""
-    (saved,) = documents(FILES / "database" / "CKPT-CAPTURE-ONLINE.json")
-    status = run(f"clusckpt conform --budget 1 --database 0.3.0/database -- {logged_adapter()}")
+@pytest.mark.parametrize("version", ["0.3.0", "0.4.0"])
+def test_database_program_runs_first(version):
+    """A run starts with the program that a release saved with `--database`."""
+    (saved,) = documents(RELEASED / version / "database" / "CKPT-CAPTURE-ONLINE.json")
+    status = run(f"clusckpt conform --budget 1 --database {version}/database -- {logged_adapter()}")
     _, reset, *requests = documents(Path("requests.jsonl"))
     calls = [
         {"call": request["method"], **request["params"]}
@@ -280,14 +283,16 @@ def test_database_program_runs_first():
     assert has_all(calls[: len(saved["events"])], saved["events"])
 
 
-@in_folder
-@pytest.mark.parametrize(("verdict", "expected_status"), [("conforms", 0), ("violates", 1)])
-def test_half_finished_quick_run_resumes(verdict, expected_status):
-    """Finished cases keep their saved results and are not run again; the others finish.
+def resume_quick_run(files, verdict):
+    """Resume the saved progress of a release, and check what holds for every release.
 
-    The adapter is correct now, so a violation can only come from the saved progress.
+    Finished cases keep their saved results and are not run again; the others finish. The adapter
+    is correct now, so a violation can only come from the saved progress.
+
+    Returns:
+        The report, the verdict of each case, and the verdicts that the release stored.
     """
-    saved = lzma.decompress((FILES / f"progress-{verdict}.json.xz").read_bytes())
+    saved = lzma.decompress((files / f"progress-{verdict}.json.xz").read_bytes())
     finished = list(json.loads(saved)["traces"])
     progress = Path("clusckpt-quick", "progress.json")
     progress.parent.mkdir()
@@ -295,15 +300,24 @@ def test_half_finished_quick_run_resumes(verdict, expected_status):
     status = run(
         f"clusckpt conform --suite quick --format json --output now.json -- {logged_adapter()}"
     )
-    (now,), (then,) = documents(Path("now.json")), documents(FILES / "conformance.json")
+    (now,), (then,) = documents(Path("now.json")), documents(files / "conformance.json")
     verdicts = {case["name"]: case["verdict"] for case in now["cases"]}
+    earlier = {case["name"]: case["verdict"] for case in then["cases"]}
     sent = Path("requests.jsonl").read_text(encoding="utf-8")
 
-    assert (status, now["verdict"]) == (expected_status, verdict)
-    assert verdicts.keys() >= {case["name"] for case in then["cases"]}
+    assert (status, now["verdict"]) == (STATUSES[verdict], verdict)
+    assert verdicts.keys() >= earlier.keys()
     assert [verdicts[name] for name in finished] == [verdict] * 4
     # The names of a case's resources and groups contain the name of the case.
     assert [name for name in (*finished, "add-list-delete") if name in sent] == ["add-list-delete"]
     assert verdicts["add-list-delete"] == "conforms"
     assert "undecided" not in verdicts.values()
     assert not progress.exists()
+    return now, verdicts, earlier | dict.fromkeys(finished, verdict)
+
+
+@in_folder
+@pytest.mark.parametrize("verdict", STATUSES)
+def test_half_finished_quick_run_resumes(verdict):
+    """A `quick/1` run resumes."""
+    resume_quick_run(FILES, verdict)
