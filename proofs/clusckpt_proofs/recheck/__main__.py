@@ -13,6 +13,7 @@ from rich.progress import Progress
 from clusckpt_proofs.recheck.findings import Finding, Status, Unusable, overall
 from clusckpt_proofs.recheck.older_versions import (
     accept_differences,
+    completeness_faults,
     induction_faults,
     summarize_differences,
 )
@@ -22,7 +23,7 @@ DESCRIPTION = """Verify the certificates written by `clusckpt prove --certificat
 of the proof engine. Run Z3 and cvc5 on every SMT-LIB file, replay every run, and compare the
 results with the manifest, the rule register and the specification. Certificates from an earlier
 version are verified against the specification that they were generated from; differences from the
-current specification are reported but are not failures."""
+current specification are reported but are not failures. A set that may be incomplete fails."""
 STATUSES = """Exit status: 0 all certificates are valid, 1 a check failed, 2 invalid input or cvc5
 is not installed, 3 a solver returned unknown or timed out."""
 TIMEOUT_SECONDS = 20.0
@@ -67,7 +68,7 @@ def recheck(directory: Path, jobs: int, milliseconds: int, console: Console) -> 
     from clusckpt_proofs.recheck import coverage
     from clusckpt_proofs.recheck.checking import check_files
     from clusckpt_proofs.recheck.directory import file_faults, load
-    from clusckpt_proofs.recheck.expectation import fingerprint
+    from clusckpt_proofs.recheck.expectation import fingerprint, required_obligations
     from clusckpt_proofs.recheck.solvers import versions
 
     manifest = load(directory)
@@ -95,6 +96,8 @@ def recheck(directory: Path, jobs: int, milliseconds: int, console: Console) -> 
     findings += [finding for number in sorted(results) for finding in results[number]]
     if manifest.specification == fingerprint(manifest.readings):
         return findings
+    for reading in manifest.readings:
+        findings += completeness_faults(manifest, reading, required_obligations(reading))
     return [*induction_faults(directory, manifest), *accept_differences(manifest, findings)]
 
 

@@ -2,13 +2,15 @@
 
 The files contain that specification: each induction step asserts the axioms, all invariants, one
 action's relation and the negation of one invariant in the post-state. Differences from the current
-specification are reported but are not failures.
+specification are reported but are not failures. The files cannot show that none is missing, so a
+set must have all obligations of a release or of the current specification.
 """
 
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from hashlib import sha256
 from pathlib import Path
 
 from clusckpt_proofs.recheck.directory import content_of
@@ -17,6 +19,14 @@ from clusckpt_proofs.recheck.records import Certificate, Manifest
 
 _VARIABLE_PART = re.compile(r"'[^']*'|[a-z]+/[0-9a-f]{16}\.[a-z0-9]+")
 """The claim or file name in a message, which is ignored when messages are grouped."""
+
+RELEASED = {
+    "0.1.0": "cf4b81ddb1a5 f66a84380027 524818ec71f4 14ea76a8dacc 41b551620571 35c7803bf3e9",
+    "0.2.0": "5feaf408ecc2 cbfc4450d0fc eea859954d5d 8e83a9fe73de 21b1280cebbc dcae8b758b1e",
+    "0.3.0": "ff1325fd9f4d 9fdd115f33b9 61be090dcd1b 67e6ff5df3c5 227e3ec1bcea 2bc4db82b2be",
+    "0.4.0": "c3cc7fb7939f 43d8fe1390d2 4308378dbb06 ffebe55a6313 01db4c39e721 4113ddb48dc5",
+}
+"""For each release, the `names_digest` of the obligations that it certified under each reading."""
 
 
 @dataclass
@@ -83,6 +93,26 @@ def induction_faults(directory: Path, manifest: Manifest) -> Iterator[Finding]:
                 induction.initial[claim] = asserted
     for system, induction in inductions.items():
         yield from (disagreement(f"{system}/{name}", fault) for name, fault in induction.faults())
+
+
+def names_digest(names: Iterable[str]) -> str:
+    """Return a short hash of a set of obligation names."""
+    return sha256("\n".join(sorted(names)).encode()).hexdigest()[:12]
+
+
+def completeness_faults(
+    manifest: Manifest, reading: str, required: Iterable[str]
+) -> Iterator[Finding]:
+    """Yield a finding unless a reading has all `required` obligations, or those of a release."""
+    names = {entry.name for entry in manifest.obligations if entry.reading == reading}
+    current = set(required)
+    if (missing := current - names) and names_digest(names) not in " ".join(RELEASED.values()):
+        message = (
+            f"the set may be incomplete: it lacks {len(missing)} of the {len(current)} current "
+            "obligations and is not the full set of a release; recheck it with the version that "
+            "wrote it, or run `clusckpt prove --certificates` again"
+        )
+        yield disagreement(reading, message)
 
 
 def accept_differences(manifest: Manifest, findings: Sequence[Finding]) -> list[Finding]:

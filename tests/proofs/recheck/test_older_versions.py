@@ -11,8 +11,14 @@ import pytest
 from clusckpt_proofs.certificates import encode_manifest
 from clusckpt_proofs.recheck.__main__ import main
 from clusckpt_proofs.recheck.directory import load
-from clusckpt_proofs.recheck.older_versions import induction_faults
+from clusckpt_proofs.recheck.older_versions import (
+    RELEASED,
+    completeness_faults,
+    induction_faults,
+    names_digest,
+)
 from clusckpt_proofs.recheck.records import MANIFEST, Manifest
+from tests.test_released import RELEASES
 
 WRITTEN = Path(__file__).parents[2] / "data" / "earlier" / "certificates"
 STEP = "mscs-page/calls/step/one_code_at_a_time/pass_on"
@@ -34,9 +40,10 @@ def _without(manifest: Manifest, part: str) -> Manifest:
 
 
 def test_differences_from_current_specification_are_reported(
-    capsys: pytest.CaptureFixture[str],
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The differences are listed, and the re-check still passes."""
+    """The differences are listed, and the complete set of a release still passes."""
+    monkeypatch.setitem(RELEASED, "test", names_digest(e.name for e in load(WRITTEN).obligations))
     status = main([str(WRITTEN), "--jobs", "1"])
     _, *differences, last = capsys.readouterr().out.splitlines()
 
@@ -44,6 +51,34 @@ def test_differences_from_current_specification_are_reported(
     assert all(line.startswith("differs from the current specification: ") for line in differences)
     assert any("has no 'one_call_at_a_time' under this reading" in line for line in differences)
     assert last == "recheck: 0 findings; agrees"
+
+
+def test_partial_set_of_another_specification_fails(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    """Every file is valid, but the set covers only one of the four systems."""
+    status = main([str(WRITTEN), "--jobs", "1"])
+    *_, finding, last = capsys.readouterr().out.splitlines()
+
+    assert (status, last) == (1, "recheck: 1 finding; disagrees")
+    assert finding.startswith("disagrees mscs-page: the set may be incomplete")
+
+
+def test_complete_sets(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A set needs all current obligations or all of a release, under each of its readings."""
+    manifest = load(WRITTEN)
+    names = {entry.name for entry in manifest.obligations}
+
+    assert not [*completeness_faults(manifest, "mscs-page", names)]
+    monkeypatch.setitem(RELEASED, "test", names_digest(names))
+    assert not [*completeness_faults(manifest, "mscs-page", {"new"})]
+    assert [*completeness_faults(_without(manifest, "/theorem/"), "mscs-page", {"new"})]
+    assert [*completeness_faults(manifest, "kb174070", {"new"})]
+
+
+def test_every_release_has_its_digests() -> None:
+    """Without them, the certificates of a release stop passing when an obligation is added."""
+    assert list(RELEASED) == ["0.1.0", *(folder.name for folder in RELEASES[1:])]
 
 
 def test_missing_step_certificate_is_detected() -> None:
