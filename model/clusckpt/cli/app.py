@@ -25,7 +25,7 @@ from clusckpt.cli.interrupts import interruptible
 from clusckpt.cli.streams import OutputClosed, standard_streams
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import printable
-from clusckpt.files.secondary_output import describe_internal_error, missing_outputs
+from clusckpt.files.secondary_output import describe_internal_error, failed_outputs, missing_outputs
 from clusckpt_spec.register import UnknownRule
 
 TASKS: Final = {
@@ -147,7 +147,7 @@ class Command(_HelpMixin, TyperCommand):
         """Run the command. If a requested output is missing, only a violation keeps its status."""
         reject_path_conflicts(ctx.params)
         reject_unwritable_files(self.name, ctx.params)
-        with missing_outputs() as missing:
+        with failed_outputs(), missing_outputs() as missing:
             try:
                 return super().invoke(ctx)
             except typer.Exit as ending:

@@ -21,7 +21,7 @@ from clusckpt.cli.explain_questions import (
     read_typed_key,
 )
 from clusckpt.cli.options import Format, FormatOption, OutputOption
-from clusckpt.cli.output import open_report, write_json
+from clusckpt.cli.output import errors_field, open_report, write_json
 from clusckpt.core.names import fold, lies_under
 from clusckpt.design.plans import key_path, physical_key
 from clusckpt.design.review.inputs import ReviewInput, read_design
@@ -36,7 +36,7 @@ from clusckpt.explain.traces import incident_in_trace
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import quoted
-from clusckpt.files.secondary_output import secondary_output
+from clusckpt.files.secondary_output import errors_so_far, secondary_output
 from clusckpt.files.source_text import contains_text
 from clusckpt.files.source_text import opened as opened_source
 from clusckpt.files.trace_file import trace_file
@@ -296,7 +296,7 @@ def write_answer(
     with open_report(output) as console:
         if form is Format.JSON:
             more = {"compared": msgspec.to_builtins(compared), "logs": list(logs)}
-            write_json(console, msgspec.to_builtins(answer) | more)
+            write_json(console, msgspec.to_builtins(answer) | more | errors_field())
         else:
-            console.out(format_answer(answer, logs, compared), end="")
+            console.out(format_answer(answer, logs, compared, errors_so_far()), end="")
     return 3 if answer.verdict is Verdict.OPEN else 0

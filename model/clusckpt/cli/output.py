@@ -18,7 +18,7 @@ from clusckpt.cli.help import without_padding
 from clusckpt.files.atomic_write import atomic_writer
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import printable
-from clusckpt.files.secondary_output import secondary_output
+from clusckpt.files.secondary_output import errors_so_far, secondary_output
 
 PLAIN_WIDTH = 100
 """The width of tables when the output is not a terminal."""
@@ -104,6 +104,11 @@ def write_verbatim(console: Console, text: str) -> None:
     """Write machine-readable text unchanged; on a terminal, escape control characters."""
     shown = printable(text.removeprefix("\ufeff")) if console.file.isatty() else text
     console.file.write(shown)
+
+
+def errors_field() -> dict[str, tuple[str, ...]]:
+    """Return the optional `errors` field of a JSON object, which is left out when it is empty."""
+    return {"errors": errors} if (errors := errors_so_far()) else {}
 
 
 def write_json(console: Console, document: Any) -> None:  # noqa: ANN401 - as json.dumps

@@ -18,7 +18,7 @@ from rich.console import Console
 
 from clusckpt.cli.errors import UNDECIDED
 from clusckpt.cli.options import Format, FormatOption, OutputOption, resolve_reading
-from clusckpt.cli.output import open_report, stderr_console, write_json
+from clusckpt.cli.output import errors_field, open_report, stderr_console, write_json
 from clusckpt.cli.progress import transient_bar
 from clusckpt.cli.prove_report import (
     Verdict,
@@ -31,7 +31,7 @@ from clusckpt.cli.prove_report import (
 )
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.messages import escaped, quoted, shell_command
-from clusckpt.files.secondary_output import secondary_output
+from clusckpt.files.secondary_output import errors_so_far, failed_outputs, secondary_output
 from clusckpt.files.trace_file import dump_trace
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
@@ -255,13 +255,18 @@ def _prove(
         if form is Format.TEXT and not summary:
             print_verdict(console, verdict)
     if form is Format.JSON:
-        write_json(console, [verdict_json(verdict) for verdict in listed])
-    elif summary:
+        records = [verdict_json(verdict) for verdict in listed]
+        # The report is a list, so its last entry has the errors of the run.
+        write_json(console, [*records[:-1], *(last | errors_field() for last in records[-1:])])
+        return exit_status(verdicts)
+    if summary:
         print_rule_verdicts(console, readings, only, verdicts)
         print_totals(console, listed, perf_counter() - began)
     else:
         print_totals(console, listed, perf_counter() - began)
         print_rule_verdicts(console, readings, only, verdicts)
+    for error in errors_so_far():
+        console.out(f"error: {error}", highlight=False)
     return exit_status(verdicts)
 
 
@@ -302,6 +307,7 @@ def run_proofs(
                 reported: set[str] = set()
                 action = "write the certificates, so the proofs continue without them"
                 # `certify` raises OSError only for an unusable folder, before the first proof.
+                # No verdict depends on this block: `prove` below discharges whatever it left.
                 with secondary_output(action, reraise=(OSError, WorkerCrashed)) as certifying:
                     for verdict in certify(certificates, readings, jobs=processes, done=done):
                         reported.add(verdict.name)
@@ -415,14 +421,14 @@ def check_queries(
             resources=options.resources,
         )
         trace = None
-        if result.trace:
-            with secondary_output(f"save the trace of {query.name}"):
+        with failed_outputs() as errors, secondary_output(f"save the trace of {query.name}"):
+            if result.trace:
                 content = dump_trace(result.trace).encode()
                 trace = _save_trace(folder, f"{reading.name}-{query.name}", content)
         statuses.add(result.status)
-        records.append({**vars(result), "trace": trace})
+        records.append({**vars(result), "trace": trace} | ({"errors": errors} if errors else {}))
         if form is Format.TEXT:
-            lines = str(result).splitlines()
+            lines = [*str(result).splitlines(), *(f"  error: {error}" for error in errors)]
             if trace:
                 command = shell_command(["clusckpt", "check", "--reading", reading.name, trace])
                 lines.append(f"  trace: {command}")

@@ -1,6 +1,7 @@
 """`clusckpt review`: find key collisions in a cluster design. For `--fleet`, see `review_fleet`."""
 
-from collections.abc import Callable, Mapping
+import re
+from collections.abc import Callable, Iterable, Mapping
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
@@ -35,7 +36,7 @@ from clusckpt.design.review.comparison import compare_with_earlier
 from clusckpt.design.review.options import FailOn
 from clusckpt.design.review.pseudonyms import with_pseudonyms
 from clusckpt.files.baseline_file import load_baseline
-from clusckpt.files.secondary_output import secondary_output
+from clusckpt.files.secondary_output import errors_so_far, secondary_output
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE
 
@@ -254,7 +255,7 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
     document = msgspec.structs.replace(_document(reviewed, witnessed=witnessed), notes=notes)
     if since is not None:
         before = compare_with_earlier(since, reviewed, document)
-        document = msgspec.structs.replace(document, since=before)
+        document = msgspec.structs.replace(document, since=before, errors=errors_so_far())
     if form in {ReviewFormat.JSON, ReviewFormat.TEXT}:
         with open_report(output) as console:
             if form is ReviewFormat.JSON:
@@ -270,7 +271,10 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
 
 
 def _document(reviewed: Review, *, witnessed: bool) -> ReviewDocument:
-    """Return the document of a review, without witnesses if they cannot be run."""
+    """Return the document of a review, without witnesses if they cannot be run.
+
+    A witness only illustrates a finding. The findings and the status come from the analysis.
+    """
     if witnessed:
         with secondary_output("run the witnesses"):
             return document_of(reviewed, with_witnesses=True)
@@ -330,4 +334,14 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
         ReviewFormat.DIFF: lambda: diff(document, given.files),
         ReviewFormat.POWERSHELL: lambda: powershell(document, given.cluster),
     }
-    return renderers[form]()
+    return _with_errors(form, renderers[form](), document.errors)
+
+
+def _with_errors(form: ReviewFormat, text: str, errors: Iterable[str]) -> str:
+    """Add each error as a comment, if the format has no other place for it."""
+    if form in {ReviewFormat.SVG, ReviewFormat.GRAPHML}:
+        return text + "".join(f"<!-- error: {re.sub('-(?=-)', '- ', e)} -->\n" for e in errors)
+    comments = "".join(f"# error: {error}\n" for error in errors)
+    if form is ReviewFormat.DIFF:
+        return comments + text
+    return text + comments if form in {ReviewFormat.DOT, ReviewFormat.POWERSHELL} else text

@@ -27,7 +27,7 @@ from clusckpt.design.fleet.summary import fleet_text, summarize
 from clusckpt.design.fleet.task import Task
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.secondary_output import secondary_output
+from clusckpt.files.secondary_output import errors_so_far, secondary_output
 from clusckpt_spec.formats.fleet import FleetSummary
 
 WRITERS: Final[Mapping[str, Callable[[Console, FleetSummary], None]]] = {
@@ -92,8 +92,12 @@ def _review_and_summarize(options: FleetOptions, task: Task) -> FleetSummary:
                 with secondary_output("write the result tables"):
                     write(folder, results)
             with secondary_output("write summary.html"):
-                write_file(folder / "summary.html", fleet_page(summary).encode())
-    return summary
+                write_file(folder / "summary.html", fleet_page(_with_errors(summary)).encode())
+    return _with_errors(summary)
+
+
+def _with_errors(summary: FleetSummary) -> FleetSummary:
+    return msgspec.structs.replace(summary, errors=(*errors_so_far(), *summary.errors))
 
 
 def require_package(package: str, option: str) -> None:

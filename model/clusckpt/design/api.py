@@ -18,6 +18,7 @@ from clusckpt.files.conversion import plain, to_struct
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import format_value
+from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.importers.native_formats import facts_of_cluster
 from clusckpt.oracle.api import named_reading, require_iterable
 from clusckpt_spec.formats.cluster import Cluster
@@ -55,7 +56,8 @@ def review(
         failed=tuple(fail),
     )
     given = _read("review", design, more)
-    return document_of(review_design(given, options), with_witnesses=witness)
+    with failed_outputs():
+        return document_of(review_design(given, options), with_witnesses=witness)
 
 
 def review_html(

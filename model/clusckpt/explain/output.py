@@ -20,7 +20,10 @@ _BETWEEN_QUESTIONS: Final = re.compile(r"(?<=[?)]) (?=[A-Z][^.?]*\?)")
 
 
 def format_answer(
-    answer: Answer, logs: Sequence[str] = (), compared: Sequence["Comparison"] = ()
+    answer: Answer,
+    logs: Sequence[str] = (),
+    compared: Sequence["Comparison"] = (),
+    errors: Sequence[str] = (),
 ) -> str:
     """Return the whole answer. Commands are never wrapped."""
     happened = [
@@ -29,6 +32,7 @@ def format_answer(
         *(line for at, step in enumerate(answer.steps, 1) for line in _wrap(step, f"{at}. ")),
     ]
     sections = [
+        ("Errors", _paragraphs(errors, "- ")),
         ("What I understood", _paragraphs(map(_statement, answer.understood), "- ")),
         ("What happened", happened),
         ("Why", _paragraphs(_why(answer))),

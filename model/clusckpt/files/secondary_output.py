@@ -1,8 +1,9 @@
 """Keep a failed secondary output, such as a slice, an artifact or advice, from costing a verdict.
 
 Code that builds or writes one runs in a `secondary_output` block, which turns any error into a
-warning. Nothing that a verdict depends on may run in one. A report lists what failed with
-`failed_outputs`, and the command line learns from `missing_outputs` whether a file is missing.
+warning. Nothing that a verdict depends on may run in one. Every command and library
+function runs in a `failed_outputs` block, and its report lists `errors_so_far`. The command line
+learns from `missing_outputs` whether a file is missing.
 """
 
 import os
@@ -29,9 +30,10 @@ _MISSING: Final[ContextVar[list[str]]] = ContextVar("missing_outputs")
 
 @dataclass(slots=True)
 class Attempt:
-    """Whether a `secondary_output` block ended with an error."""
+    """Whether a `secondary_output` block ended with an error, and the warning if it did."""
 
     failed: bool = False
+    error: str = ""
 
 
 @contextmanager
@@ -54,13 +56,13 @@ def secondary_output(
         is_internal = not isinstance(error, UnusableInput | OSError | MemoryError)
         if is_internal and os.environ.get(RAISE_VARIABLE):
             raise
-        attempt.failed, message = True, f"could not {action}: {_cause(error)}"
-        _FAILED.get([]).append(message)
+        attempt.failed, attempt.error = True, escaped(f"could not {action}: {_cause(error)}")
+        _FAILED.get([]).append(attempt.error)
         if requested:
             _MISSING.get([]).append(action)
         # Not `warnings.warn`, which a filter can turn into an exception.
         with suppress(OSError):
-            sys.stderr.write(escaped(f"clusckpt: warning: {message}") + "\n")
+            sys.stderr.write(f"clusckpt: warning: {attempt.error}\n")
 
 
 def missing_outputs() -> AbstractContextManager[list[str]]:
@@ -71,6 +73,11 @@ def missing_outputs() -> AbstractContextManager[list[str]]:
 def failed_outputs() -> AbstractContextManager[list[str]]:
     """Collect the warning for each output that fails in a block."""
     return _collecting(_FAILED)
+
+
+def errors_so_far() -> tuple[str, ...]:
+    """Return the distinct warnings of the innermost `failed_outputs` block, for a report."""
+    return tuple(dict.fromkeys(_FAILED.get([])))
 
 
 @contextmanager

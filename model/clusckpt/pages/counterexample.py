@@ -19,10 +19,12 @@ def counterexample_lines(trace: Trace, violation: Violation) -> tuple[str, ...]:
         trace: the trace up to the violation.
         violation: the violation at its end.
     """
-    steps: tuple[str, ...] = ()
-    with secondary_output("describe the steps of the counterexample", requested=False):
+    with secondary_output("describe the steps of the counterexample", requested=False) as attempt:
         steps = tuple(_trace_lines(trace))
-    return (*steps, *describe_violation(violation))
+    return (
+        *((f"error: {attempt.error}",) if attempt.failed else steps),
+        *describe_violation(violation),
+    )
 
 
 def _trace_lines(trace: Trace) -> Iterator[str]:

@@ -173,8 +173,11 @@ def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle) -> None:
         verdict_property(kind.value, rules) for kind, rules in oracle.verdicts()
     ]
     if oracle.is_broken:
-        with secondary_output("attach the trace to the test report"):
+        with secondary_output("attach the trace to the test report") as attempt:
             item.add_report_section("call", "trace for clusckpt check", oracle.text())
+        if attempt.failed:
+            item.add_report_section("call", "clusckpt error", attempt.error)
+            item.user_properties.append(("clusckpt_error", attempt.error))
 
 
 def _is_on(config: pytest.Config, name: str) -> bool:

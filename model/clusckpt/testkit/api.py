@@ -6,6 +6,7 @@ from typing import Literal, cast
 
 from clusckpt.files.conversion import to_struct
 from clusckpt.files.locations import FileLine
+from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.api import named_reading, require_iterable
 from clusckpt.testkit.conformance import Plan, run, search
@@ -61,14 +62,14 @@ def conform(  # noqa: PLR0913 - the options of the command
         sandbox=Sandbox.under(key_prefix),
         required=frozenset(rule(name).id for name in require),
     )
-    with closing(_open_system(system, timeout)) as opened:
+    with failed_outputs(), closing(_open_system(system, timeout)) as opened:
         if suite == "quick":
             result = run_quick(opened, opened.initialize(), plan, QuickOptions(frozenset(allowed)))
         else:
             result = run(opened, opened.initialize(), plan)
-    if result.interrupted:
-        raise KeyboardInterrupt
-    return report(result)
+        if result.interrupted:
+            raise KeyboardInterrupt
+        return report(result)
 
 
 def _open_system(

@@ -106,7 +106,8 @@ class ConformanceReport(_Part, frozen=True):
     oracle could not decide.
 
     `resumed` is true if some results come from an earlier, unfinished run. `check` is the command
-    that checks the traces of a quick suite that passed.
+    that checks the traces of a quick suite that passed. `errors` lists the outputs that are missing
+    because of an error.
     """
 
     format: Literal["clusckpt-conformance/1"]
@@ -145,3 +146,4 @@ class ConformanceReport(_Part, frozen=True):
     decided: tuple[DecidedRecord, ...] = ()
     resumed: bool = False
     check: str = ""
+    errors: tuple[str, ...] = ()

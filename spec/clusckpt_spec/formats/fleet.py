@@ -27,7 +27,8 @@ class ClusterRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     `error` explains why the cluster could not be reviewed at all. `reasons` lists the first reasons
     why the review is inconclusive. `seconds` is the duration of the review. `fingerprint`
     identifies the files, options and clusckpt version, and is empty if the review did not finish.
-    `alerts` lists the headline warnings, such as a failed restore or a missing checkpoint.
+    `alerts` lists the headline warnings, such as a failed restore or a missing checkpoint. `errors`
+    lists the parts of the review that are missing because of an error.
     """
 
     format: Literal["clusckpt-fleet/1"]
@@ -51,6 +52,7 @@ class ClusterRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     fingerprint: str = ""
     not_known: int = 0
     alerts: tuple[str, ...] = ()
+    errors: tuple[str, ...] = ()
 
 
 class FindingRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -104,7 +106,8 @@ class FleetSummary(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit
     `status` is the exit status. `clusters` is the total, divided into `fail`, `open` (inconclusive)
     and `hold` (passed). `unusable` counts the open clusters that could not be read at all. `listed`
     contains the clusters that most need attention, worst first, and `findings` the findings of the
-    first of those. `alerts` counts the clusters with each headline warning.
+    first of those. `alerts` counts the clusters with each headline warning. `errors` lists the
+    outputs that are missing because of an error.
     """
 
     format: Literal["clusckpt-fleet/1"]
@@ -121,3 +124,4 @@ class FleetSummary(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit
     listed: tuple[ClusterRow, ...] = ()
     findings: tuple[FindingRow, ...] = ()
     alerts: dict[str, int] = {}
+    errors: tuple[str, ...] = ()

@@ -347,7 +347,8 @@ class ReviewDocument(msgspec.Struct, frozen=True, forbid_unknown_fields=True, om
     checkpoints, and `restores` the data that the next restore would overwrite. `failures` describes
     the effect of node failures. `assumptions` lists what the review assumed, and `notes` contains
     messages about the baseline. `since` compares this review with an earlier one. `failovers` lists
-    the values that each possible move changes, given registry contents per node.
+    the values that each possible move changes, given registry contents per node. `errors` lists
+    the outputs that are missing because of an error.
     """
 
     format: Literal["clusckpt-review/1"]
@@ -369,3 +370,4 @@ class ReviewDocument(msgspec.Struct, frozen=True, forbid_unknown_fields=True, om
     not_known: tuple[NotKnown, ...] = ()
     since: Since | None = None
     failovers: tuple[Failover, ...] = ()
+    errors: tuple[str, ...] = ()

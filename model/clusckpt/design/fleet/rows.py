@@ -64,9 +64,10 @@ def rows_of(
         unreadable=len(review.unreadable),
         reasons=tuple(reasons)[:MAX_REASONS],
         seconds=round(seconds, 4),
-        fingerprint=cluster.fingerprint,
+        fingerprint="" if review.errors else cluster.fingerprint,  # the next run retries it
         not_known=len(not_known_names(review)),
         alerts=alerts(review),
+        errors=review.errors,
     )
     return ClusterResult(
         row, tuple(_finding_row(cluster.place, finding) for finding in findings[:MAX_FINDINGS])

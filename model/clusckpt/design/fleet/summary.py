@@ -56,6 +56,7 @@ def summarize(folder: str, results: Results) -> FleetSummary:
     statuses = Counter(row.status for row in results.clusters())
     listed = worst_first(results.clusters())
     detailed = (results.findings_of(row.cluster) for row in listed[:MAX_DETAILED] if row.worst)
+    errors = (f"{row.cluster}: {text}" for row in results.clusters() for text in row.errors)
     return FleetSummary(
         format=FLEET_FORMAT,
         folder=folder,
@@ -71,6 +72,7 @@ def summarize(folder: str, results: Results) -> FleetSummary:
         listed=listed,
         findings=tuple(chain.from_iterable(islice(rows, MAX_FINDINGS) for rows in detailed)),
         alerts=dict(Counter(alert for row in results.clusters() for alert in row.alerts)),
+        errors=tuple(islice(errors, MAX_CLUSTERS)),
     )
 
 
@@ -179,6 +181,7 @@ def fleet_text(summary: FleetSummary) -> RenderableType:
     names = (f"{row.name}: {', '.join(row.clusters)}" for row in summary.names)
     return Group(
         plain(f"Fleet {summary.folder}: {status_line(summary)}", "bold"),
+        *section("Errors", summary.errors),
         *_titled_table("Findings", ("result", "clusters", "findings"), severities),
         *_titled_table("Keys shared in several clusters", ("key", "clusters", "examples"), keys),
         *_titled_table("Worst clusters", ("cluster", "name", "worst finding"), worst),

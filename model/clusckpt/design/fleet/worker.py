@@ -17,6 +17,7 @@ from clusckpt.design.review import ReviewInput, document_of, review_design
 from clusckpt.design.review.inputs import design_of, empty_folder
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut
+from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import Facts
 
@@ -75,7 +76,8 @@ def _reviewed(cluster: ClusterFiles, task: Task) -> ClusterResult:
     began = perf_counter()
     try:
         given = _merge_files(cluster)
-        document = document_of(review_design(given, task.options()))
+        with failed_outputs():
+            document = document_of(review_design(given, task.options()))
     except UnusableInput as error:
         return unusable(cluster, error.message, perf_counter() - began)
     except MemoryError:

@@ -26,6 +26,7 @@ from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
 from clusckpt.design.review.missing_input import deciding_command
 from clusckpt.design.review.report import Review
+from clusckpt.files.secondary_output import errors_so_far
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.importers.logs.findings import log_findings
 from clusckpt_spec.formats import review as written
@@ -84,6 +85,7 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         assumptions=review.assumptions,
         not_known=review.not_known,
         failovers=review.failovers,
+        errors=errors_so_far(),
     )
 
 

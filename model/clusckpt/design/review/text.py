@@ -126,6 +126,7 @@ def review_text(review: ReviewDocument, cluster: Cluster | None = None) -> Rende
     new = [finding for finding in review.findings if finding.accepted is None]
     detailed = detailed_findings(new)
     parts: list[RenderableType] = [plain(_headline(review), "bold")]
+    parts += section("Errors", review.errors)
     for title, lines in comparison_sections(review):
         parts += section(title, lines)
     for number, finding in enumerate(detailed, 1):
@@ -165,6 +166,7 @@ def _headline(review: ReviewDocument) -> str:
         (sum(not part.unused for part in review.unreadable), "part unreadable", "parts unreadable"),
         (sum(part.unused for part in review.unreadable), "file not used", "files not used"),
         (len(review.free), "resource without key collision", "resources without key collision"),
+        (len(review.errors), "error", "errors"),
     )
     nothing = "nothing is proved" if review.not_known else "nothing to review"
     phrases = [

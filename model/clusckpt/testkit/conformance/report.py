@@ -9,6 +9,7 @@ from typing import Literal
 import msgspec
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.secondary_output import errors_so_far
 from clusckpt.files.source_text import encoding_of, read_source
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import VerdictKind
@@ -184,6 +185,7 @@ def report(
         date=datetime.now(tz=UTC).date().isoformat(),
         actions=tuple(sorted(result.actions)),
         ambiguities=tuple(sorted(touched, key=lambda name: int(name[1:]))),
+        errors=errors_so_far(),  # last, because building a finding can fail too
     )
 
 

@@ -56,6 +56,7 @@ def _warnings(document: ConformanceReport) -> Iterator[str]:
     for name, rule in _ESSENTIAL_RULES.items():
         if rule in untested and not document.findings:
             yield f"warning: {name} was never tested ({rule}): {untested[rule]}"
+    yield from (f"error: {error}" for error in document.errors)
 
 
 def _summary(document: ConformanceReport) -> str:

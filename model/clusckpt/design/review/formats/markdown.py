@@ -79,6 +79,7 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
     summary = summary_of(review)
     yield from (f"# Checkpoint review of {code(review.cluster)}", "")
     yield from (f"**{summary.symbol} {summary.headline}**", "")
+    yield from _section("Errors", map(code, review.errors))
     findings = open_findings(review)
     detailed = detailed_findings(findings)
     for finding in detailed:

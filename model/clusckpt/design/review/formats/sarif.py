@@ -107,7 +107,7 @@ class _LogBuilder:
             "invocations": [
                 {
                     "executionSuccessful": True,
-                    "toolExecutionNotifications": [*self._acceptance_notes()],
+                    "toolExecutionNotifications": [*self._notifications()],
                 }
             ],
             "results": [*islice(self._results(), MAX_RESULTS)],
@@ -130,8 +130,9 @@ class _LogBuilder:
         yield from (self._unknown_move(move) for move in review.failovers if move.unknown)
         yield from map(self._unreadable, review.unreadable)
 
-    def _acceptance_notes(self) -> Iterator[JsonObject]:
-        """Yield a notification with the reason for each accepted finding."""
+    def _notifications(self) -> Iterator[JsonObject]:
+        """Yield a notification for each error, and one with the reason for each acceptance."""
+        yield from ({"level": "warning", "message": _message(text)} for text in self.review.errors)
         findings: tuple[Finding | Advice, ...] = (*self.review.findings, *self.review.advice)
         for finding in findings:
             if finding.accepted is not None:
