@@ -178,7 +178,12 @@ class _Search:
     def _ordinary(self, run: OrdinaryRun, watchers: Watchers | None = None) -> Report:
         goes_on = self.options.strict
         with self.source.budget(ORDINARY_SHARE):
-            return run.report(goes_on=goes_on, watch=watchers.renewed if watchers else tuple)
+            report = run.report(goes_on=goes_on, watch=watchers.renewed if watchers else tuple)
+            if watchers and report.kind is VerdictKind.UNDECIDED and not is_out_of_work():
+                # Looking at the states applies deferred writes early, which can cost precision.
+                watchers.basis = watchers.losses = None
+                report = run.report(goes_on=goes_on)
+        return report
 
     def _final(
         self, run: OrdinaryRun, ordinary: Report, watchers: Watchers | None = None
@@ -196,7 +201,6 @@ class _Search:
             else:
                 report = follower.follow_all(lines)
             if is_watched and report.kind is VerdictKind.UNDECIDED and not is_out_of_work():
-                # Looking at the states applies deferred writes early, which can cost precision.
                 follower, is_watched = follower_for(header, run.rules, goes_on=True), False
                 report = follower.follow_all(lines)
         report = self._recounted(report, lines)

@@ -108,7 +108,7 @@ class _Additions:
     def _replayed_lines(self) -> Iterable[TraceLine]:
         if not self._options.strict:
             return self._done.lines
-        return self._done.ordinary[self._done.judgement.deciding_report.reading][0].timed_lines
+        return self._done.ordinary[self._done.judgement.deciding_report.reading][0].lines
 
     def _advice(self, checked: CheckedTrace) -> list[str]:
         trace, report, advice = self._trace, checked.judgement.deciding_report, []

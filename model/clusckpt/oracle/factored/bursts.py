@@ -36,9 +36,10 @@ from clusckpt_spec.formats.trace import Observation, TraceLine
 
 
 @dataclass(slots=True)
-class _Burst:
+class Burst:
     """The versions of one tree since its cell was last updated, starting with the cell's."""
 
+    cell: Cell
     top: Place
     control: ClusterState
     trees: list[RegistryKey]
@@ -52,8 +53,14 @@ class Bursts:
 
     def __init__(self) -> None:
         """Start with none."""
-        self._bursts: dict[int, dict[Cell, _Burst]] = defaultdict(dict)
-        self._by_key: dict[tuple[str, str, View], _Burst] = {}
+        self._bursts: dict[int, dict[Cell, Burst]] = defaultdict(dict)
+        self._by_key: dict[tuple[str, str, View], Burst] = {}
+        self.changed: Burst | None = None
+        """The burst of the last deferred write, if that write changed its tree."""
+
+    def cells(self, number: int) -> Iterable[Cell]:
+        """Return the cells of a component that have deferred writes."""
+        return self._bursts[number].keys()
 
     def defer(self, states: FactoredStates, line: TraceLine) -> bool:
         """Take over a line if it is a write that agrees with every state; return whether it is."""
@@ -79,12 +86,14 @@ class Bursts:
             seen is not None and not _agrees(seen, event, find(tree, path), burst.control)
         ):
             return False
+        self.changed = None
         if tree is not burst.trees[-1]:
+            self.changed = burst
             burst.trees.append(tree)
             burst.keys[key_path(event.key, event.view, burst.control.platform)] = None
         return True
 
-    def _start(self, states: FactoredStates, event: events.RegistryWrite) -> _Burst | None:
+    def _start(self, states: FactoredStates, event: events.RegistryWrite) -> Burst | None:
         place = place_of(event, states.router.platform)
         cell = states.layout.cell_of_key(place.path)
         number = states.layout.cells[cell]
@@ -101,7 +110,7 @@ class Bursts:
             return None
         top, tree = target
         is_blocked = any(shape.is_blocked for shape, _ in rows.rows)
-        burst = self._bursts[number].setdefault(cell, _Burst(top, control, [tree], is_blocked))
+        burst = self._bursts[number].setdefault(cell, Burst(cell, top, control, [tree], is_blocked))
         if burst.top != top:
             return None
         name = event.node, event.key, event.view
@@ -134,7 +143,7 @@ _NOT_FOUND: Final = frozenset({None, Status.ERROR_FILE_NOT_FOUND.value, "ERROR_F
 
 
 def _after_other_write(
-    burst: _Burst,
+    burst: Burst,
     event: events.RegCreateKeyEx | events.RegDeleteValue | events.RegDeleteTree,
     path: tuple[str, ...],
     returned: int | str | None,
@@ -200,7 +209,7 @@ def _has_one_reader(control: ClusterState, cell: Cell, node: Folded, rules: Rule
     return len(readers) <= 1 or not (rules.delays_captures or rules.severs_deleted_roots)
 
 
-def _apply_bursts(bursts: Mapping[Cell, _Burst], component: Component) -> Component:
+def _apply_bursts(bursts: Mapping[Cell, Burst], component: Component) -> Component:
     products = []
     for product in component.products:
         changed = {}

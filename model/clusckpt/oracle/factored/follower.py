@@ -94,11 +94,14 @@ class ProductFollower(BaseFollower[FactoredStates]):
         for number in route.components:
             checks = route.checks.get(number, {})
             cells = [route.cell, *checks] if is_local and None not in checks else None
-            self._states = self._bursts.flush(self._states, number, cells)
+            self._flush_cells(number, cells)
+
+    def _flush_cells(self, number: int, cells: Iterable[Cell | None] | None = None) -> None:
+        self._states = self._bursts.flush(self._states, number, cells)
 
     def _flush_all(self, numbers: Iterable[int]) -> FactoredStates:
         for number in numbers:
-            self._states = self._bursts.flush(self._states, number)
+            self._flush_cells(number)
         return self._states
 
     def _would_decide(self, reason: Exception, line: TraceLine) -> str:
@@ -156,7 +159,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
 
         def read(states: FactoredStates) -> list[ClusterState]:
             route = states.route(TraceLine(0, event))
-            if not states.components[route.targets[0]].is_idle:
+            if not (states.pace or states.components[route.targets[0]].is_idle):
                 states = states.mapped(route.targets, Component.closed)
             return states.cell_states(route.targets[0], route.cell, rows=1)
 

@@ -1,53 +1,221 @@
-"""Apply the capture delay to each root by itself.
+"""Apply the capture delay to each stored copy by itself, however busy its root is.
 
-`WithCaptureDelay` inserts an event that captures every root, so it has to wait until none has a
-young change. In a busy log that may be never. This captures a root as soon as its own last write
-is old. A shared root is left alone, because another resource's restore changes it too.
+A copy is *current* while some possible state would have it after all mandatory captures. The line
+that ends this *outdates* it. Once that line is older than the delay, the states that still have the
+copy, or a snapshot of it, are dropped. The others stay, so a young change may be uncaptured.
 """
 
-from math import inf
+from collections import defaultdict, deque
+from collections.abc import Iterable, Iterator
+from functools import lru_cache
+from itertools import product as combinations
+from typing import NamedTuple
 
+from clusckpt.core.names import FoldedPath
+from clusckpt.core.registry import RegistryKey, walk
+from clusckpt.core.state import ClusterState, Copy
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.capture_delay import IMPLIED_DELAY
-from clusckpt.oracle.factored.cell import place_of
-from clusckpt.oracle.factored.layout import Cell
-from clusckpt.oracle.factored.states import FactoredStates
-from clusckpt_spec.formats import events
+from clusckpt.oracle.factored.bursts import Burst
+from clusckpt.oracle.factored.cell import CellStates, Rows
+from clusckpt.oracle.factored.component import Component, Product
+from clusckpt.oracle.factored.layout import Cell, CheckpointID, checkpoint_id
+from clusckpt.oracle.factored.shapes import Shape, number_in
+from clusckpt.oracle.factored.transitions import Row
+from clusckpt.oracle.factored.versions import Version
 from clusckpt_spec.formats.trace import TraceLine
 
 
+class _Stored(NamedTuple):
+    """A copy or a snapshot. It has several trees if a cell stores nested roots separately."""
+
+    checkpoint: CheckpointID
+    paths: tuple[FoldedPath, ...]
+    trees: tuple[object, ...]
+
+    def with_tree(self, path: FoldedPath, tree: RegistryKey) -> "_Stored":
+        pairs = zip(self.paths, self.trees, strict=True)
+        trees = tuple(tree if own == path else old for own, old in pairs)
+        return _Stored(self.checkpoint, self.paths, trees)
+
+
 class Deadlines:
-    """The time of the last write to each key that may not have been captured."""
+    """The current copies, and the outdated ones with the index of the line that outdated each."""
 
     def __init__(self, seconds: float) -> None:
         """Set the longest capture delay."""
         self._seconds = seconds
-        self._writes: dict[tuple[str, str, str], tuple[events.RegistryWrite, float]] = {}
+        self._times: deque[tuple[int, float]] = deque()
+        self._index = self._last_old = -1
+        self._current: dict[CheckpointID, set[_Stored]] = defaultdict(set)
+        self._outdated: dict[CheckpointID, dict[_Stored, int]] = defaultdict(dict)
+        self._examined: dict[Cell, list[CellStates]] = {}
 
-    def record(self, line: TraceLine) -> None:
-        """Note the change that a line makes. One without a time never becomes old."""
-        event = line.event
-        if isinstance(event, events.RegistryWrite):
-            if line.at is not None or self._writes:
-                at = inf if line.at is None else line.at
-                self._writes[event.node, event.key, event.view] = event, at
-        elif event.traits.can_change("copies"):
-            self._writes.clear()
+    def begin_line(self, line: TraceLine) -> None:
+        """Advance the time. A line without one is as old as the next line that has one."""
+        self._index += 1
+        if line.at is not None:
+            self._times.append((self._index, line.at))
+            while self._times[0][1] + self._seconds < line.at:
+                self._last_old = self._times.popleft()[0]
 
-    def due(self, states: FactoredStates, now: float) -> list[Cell]:
-        """Return the cells whose writes are all old, and forget those writes."""
-        if any(states.router.is_above_a_root(event) for event, _ in self._writes.values()):
-            self._writes.clear()  # it may have changed any root
-        cells = {
-            name: states.layout.cell_of_key(place_of(event, states.router.platform).path)
-            for name, (event, _) in self._writes.items()
-        }
-        young = {cells[name] for name, (_, at) in self._writes.items() if at + self._seconds >= now}
-        self._writes = {name: last for name, last in self._writes.items() if cells[name] in young}
-        old = (cell for cell in dict.fromkeys(cells.values()) if cell not in young)
-        return [cell for cell in old if len(cell.checkpoints) == 1]
+    def record_deferred(self, burst: Burst) -> None:
+        """Note a write that no state has yet. If it needs no capture, `examine` finds that out."""
+        self._examined.pop(burst.cell, None)
+        control, top, tree = burst.control, burst.top, burst.trees[-1]
+        for checkpoint in burst.cell.checkpoints:
+            name, before = checkpoint[0], self._current[checkpoint]
+            if name not in control.resources or control.owner_of(name) != top.owner:
+                continue
+            after = self._current[checkpoint] = {copy.with_tree(top.path, tree) for copy in before}
+            self._outdated[checkpoint].update(dict.fromkeys(before - after, self._index))
+
+    def is_due(self, component: Component) -> bool:
+        """Return whether a component may have a copy that is overdue."""
+        first = component.products[0]
+        checkpoints = [checkpoint for cell in first.cells for checkpoint in cell.checkpoints]
+        checkpoints += (copy.checkpoint for copy in _in_control(first.control.state))
+        return any(map(self._has_overdue, checkpoints))
+
+    def _has_overdue(self, checkpoint: CheckpointID) -> bool:
+        return any(index <= self._last_old for index in self._outdated[checkpoint].values())
+
+    def _is_overdue(self, copy: _Stored) -> bool:
+        return self._outdated[copy.checkpoint].get(copy, self._index + 1) <= self._last_old
+
+    def examine(self, component: Component, deferring: Iterable[Cell] = ()) -> Component:
+        """Find the outdated copies, except in cells that defer writes. Return the component."""
+        products = [*map(component.with_closed_cells, component.products)]
+        for cell in products[0].cells.keys() - deferring:
+            states = [product.cells[cell] for product in products]
+            if states == self._examined.get(cell):
+                continue
+            self._examined[cell] = states
+            stored = current = _in_cells(states)
+            # The rows include those after each capture, so with one copy there is nothing to do.
+            if len(stored) > len({copy.checkpoint for copy in stored}):
+                current = _in_cells(
+                    after for product in products for after in _captured(component, product, cell)
+                )
+            self._update(cell.checkpoints, stored, current)
+        controls = [product.control.state for product in products]
+        if stored := {copy for state in controls for copy in _in_control(state)}:
+            current = {
+                copy
+                for state in controls
+                for outcome in component.model.control_outcomes(state, IMPLIED_DELAY)
+                for copy in _in_control(outcome.state)
+            }
+            self._update({copy.checkpoint for copy in stored}, stored, current)
+        return component
+
+    def _update(
+        self, checkpoints: Iterable[CheckpointID], stored: set[_Stored], current: set[_Stored]
+    ) -> None:
+        for checkpoint in checkpoints:
+            known = self._outdated[checkpoint]
+            self._current[checkpoint] = {copy for copy in current if copy.checkpoint == checkpoint}
+            self._outdated[checkpoint] = {
+                copy: known.get(copy, self._index)
+                for copy in stored - current
+                if copy.checkpoint == checkpoint
+            }
+
+    def without_overdue(self, component: Component) -> Component:
+        """Drop the states with an overdue copy. The component must have no deferred writes."""
+        self.examine(component)
+        products = []
+        for product in map(component.with_closed_cells, component.products):
+            if any(map(self._is_overdue, _in_control(product.control.state))):
+                continue
+            timely = {
+                # A sample may lack the rows in which the capture is done.
+                cell: self._timely(states) or _captured(component, product, cell)[0]
+                for cell, states in product.cells.items()
+                if any(map(self._has_overdue, cell.checkpoints))
+            }
+            products.append(product.updated(timely))
+        return self.examine(
+            component.with_products(products) if products else component.step(IMPLIED_DELAY, 0)
+        )
+
+    def _timely(self, states: CellStates) -> CellStates | None:
+        spend(5 * len(states.rows))
+        rows: Rows = {}
+        for start, history in states.rows.items():
+            if row := self._timely_row(states, start):
+                rows.setdefault(row, history)
+        return states.with_rows(rows) if rows else None
+
+    def _timely_row(self, states: CellStates, row: Row) -> Row | None:
+        """Limit the variables in a row's copies to their timely versions, if there are any."""
+        for copy in _in_row(row):
+            timely = [not self._is_overdue(version) for version in _versions(copy)]
+            if not any(timely):
+                return None
+            # A copy shows one moment, at which at most one of its trees was being written.
+            variable = next((tree for tree in copy.trees if isinstance(tree, Version)), None)
+            if variable and not all(timely):
+                options = zip(variable.options(), timely, strict=True)
+                narrowed = variable.narrowed(tuple(index for (index, _), keep in options if keep))
+                return self._timely_row(states, states.model.substituted(row, narrowed))
+        return row
 
 
-def captured(states: FactoredStates, cell: Cell) -> FactoredStates:
-    """Return the states after the capture delay has passed for one cell."""
-    number = states.layout.cells[cell]
-    return states.mapped([number], lambda component: component.step_cells([cell], IMPLIED_DELAY))
+def _captured(component: Component, product: Product, cell: Cell) -> list[CellStates]:
+    return [*product.cells[cell].step(component.context(product, cell), IMPLIED_DELAY).values()]
+
+
+def _copies(state: ClusterState) -> Iterator[tuple[CheckpointID, FoldedPath, Copy | None]]:
+    """Yield the stored copies and the snapshots, each with its checkpoint and root."""
+    for name, resource in state.resources.items():
+        for key, entry in resource.checkpoints.items():
+            checkpoint = checkpoint_id(name, key.folded)
+            yield checkpoint, entry.folded_root, state.copies.get((name, key))
+            if key in resource.snapshots:
+                yield checkpoint, entry.folded_root, resource.snapshots[key]
+
+
+@lru_cache(maxsize=256)
+def _in_control(state: ClusterState) -> list[_Stored]:
+    """Return the copies of coupled cells, which a control state stores whole."""
+    return [_Stored(checkpoint, (root,), (copy,)) for checkpoint, root, copy in _copies(state)]
+
+
+def _in_cells(cells: Iterable[CellStates]) -> set[_Stored]:
+    rows = {row for states in cells for row in states.rows}
+    spend(5 + 3 * len(rows))
+    copies = {copy for row in rows for copy in _in_row(row)}
+    return {version for copy in copies for version in _versions(copy)}
+
+
+def _versions(copy: _Stored) -> Iterator[_Stored]:
+    """Yield a copy for each tree that its variable can be, oldest first."""
+    choices = (
+        [option for _, option in tree.options()] if isinstance(tree, Version) else [tree]
+        for tree in copy.trees
+    )
+    return (_Stored(copy.checkpoint, copy.paths, trees) for trees in combinations(*choices))
+
+
+def _in_row(row: Row) -> list[_Stored]:
+    shape, trees = row
+    return [
+        _Stored(checkpoint, paths, tuple(trees[n] if isinstance(n, int) else n for n in numbers))
+        for checkpoint, paths, numbers in _in_shape(shape)
+    ]
+
+
+@lru_cache(maxsize=4096)
+def _in_shape(shape: Shape) -> list[_Stored]:
+    """Return the copies of a shape, with numbers in place of trees."""
+    if shape.naming and isinstance(shape.source, Shape):
+        (own,), paths = shape.cell.checkpoints, (shape.naming.checkpoint.folded_root,)
+        return [_Stored(own, paths, copy.trees) for copy in _in_shape(shape.source)]
+    found = []
+    for checkpoint, root, copy in _copies(shape.state):
+        parts: dict[FoldedPath, object] = {root: copy}
+        if isinstance(copy, RegistryKey):
+            parts = {path: number_in(key) for path, key in walk(copy, root)}
+        found.append(_Stored(checkpoint, tuple(parts), tuple(parts.values())))
+    return found

@@ -10,13 +10,15 @@ from msgspec import structs
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.accepted_run import exact_header
-from clusckpt.oracle.capture_delay import IMPLIED_DELAY, WithCaptureDelay, may_show_capture
+from clusckpt.oracle.capture_delay import may_show_capture
 from clusckpt.oracle.factored.follower import ProductFollower
+from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.outline import Outline
 from clusckpt.oracle.factored.pace import PENDING, Pace, Unfinished
+from clusckpt.oracle.factored.states import FactoredStates
 from clusckpt.oracle.followers import Watcher, follow_watched
 from clusckpt.oracle.line import call_failed
-from clusckpt.oracle.ordinary.deadlines import Deadlines, captured
+from clusckpt.oracle.ordinary.deadlines import Deadlines
 from clusckpt.oracle.ordinary.unfinished import RESTORE_FAILED, unfinished_work
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.resource_failures import recounted
@@ -79,7 +81,9 @@ class OrdinaryFollower(ProductFollower):
         )
         self._states = replace(self._states, pace=self._pace)
         self._is_settled = header.conform is not None and header.conform.settled
-        self._deadlines = None if exceptions.late_captures else Deadlines(_longest_delay(header))
+        self._deadlines: Deadlines | None = None
+        has_delay = rules.delays_captures and not exceptions.late_captures
+        self._longest_delay = _longest_delay(header) if has_delay else None
         self.has_hindrances = False
 
     def follow(self, line: TraceLine) -> None:
@@ -94,24 +98,57 @@ class OrdinaryFollower(ProductFollower):
         if self._is_settled and line.observed and _PENDING & {*line.observed.states.values()}:
             # The full search decides this: it knows whether the resource could have finished.
             self._decisive = f"line {line.number} shows a pending resource in a settled trace"
-        self._pace.is_inserted = line.event is IMPLIED_DELAY or line.extra is _INSERTED
+        self._pace.is_inserted = line.extra is _INSERTED
         self._pace.parked_before = self._pace.parked
         if not line.event.traits.is_write and not call_failed(line):
             self.has_hindrances |= line.event.traits.can_change("access")
             self._update_parked(line.event)
-        if self._deadlines and not self.has_ended:
-            if line.at is not None and may_show_capture(line):
-                self._capture_old_writes(self._deadlines, line, line.at)
-            self._deadlines.record(line)
-        super().follow(line)
-
-    def _capture_old_writes(self, deadlines: Deadlines, line: TraceLine, now: float) -> None:
+        if self._longest_delay is None or (line.at is None and self._deadlines is None):
+            super().follow(line)
+            return
         try:
-            for cell in deadlines.due(self._states, now):
-                self._flush_all([self._states.layout.cells[cell]])
-                self._states = captured(self._states, cell)
+            self._follow_timed(line, self._longest_delay)
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
+
+    def _follow_timed(self, line: TraceLine, seconds: float) -> None:
+        """Follow a line from the first one that has a time on, and apply the capture delay."""
+        if self.has_ended:
+            return
+        is_first = self._deadlines is None
+        deadlines = self._deadlines = self._deadlines or Deadlines(seconds)
+        deadlines.begin_line(line)
+
+        def examine(states: FactoredStates) -> None:
+            numbers = states.components if is_first else states.route(line).components
+            self._flush_all(numbers if is_first else ())
+            for number in numbers:
+                self._examine(number)
+
+        def timely(states: FactoredStates) -> FactoredStates:
+            routed = states.route(line).components
+            due = [number for number in routed if deadlines.is_due(states.components[number])]
+            return self._flush_all(due).mapped(due, deadlines.without_overdue)
+
+        if may_show_capture(line):
+            self._states = self._attempt(timely, ())
+        super().follow(line)
+        if line is self._deferred and not is_first:
+            if self._bursts.changed:
+                deadlines.record_deferred(self._bursts.changed)
+        elif not self.has_ended:
+            self._attempt(examine, ())
+
+    def _flush_cells(self, number: int, cells: Iterable[Cell | None] | None = None) -> None:
+        before = self._states
+        super()._flush_cells(number, cells)
+        if self._states is not before:
+            self._examine(number)
+
+    def _examine(self, number: int) -> None:
+        if self._deadlines:
+            deferring = self._bursts.cells(number)
+            self._states.mapped([number], partial(self._deadlines.examine, deferring=deferring))
 
     @cached_property
     def _outline(self) -> Outline:
@@ -150,18 +187,11 @@ class OrdinaryRun:
         """The longest capture delay, without the clock skew."""
         return _longest_delay(exact_header(self.header))
 
-    @property
-    def timed_lines(self) -> Iterable[TraceLine]:
-        """The lines, with `CaptureDelayPasses` where their times imply it."""
-        if self.exceptions.late_captures:
-            return self.lines
-        return WithCaptureDelay(self.lines, _longest_delay(self.header))
-
     def report(
         self, *, goes_on: bool = False, watch: Callable[[], Sequence[Watcher]] = tuple
     ) -> Report:
         """Return the verdict. `watch` returns new watchers for each pass that may give it."""
-        lines = _Counted(self.timed_lines)
+        lines = _Counted(self.lines)
         create = partial(
             OrdinaryFollower, self.header, self.rules, goes_on=goes_on, exceptions=self.exceptions
         )
@@ -194,7 +224,7 @@ class OrdinaryRun:
 
 def plain_passes(runs: Sequence[OrdinaryRun]) -> dict[str, Report]:
     """Check one trace under several rulebooks in one pass. Return the passes that are certain."""
-    lines = _Counted(runs[0].timed_lines)
+    lines = _Counted(runs[0].lines)
     followers = [OrdinaryFollower(run.header, run.rules) for run in runs]
     for line in lines:
         for follower in followers:
