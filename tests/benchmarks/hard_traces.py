@@ -31,6 +31,7 @@ class Shape:
     missing: tuple[str, ...] = ()
     skew: float | None = None
     bug: bool = True
+    clocks: int = 3
 
 
 SHAPES = {
@@ -40,6 +41,7 @@ SHAPES = {
     "100 resources": Shape(100, 50, 400),
     "missing events": Shape(5, 3, 400, missing=("lifecycle", "ownership")),
     "clock skew": Shape(5, 3, 300, skew=3),
+    "a clock for each line": Shape(5, 3, 2000, skew=3, clocks=10**6),
 }
 """Shapes that use up most of the work budget, each in a different search."""
 
@@ -83,7 +85,7 @@ def hard_trace(shape):
         if KINDS.get(line["call"]) not in shape.missing or chance.randrange(4)
     ]
     for at, line in enumerate((*lines, last) if shape.skew else ()):
-        line.update(at=float(at), clock=chance.choice(("A", "B", "C")))
+        line.update(at=float(at), clock=f"C{chance.randrange(shape.clocks)}")
     return [header, *lines, last]
 
 

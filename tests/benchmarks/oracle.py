@@ -115,13 +115,20 @@ def shapes_table(rounds: int) -> Table:
             for number, (name, shape) in enumerate(SHAPES.items())
         }
         worst = max(hard, key=lambda name: whole_process(hard[name]))
-        for name, path in (
-            ("shared root, states unobserved", HARD / "slow-shared-5.jsonl"),
-            ("missing lifecycle events", HARD / "slow-missing-207.jsonl"),
-            (f"worst generated ({worst})", hard[worst]),
+        # An HTML report needs all that JSON and JUnit need, and a diagram.
+        html = "--format", "html"
+        worst_html = max(hard, key=lambda name: whole_process(hard[name], *html))
+        for name, path, options in (
+            ("shared root, states unobserved", HARD / "slow-shared-5.jsonl", ()),
+            ("missing lifecycle events", HARD / "slow-missing-207.jsonl", ()),
+            (f"worst generated ({worst})", hard[worst], ()),
+            (f"both as HTML: worst generated ({worst_html})", hard[worst_html], html),
         ):
             base = REALISTIC / "one-fci.jsonl"
-            pairs = [(whole_process(path), whole_process(base)) for _ in range(rounds)]
+            pairs = [
+                (whole_process(path, *options), whole_process(base, *options))
+                for _ in range(rounds)
+            ]
             _add_row(table, f"{name} / one FCI, with start-up", pairs, 20)
     return table
 
@@ -131,9 +138,9 @@ def _add_row(table: Table, name: str, pairs: Sequence[tuple[float, float]], targ
     table.add_row(name, _spread([ours / other for ours, other in pairs]), str(target), seconds)
 
 
-def whole_process(path: Path) -> float:
+def whole_process(path: Path, *options: str) -> float:
     """Return the CPU time of `clusckpt check` in its own process, which must give a verdict."""
-    command, before = [sys.executable, "-m", "clusckpt", "check", str(path)], os.times()
+    command, before = [sys.executable, "-m", "clusckpt", "check", str(path), *options], os.times()
     result = subprocess.run(command, capture_output=True, text=True, check=False)  # noqa: S603 - our own command
     after = os.times()
     if result.returncode not in {0, 1, 3} or not result.stdout:

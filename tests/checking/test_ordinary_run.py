@@ -8,14 +8,17 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt import check, load_trace, replay
-from clusckpt.checking import verdict
+from clusckpt.checking import html, verdict
+from clusckpt.checking.options import CheckOptions
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import RAISE_VARIABLE
+from clusckpt.files.trace_file import trace_file as read_trace
 from clusckpt.oracle.ordinary import causes
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Trace, TraceLine
 from tests.commands import run
+from tests.oracle.simulator import simulate
 
 DATA = Path(__file__).parents[1] / "data" / "ordinary"
 KEY = "Software\\App"
@@ -275,3 +278,20 @@ def test_second_failure_of_a_resource_is_an_assumption(tmp_path):
 
     assert "otherwise line 6 violates" in assumption.text
     assert only(path, strict=True).verdict == "violates"
+
+
+def test_advice_does_not_cost_the_ordinary_run_its_precision(tmp_path):
+    """The search for a lost setting looks at a write while a resource is failed."""
+    path = tmp_path / "trace.jsonl"
+    path.write_text(simulate(3044).text(), encoding="utf-8")
+
+    assert only(path, strict=True).verdict == "conforms"
+
+
+def test_diagram_past_its_budget_has_blank_steps(monkeypatch):
+    """The verdict stays."""
+    monkeypatch.setattr(html, "DIAGRAM_SHARE", 0.0005)
+    options = CheckOptions(other_readings=False)
+    checked = verdict.check_trace(read_trace(DATA / "lost-write-8.jsonl"), options)
+
+    assert html.draw_trace(checked).diagram.steps[-1].why_blank.startswith("not checked")

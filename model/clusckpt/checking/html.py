@@ -8,6 +8,7 @@ from typing import Final
 from clusckpt.checking import descriptions
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.oracle.accepted_run import accepted_lines
+from clusckpt.oracle.budget import default_budget, work_budget
 from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt.pages.descriptions import describe_other_rule
@@ -18,6 +19,9 @@ from clusckpt.pages.html_frame import PAGE_STYLES, render_template
 from clusckpt_spec.formats.check import CheckReport, TraceReport
 from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.register import rule
+
+DIAGRAM_SHARE: Final = 0.5
+"""The budget of a diagram, relative to the full search. The steps past it are left blank."""
 
 SYMBOLS: Final = {
     "conforms": "✔",
@@ -50,14 +54,17 @@ def draw_trace(checked: CheckedTrace) -> Drawing:
     follower = checked.follower if report.violation else follower_for
     first = tuple(islice(accepted_lines(checked.lines, report), MAX_STEPS + 1))
     is_large = len(first) > MAX_STEPS or count_checkpoints(header) > MAX_ROOTS
+    units = default_budget(0, DIAGRAM_SHARE * max(1, checked.options.budget))
     if checked.slice is None or not is_large:
-        diagram = build_diagram(header, first[:MAX_STEPS], checked.rules, follower)
+        with work_budget(units):
+            diagram = build_diagram(header, first[:MAX_STEPS], checked.rules, follower)
         if checked.slice is None or all(step.cells is not None for step in diagram.steps):
             rest = max(0, report.explained - len(diagram.steps))
             return Drawing(header, replace(diagram, steps_left_out=rest))
-    diagram = build_diagram(
-        checked.slice.trace.header, checked.numbered_slice(), checked.rules, follower
-    )
+    with work_budget(units):
+        diagram = build_diagram(
+            checked.slice.trace.header, checked.numbered_slice(), checked.rules, follower
+        )
     return Drawing(header, diagram, is_slice=True)
 
 

@@ -11,8 +11,8 @@ search enumerates how many lines of each clock may have happened, not their perm
 from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from heapq import nlargest
-from itertools import accumulate, groupby
+from heapq import heappop, heappush
+from itertools import accumulate, groupby, pairwise
 from typing import Final, Generic
 
 from clusckpt.oracle.budget import spend
@@ -33,6 +33,9 @@ Window = tuple[TraceLine, ...]
 
 Prefix = tuple[int, ...]
 """The lines that have happened, as the number of lines of each clock."""
+
+_ClockTime = tuple[tuple[int, float], int]
+"""A time, as a section of the file and the seconds, and the number of its clock."""
 
 
 def _is_timed(line: TraceLine) -> bool:
@@ -79,35 +82,57 @@ class Ordering:
 
     def next_lines(self, prefix: Prefix) -> dict[int, Prefix]:
         """Return the indexes of the lines that can come next, ascending, with the new prefixes."""
-        spend(5 + len(prefix) + len(prefix) ** 2 // 50)
-        return dict(self._following(prefix))
-
-    def _following(self, prefix: Prefix) -> Iterator[tuple[int, Prefix]]:
         heads = self._heads(prefix)
         deadline = min((self._end[index] for index, _ in heads), default=(0, 0.0))
-        for index, clock in heads:
-            if self._begin[index] <= deadline:
-                yield index, (*prefix[:clock], prefix[clock] + 1, *prefix[clock + 1 :])
+        ready = [(index, clock) for index, clock in heads if self._begin[index] <= deadline]
+        spend(5 + len(prefix) + len(prefix) * len(ready) // 50)
+        return {
+            index: (*prefix[:clock], prefix[clock] + 1, *prefix[clock + 1 :])
+            for index, clock in ready
+        }
 
-    def remaining(self, prefix: Prefix) -> Iterator[tuple[int, Prefix]]:
+    def remaining(self, prefix: Prefix) -> Iterator[int]:
         """Yield the lines after a prefix in the possible order that is nearest to file order."""
-        while following := next(self._following(prefix), None):
-            prefix = following[1]
-            yield following
+        chains = [chain[done:] for chain, done in zip(self._chains, prefix, strict=True)]
+        following = dict(pair for chain in chains for pair in pairwise(chain))
+        # The earliest end among the lines that are left only grows, so a ready line stays ready.
+        ends = sorted(((self._end[i], i) for chain in chains for i in chain), reverse=True)
+        waiting = sorted((self._begin[chain[0]], chain[0]) for chain in chains if chain)
+        ready: list[int] = []
+        done: set[int] = set()
+        while ends:
+            while waiting and waiting[0][0] <= ends[-1][0]:
+                heappush(ready, heappop(waiting)[1])
+            done.add(index := heappop(ready))
+            yield index
+            if index in following:
+                heappush(waiting, (self._begin[following[index]], following[index]))
+            while ends and ends[-1][1] in done:
+                ends.pop()
 
-    def is_forced(self, prefix: Prefix) -> bool:
-        """Return whether every line of a prefix precedes every other line."""
-        chains = enumerate(zip(self._chains, prefix, strict=True))
-        # One of the two latest ends belongs to another clock than the one that it is compared with.
-        latest = nlargest(
-            2, ((self._end[chain[done - 1]], at) for at, (chain, done) in chains if done)
-        )
-        return all(
-            end < self._begin[index]
-            for index, clock in self._heads(prefix)
-            for end, other in latest
-            if other != clock
-        )
+    def windows(self) -> Iterator[list[int]]:
+        """Split the nearest order wherever every line before precedes every line after."""
+        order = list(self.remaining(self.start))
+        clocks = {index: clock for clock, chain in enumerate(self._chains) for index in chain}
+        ends = _best_two([(self._end[i], clocks[i]) for i in order], largest=True)
+        begins = _best_two([(self._begin[i], clocks[i]) for i in reversed(order)], largest=False)
+        start = 0
+        for stop, (before, after) in enumerate(zip(ends, [*begins[-2::-1], []], strict=False), 1):
+            if all(end < begin for end, one in before for begin, other in after if one != other):
+                yield order[start:stop]
+                start = stop
+
+
+def _best_two(times: Iterable[_ClockTime], *, largest: bool) -> list[list[_ClockTime]]:
+    """Return the two extreme times of different clocks after each time.
+
+    Only different clocks are compared, and one of the two differs from any given clock.
+    """
+    best: list[list[_ClockTime]] = [[]]
+    for time in times:
+        first, *others = sorted([*best[-1], time], reverse=largest)
+        best.append([first, *[other for other in others if other[1] != first[1]][:1]])
+    return best[1:]
 
 
 def skew_windows(lines: Iterable[TraceLine], skew: float | None) -> Iterator[Window]:
@@ -134,12 +159,8 @@ def skew_windows(lines: Iterable[TraceLine], skew: float | None) -> Iterator[Win
             yield from zip(section, strict=True)
             continue
         timed = list(section)
-        ordering, window = Ordering(timed, skew), []
-        for index, prefix in ordering.remaining(ordering.start):
-            window.append(timed[index])
-            if ordering.is_forced(prefix):
-                yield tuple(window)
-                window = []
+        for window in Ordering(timed, skew).windows():
+            yield tuple(timed[index] for index in window)
 
 
 def reordered_runs(numbers: Sequence[int]) -> Iterator[tuple[int, ...]]:
@@ -212,7 +233,7 @@ def apply_in_every_order(
         is_complete &= len(kept) == len(reached)
         layer = {prefix: reached[prefix] for prefix in kept}
     prefix, after = next(iter(layer.items()))
-    rest = tuple(window[index] for index, _ in ordering.remaining(prefix))
+    rest = tuple(window[index] for index in ordering.remaining(prefix))
     order = () if rest else _accepted_order(states, window, ordering, _ancestors(prefix, sources))
     return OrderSearch(after, rest, order, is_complete)
 

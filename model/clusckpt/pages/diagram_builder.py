@@ -12,6 +12,7 @@ from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.restore import TooManyOrders
 from clusckpt.files.messages import shortened
 from clusckpt.oracle import Violation
+from clusckpt.oracle.budget import OutOfWork
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, apply_event, closure
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import FollowerFactory, follower_for
@@ -86,19 +87,24 @@ def replay_lines(
         if violations:
             allowed = () if is_sample else _nearest_allowed(before, line, rules)
             yield ReplayedLine(line, allowed, possible, violations[0], is_sample=is_sample)
-        elif _has_ended(follower):
+        elif _has_ended(follower) or not possible:
             yield ReplayedLine(line, is_followed=False)
         else:
             yield ReplayedLine(line, possible, possible, is_sample=is_sample)
 
 
 def _possible_states(follower: ProductFollower) -> tuple[list[Candidate], bool]:
-    """Return the possible states, or a sample if there are too many, and whether it is a sample."""
-    with suppress(TooManyCandidates):
-        if len(every := follower.candidates(MAX_STATES)) <= MAX_STATES:
-            return every, False
+    """Return the possible states, or a sample if there are too many, and whether it is a sample.
+
+    The sample is empty if the work budget has run out.
+    """
     everywhere = TraceLine(0, CaptureDelayPasses())
-    return follower.inspect(lambda states: states.samples(everywhere), everywhere), True
+    with suppress(OutOfWork):
+        with suppress(TooManyCandidates):
+            if len(every := follower.candidates(MAX_STATES)) <= MAX_STATES:
+                return every, False
+        return follower.inspect(lambda states: states.samples(everywhere), everywhere), True
+    return [], True
 
 
 def _has_ended(follower: ProductFollower) -> bool:
@@ -116,7 +122,7 @@ def _nearest_allowed(
         every = apply_event(closure(unlogged, rules, limit=limit), line.event, rules)
         returned = [candidate for candidate in every if status_matches(candidate, line)]
         possible = closure(returned or every, rules, limit=limit)
-    except (TooManyCandidates, TooManyOrders):
+    except (TooManyCandidates, TooManyOrders, OutOfWork):
         return ()
     distances = [_distance(candidate, line, rules) for candidate in possible]
     nearest = min(distances, default=0)

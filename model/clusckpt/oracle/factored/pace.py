@@ -9,6 +9,7 @@ from collections import defaultdict, deque
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum, auto
+from functools import cache
 from typing import Final
 
 from clusckpt.core.names import Folded, fold
@@ -184,6 +185,7 @@ class _Judge:
             if (urgency := self._urgency(event, state)) is not _Urgency.FORBIDDEN
         }
 
+        @cache
         def after(event: InternalEvent) -> list[_Successor]:
             is_restart = isinstance(event, events.BringOnline) and (
                 state.resources[fold(event.resource)].state is ResourceState.FAILED

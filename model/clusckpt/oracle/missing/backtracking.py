@@ -128,7 +128,7 @@ class _Search(Generic[States]):
 
         A resource that failed several times is out of reach of the search by single insertions.
         """
-        rest = [index for index, _ in self._ordering.remaining(start.prefix)]
+        rest = list(self._ordering.remaining(start.prefix))
         failures = [events for events in self._events if isinstance(events[0], FailClusterResource)]
         for events in failures if len(rest) <= _MAX_REPEATS else ():
             if best := self._through(start, rest, dict.fromkeys(rest, events)):

@@ -46,7 +46,7 @@ class Deadlines:
         """Set the longest capture delay."""
         self._seconds = seconds
         self._times: deque[tuple[int, float]] = deque()
-        self._index = self._last_old = -1
+        self._index, self._last_old = 0, -1
         self._current: dict[CheckpointID, set[_Stored]] = defaultdict(set)
         self._outdated: dict[CheckpointID, dict[_Stored, int]] = defaultdict(dict)
         self._examined: dict[Cell, list[CellStates]] = {}

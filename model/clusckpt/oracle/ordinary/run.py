@@ -1,9 +1,10 @@
 """Check a trace against the ordinary run."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from typing import Final
+from typing import Final, Self
 
 from msgspec import structs
 
@@ -11,18 +12,20 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.accepted_run import exact_header
 from clusckpt.oracle.capture_delay import may_show_capture
+from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.outline import Outline
 from clusckpt.oracle.factored.pace import PENDING, Pace, Unfinished
 from clusckpt.oracle.factored.states import FactoredStates
+from clusckpt.oracle.factored.transitions import Precision
 from clusckpt.oracle.followers import Watcher, follow_watched
 from clusckpt.oracle.line import call_failed
 from clusckpt.oracle.ordinary.deadlines import Deadlines
 from clusckpt.oracle.ordinary.unfinished import RESTORE_FAILED, unfinished_work
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.resource_failures import recounted
-from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -86,6 +89,14 @@ class OrdinaryFollower(ProductFollower):
         self._longest_delay = _longest_delay(header) if has_delay else None
         self.has_hindrances = False
 
+    def without_snapshots(self) -> Self:
+        """Let each capture take one step. That explains most traces, with far fewer states."""
+        if self._rules.delays_captures:
+            lower = partial(Component.with_precision, precision=Precision.NO_SNAPSHOTS)
+            with suppress(*UNDECIDED_ERRORS):  # the first line reports it
+                self._states = self._states.mapped(self._states.components, lower)
+        return self
+
     def follow(self, line: TraceLine) -> None:
         """Check one more line, unless the report is final."""
         if self._unfinished:
@@ -103,27 +114,33 @@ class OrdinaryFollower(ProductFollower):
         if not line.event.traits.is_write and not call_failed(line):
             self.has_hindrances |= line.event.traits.can_change("access")
             self._update_parked(line.event)
-        if self._longest_delay is None or (line.at is None and self._deadlines is None):
+        if self.has_ended or (line.at is None and self._deadlines is None):
             super().follow(line)
             return
         try:
-            self._follow_timed(line, self._longest_delay)
+            self._advance_time(line)
+            super().follow(line)
+            self._record_changes(line)
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
 
-    def _follow_timed(self, line: TraceLine, seconds: float) -> None:
-        """Follow a line from the first one that has a time on, and apply the capture delay."""
-        if self.has_ended:
-            return
-        is_first = self._deadlines is None
-        deadlines = self._deadlines = self._deadlines or Deadlines(seconds)
-        deadlines.begin_line(line)
+    def violation_if_next(self, line: TraceLine) -> Violation | None:
+        """Let the time of a line come, and return the violation that the line would cause."""
+        self._advance_time(line)
+        return super().violation_if_next(line)
 
-        def examine(states: FactoredStates) -> None:
-            numbers = states.components if is_first else states.route(line).components
-            self._flush_all(numbers if is_first else ())
-            for number in numbers:
-                self._examine(number)
+    def _advance_time(self, line: TraceLine) -> None:
+        """Drop the states that a line could show to have a late capture."""
+        if self._deadlines is None:
+            if line.at is None or self._longest_delay is None:
+                return
+            # Every change so far is at least as old as this line.
+            self._deadlines = Deadlines(self._longest_delay)
+            self._attempt(
+                lambda states: self._examine(self._flush_all(states.components).components), ()
+            )
+        deadlines = self._deadlines
+        deadlines.begin_line(line)
 
         def timely(states: FactoredStates) -> FactoredStates:
             routed = states.route(line).components
@@ -132,23 +149,26 @@ class OrdinaryFollower(ProductFollower):
 
         if may_show_capture(line):
             self._states = self._attempt(timely, ())
-        super().follow(line)
-        if line is self._deferred and not is_first:
-            if self._bursts.changed:
-                deadlines.record_deferred(self._bursts.changed)
-        elif not self.has_ended:
-            self._attempt(examine, ())
+
+    def _record_changes(self, line: TraceLine) -> None:
+        if self._deadlines is None or self.has_ended:
+            return
+        if line is not self._deferred:
+            self._attempt(lambda states: self._examine(states.route(line).components), ())
+        elif self._bursts.changed:
+            self._deadlines.record_deferred(self._bursts.changed)
 
     def _flush_cells(self, number: int, cells: Iterable[Cell | None] | None = None) -> None:
         before = self._states
         super()._flush_cells(number, cells)
         if self._states is not before:
-            self._examine(number)
+            self._examine([number])
 
-    def _examine(self, number: int) -> None:
-        if self._deadlines:
-            deferring = self._bursts.cells(number)
-            self._states.mapped([number], partial(self._deadlines.examine, deferring=deferring))
+    def _examine(self, numbers: Iterable[int]) -> None:
+        for number in numbers:
+            if self._deadlines:
+                deferring = self._bursts.cells(number)
+                self._states.mapped([number], partial(self._deadlines.examine, deferring=deferring))
 
     @cached_property
     def _outline(self) -> Outline:
@@ -195,7 +215,7 @@ class OrdinaryRun:
         create = partial(
             OrdinaryFollower, self.header, self.rules, goes_on=goes_on, exceptions=self.exceptions
         )
-        follower = create()
+        follower = create().without_snapshots()
         report = follow_watched(follower, lines, watch())
         # Most traces need no look at later lines, which costs a pass of its own.
         work = {} if report.kind is VerdictKind.CONFORMS else self._unfinished(lines)
@@ -225,7 +245,7 @@ class OrdinaryRun:
 def plain_passes(runs: Sequence[OrdinaryRun]) -> dict[str, Report]:
     """Check one trace under several rulebooks in one pass. Return the passes that are certain."""
     lines = _Counted(runs[0].lines)
-    followers = [OrdinaryFollower(run.header, run.rules) for run in runs]
+    followers = [OrdinaryFollower(run.header, run.rules).without_snapshots() for run in runs]
     for line in lines:
         for follower in followers:
             follower.follow(line)
