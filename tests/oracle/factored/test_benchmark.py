@@ -61,10 +61,12 @@ def test_the_table_of_shapes_is_printed(
     """Each row divides its first time by its second, and leaves out the warm-up round."""
     seconds = iter([9.0, 1.0, 5.0, 2.0] * 5)
     monkeypatch.setattr(oracle, "timed", lambda _: (next(seconds), 0))
-    monkeypatch.setattr(oracle, "whole_process", lambda path: 2 if path.stem == "one-fci" else 5)
+    monkeypatch.setattr(
+        oracle, "whole_process", lambda path, *_: 2 if path.stem == "one-fci" else 5
+    )
 
     assert oracle.main(["--shapes", "--rounds", "1"]) == 0
-    assert capsys.readouterr().out.count("2.5 (2.5 to 2.5)") == 8
+    assert capsys.readouterr().out.count("2.5 (2.5 to 2.5)") == 9
 
 
 def test_a_shape_that_does_not_conform_is_not_measured(monkeypatch: pytest.MonkeyPatch) -> None:
