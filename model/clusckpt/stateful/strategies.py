@@ -6,7 +6,13 @@ from dataclasses import replace
 from hypothesis import strategies as st
 
 from clusckpt.core.names import fold
-from clusckpt.testkit.conformance.clusters import application_names, starts
+from clusckpt.testkit.conformance.clusters import (
+    WALK_LAYOUTS,
+    application_names,
+    node_names,
+    starts,
+    walk_cluster,
+)
 from clusckpt.testkit.conformance.contents import drawn_trees, values
 from clusckpt.testkit.conformance.programs import single_calls
 from clusckpt.testkit.conformance.scenarios import scenario_params
@@ -15,9 +21,22 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 
 
-def clusters(*, nodes: int | None = None) -> st.SearchStrategy[Cluster]:
-    """Clusters of up to three resources, with shared and nested roots, and dependencies."""
-    return starts(plain=True, nodes=nodes).map(lambda drawn: drawn[0].cluster)
+def clusters(*, nodes: int | None = None, dependencies: bool = True) -> st.SearchStrategy[Cluster]:
+    """Clusters of two or three nodes and up to three resources, with shared and nested roots.
+
+    With `dependencies=False`, no resource depends on another, and each can run on every node.
+    """
+    if dependencies:
+        return starts(plain=True, nodes=nodes).map(lambda drawn: drawn[0].cluster)
+    return (
+        st.sampled_from([nodes] if nodes else [2, 3, 3])
+        .map(node_names)
+        .flatmap(
+            lambda names: st.builds(
+                walk_cluster, st.sampled_from(WALK_LAYOUTS), st.just(names), st.sampled_from(names)
+            )
+        )
+    )
 
 
 def registry_values() -> st.SearchStrategy[WrittenValue]:

@@ -1,5 +1,6 @@
 """Hypothesis strategies for initial states: small clusters with overlapping roots."""
 
+from collections.abc import Sequence
 from random import Random
 from typing import Final
 
@@ -121,36 +122,48 @@ def starts(
 
 
 _MAIN: Final = "Software\\App"
-_WALK_LAYOUTS: Final = (
-    *[[("G1", [_MAIN])]] * 6,
-    [("G1", [_MAIN, f"{_MAIN}2"])],
-    [("G1", [_MAIN, "Software\\Other\\App"])],
-    [("G1", [_MAIN]), ("G1", [f"{_MAIN}2"])],
-    [("G1", [_MAIN]), ("G2", ["Software\\Other\\App"])],
-    [("G1", [_MAIN]), ("G2", [_MAIN])],
-    [("G1", [_MAIN]), ("G2", [f"{_MAIN}\\Sub"])],
+_BESIDE, _ALIKE, _BELOW = f"{_MAIN}2", "Software\\Other\\App", f"{_MAIN}\\Sub"
+
+Layout = Sequence[tuple[str, str, Sequence[str]]]
+"""The name, the group and the roots of each resource."""
+
+WALK_LAYOUTS: Final[Sequence[Layout]] = (
+    *[[("R1", "G1", [_MAIN])]] * 5,
+    *[[("R1", "G1", [_MAIN, other])] for other in (_BESIDE, _ALIKE, _BESIDE, _ALIKE, _BELOW)],
+    [("R1", "G1", [_BESIDE, _MAIN, _ALIKE])],
+    *[[("R1", "G1", [_MAIN]), ("R10", "G1", [other])] for other in (_BESIDE, _ALIKE, _MAIN)],
+    *[
+        [("R1", "G1", [_MAIN]), ("R10", "G2", [other])]
+        for other in (_BESIDE, _ALIKE, _ALIKE, _MAIN, _MAIN, _BELOW)
+    ],
 )
-"""The group and the roots of each resource."""
+"""Clusters without dependencies, the simplest first. Some names begin with other names."""
+
+
+def walk_cluster(
+    layout: Layout, nodes: tuple[str, ...], second_owner: str, platform: Platform = "x64"
+) -> Cluster:
+    """Return a cluster whose first group is on the first node."""
+    groups = {group: nodes[0] if group == "G1" else second_owner for _, group, _ in layout}
+    resources = tuple(
+        Resource(name, group, registry_checkpoints=tuple(map(RegistryCheckpoint, roots)))
+        for name, group, roots in layout
+    )
+    owned = tuple(Group(name, owner) for name, owner in groups.items())
+    return Cluster(CLUSTER_FORMAT, nodes, owned, resources, platform=platform)
 
 
 def walk_start(random: Random, nodes: int | None, platform: Platform | None) -> ResetParams:
     """Choose the cluster of a random walk. Its trees are small, so that calls are cheap."""
-    names = node_names(nodes or random.choice((2, 3, 3, 3)))
-    layout = random.choice(_WALK_LAYOUTS)
-    owners = {group: "N1" if group == "G1" else random.choice(names) for group, _ in layout}
-    resources = tuple(
-        Resource(name, group, registry_checkpoints=tuple(map(RegistryCheckpoint, roots)))
-        for name, (group, roots) in zip(RESOURCES, layout, strict=False)
-    )
+    names = node_names(nodes or random.choice((2, 3, 3)))
+    layout, second_owner = random.choice(WALK_LAYOUTS), random.choice(names)
     is_everywhere = random.getrandbits(1)
     registry: dict[str, WrittenTree] = {}
-    for group, roots in layout:
-        for node in names if is_everywhere else [owners[group]]:
+    for _, group, roots in layout:
+        for node in names if is_everywhere else [names[0] if group == "G1" else second_owner]:
             for root in roots:
                 registry.setdefault(node, {})[root] = {"Port": f"first on {node}"}
-    groups = tuple(Group(name, owner) for name, owner in owners.items())
-    cluster = Cluster(CLUSTER_FORMAT, names, groups, resources, platform=platform or "x64")
-    return ResetParams(cluster, registry)
+    return ResetParams(walk_cluster(layout, names, second_owner, platform or "x64"), registry)
 
 
 def _resources(draw: st.DrawFn, names: ProgramNames) -> tuple[Resource, ...]:
