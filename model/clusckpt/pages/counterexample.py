@@ -8,7 +8,9 @@ from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Violation
 from clusckpt.oracle.verdict import status_name
 from clusckpt.pages.descriptions import describe_event, describe_violation
+from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Trace, TraceLine
 
 
@@ -33,7 +35,8 @@ def _trace_lines(trace: Trace) -> Iterator[str]:
     yield from (f"   {line}" for line in describe_setup(start))
     for number, line in enumerate(trace.lines, start=1):
         view = _view_suffix(getattr(line.event, "view", "native"))
-        yield f"{number:2}. {describe_event(line.event)}{view}{_status_suffix(line)}"
+        suffix = _status_suffix(line) + _dependency_suffix(header.cluster, line.event)
+        yield f"{number:2}. {describe_event(line.event)}{view}{suffix}"
 
 
 def describe_setup(start: ResetParams) -> tuple[str, ...]:
@@ -75,6 +78,19 @@ def describe_setup(start: ResetParams) -> tuple[str, ...]:
 
 def _view_suffix(view: str) -> str:
     return "" if view == "native" else f" [{view}-bit view]"
+
+
+def _dependency_suffix(cluster: Cluster, event: events.AnyEvent) -> str:
+    """Name the dependencies through which a call starts or stops another resource."""
+    starts = isinstance(event, events.OnlineClusterResource)
+    stops = isinstance(event, events.OfflineClusterResource | events.FailClusterResource)
+    return "".join(
+        f"; {resource.name} depends on {provider}"
+        for resource in cluster.resources
+        for provider in resource.dependencies
+        if (starts or stops)
+        and getattr(event, "resource", None) == (resource.name if starts else provider)
+    )
 
 
 def _status_suffix(line: TraceLine) -> str:
