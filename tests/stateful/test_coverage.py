@@ -10,7 +10,9 @@ from hypothesis.stateful import run_state_machine_as_test
 from msgspec.structs import replace
 
 from clusckpt.stateful import CheckpointMachine, CoverageWarning
-from clusckpt.stateful.coverage import take_reports
+from clusckpt.stateful.coverage import situations, take_reports
+from clusckpt.testkit.conformance.clusters import walk_cluster
+from clusckpt_spec.formats import events
 from tests.machines import bounded
 from tests.stateful.journal_replicator import Replicator
 
@@ -28,7 +30,9 @@ def test_a_complete_system_tests_capture_and_restore():
 
     assert report.startswith("Few: 8 examples with ")
     assert "CKPT-CAPTURE-ONLINE, CKPT-OFFLINE-OVERWRITTEN, CKPT-RESTORE-BEFORE-ONLINE" in report
-    assert "Not tested" not in report
+    assert "Not tested" not in report.splitlines()[0]
+    assert "shared roots, nested roots" in report
+    assert "three nodes. Set `cluster = clusters(dependencies=False)`" in report
 
 
 @pytest.mark.parametrize(
@@ -40,7 +44,9 @@ def test_the_warning_names_the_missing_method(left_out, missing):
     with pytest.warns(CoverageWarning, match=missing):
         run_machine(left_out=left_out)
 
-    assert take_reports()[0].endswith("Not tested: capture")
+    (report,) = take_reports()
+    assert report.splitlines()[0].endswith("Not tested: capture")
+    assert f"Not tested: {', '.join(left_out)}. Remove each from `left_out`" in report
 
 
 def test_the_warning_names_the_cluster():
@@ -52,7 +58,32 @@ def test_the_warning_names_the_cluster():
     with pytest.warns(CoverageWarning, match="use a `cluster` with") as caught:
         (report,) = take_reports()
     assert len(caught) == 2
-    assert report.endswith("Not tested: capture and restore")
+    assert report.splitlines()[0].endswith("Not tested: capture and restore")
+
+
+def write(key, node="N1"):
+    """Return a write."""
+    return events.RegSetValueEx(node, key, "v", 1)
+
+
+@pytest.mark.parametrize(
+    ("second", "calls", "reached"),
+    [
+        ("a", [write("A")], {"shared roots"}),
+        ("A", [events.OfflineClusterResource("R2"), write("A")], set()),
+        ("A\\B", [write("A\\B")], {"nested roots"}),
+        ("A\\B", [write("A")], set()),
+        ("AB", [write("A"), write("AB")], {"two roots at once"}),
+        ("AB", [write("A"), events.CaptureDelayPasses(), write("AB")], set()),
+        ("AB", [write("C", node) for node in ("N1", "N2", "N3")], {"three nodes"}),
+    ],
+)
+def test_situations_follow_from_the_calls(second, calls, reached):
+    """A cluster that makes one possible is not enough."""
+    cluster = walk_cluster([("R1", "G1", ["A"]), ("R2", "G1", [second])], ("N1", "N2", "N3"), "N1")
+    starts = [events.OnlineClusterResource(name) for name in ("R1", "R2")]
+
+    assert set(situations(cluster, starts + calls)) == reached
 
 
 def test_only_user_supplied_values_are_written():
@@ -83,4 +114,5 @@ def test_pytest_prints_the_report_and_the_warning(tmp_path):
 
     assert done.returncode == 0
     assert "ReplicatorMachine: 3 examples with " in done.stdout
+    assert "remove_checkpoint. Implement each in your system." in done.stdout
     assert "CoverageWarning: ReplicatorMachine does not test capture" in done.stdout

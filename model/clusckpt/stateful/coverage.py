@@ -7,10 +7,16 @@ each test, and any that are left are printed when Python exits.
 import atexit
 import sys
 import warnings
-from collections.abc import Collection
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import permutations
 from typing import Final
 
+from clusckpt.core.names import SEPARATOR, fold
+from clusckpt.testkit.conformance.checked_run import CheckedRun
+from clusckpt.testkit.systems.objects import OPERATIONS, method_of
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.register import RuleID
 
 _SUBJECTS: Final = {"capture": RuleID.CAPTURE_ONLINE, "restore": RuleID.RESTORE_BEFORE_ONLINE}
@@ -18,6 +24,8 @@ _CLUSTER_ADVICE: Final = (
     "use a `cluster` with two or more nodes and a resource that has a registry checkpoint, "
     "and run more examples or steps"
 )
+_SITUATIONS: Final = ("shared roots", "nested roots", "two roots at once", "three nodes")
+_THREE_NODES: Final = 3
 
 
 class CoverageWarning(UserWarning):
@@ -32,8 +40,19 @@ class Coverage:
     examples: int = 0
     calls: int = 0
     rules: set[RuleID] = field(default_factory=set)
+    reached: set[str] = field(default_factory=set)  # operations and situations
+    lacking: Sequence[str] = ()
+    disabled: Sequence[str] = ()
     has_failed: bool = False
     warned: set[str] = field(default_factory=set)
+
+    def add(self, cluster: Cluster, run: CheckedRun) -> None:
+        """Record an example that passed."""
+        calls = [line.event for line in run.lines]
+        self.examples += 1
+        self.calls += len(calls)
+        self.rules |= run.tested
+        self.reached.update(map(method_of, calls), situations(cluster, calls))
 
     def warn(self, subject: str, advice: str) -> None:
         """Warn once that capture or restore is not tested."""
@@ -49,10 +68,64 @@ class Coverage:
     def __str__(self) -> str:
         tested = ", ".join(rule for rule in RuleID if rule in self.rules) or "no rule"
         untested = [subject for subject, rule in _SUBJECTS.items() if rule not in self.rules]
-        return (
+        first = (
             f"{self.machine}: {self.examples} examples with {self.calls} calls could have refuted "
             f"{tested}" + (f". Not tested: {' and '.join(untested)}" if untested else "")
         )
+        present = [name for name in OPERATIONS if name not in {*self.lacking, *self.disabled}]
+        remedies = {
+            "Set `cluster = clusters(dependencies=False)`, or run more examples": _SITUATIONS,
+            "Implement each in your system": self.lacking,
+            "Remove each from `left_out`": self.disabled,
+            "Run more examples or steps": present,
+        }
+        return first + "".join(
+            f"\n  Not tested: {', '.join(gaps)}. {remedy}."
+            for remedy, names in remedies.items()
+            if (gaps := [name for name in names if name not in self.reached])
+        )
+
+
+def situations(cluster: Cluster, calls: Sequence[events.AnyEvent]) -> Iterator[str]:
+    """Yield the situations that the calls of an example reached.
+
+    A root counts when it is changed while its resource is online. Two separate roots are changed
+    *at once* if only registry writes and online requests come between the changes.
+    """
+    roots = {
+        (resource.name, fold(root.key))
+        for resource in cluster.resources
+        for root in resource.registry_checkpoints
+    }
+    online: set[str] = set()
+    pending: set[str] = set()
+    for call in calls:
+        if isinstance(call, events.RegistryWrite):
+            changed = [key for name, key in roots if name in online and _is_under(key, call.key)]
+            for first, second in permutations(changed, 2):
+                yield "shared roots" if first == second else "nested roots"
+            pending.update(changed)
+            if any(
+                not _is_under(a, b) and not _is_under(b, a) for a, b in permutations(pending, 2)
+            ):
+                yield "two roots at once"
+            continue
+        if isinstance(call, events.OnlineClusterResource):
+            online.add(call.resource)
+            continue
+        pending.clear()
+        if isinstance(call, events.OfflineClusterResource | events.FailClusterResource):
+            online.discard(call.resource)
+        elif isinstance(call, events.ClusterResourceControl):
+            root = {(call.resource, fold(call.input or ""))}
+            changes = {"add_checkpoint": roots | root, "remove_checkpoint": roots - root}
+            roots = changes.get(method_of(call), roots)
+    if len({getattr(call, "node", None) for call in calls} - {None}) >= _THREE_NODES:
+        yield "three nodes"
+
+
+def _is_under(root: str, key: str) -> bool:
+    return (fold(key) + SEPARATOR).startswith(root + SEPARATOR)
 
 
 def missing_for_capture(left_out: Collection[str], *, needs_wait: bool, needs_exit: bool) -> str:
@@ -72,7 +145,7 @@ UNREPORTED: Final[list[Coverage]] = []
 
 
 def take_reports() -> list[str]:
-    """Return a line for each run that passed since the last call, and warn about its gaps."""
+    """Return a report for each run that passed since the last call, and warn about its gaps."""
     passed = [coverage for coverage in UNREPORTED if not coverage.has_failed]
     UNREPORTED.clear()
     for coverage in passed:

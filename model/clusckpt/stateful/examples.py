@@ -3,9 +3,8 @@
 from dataclasses import dataclass, field
 from typing import Final
 
-from hypothesis.control import current_build_context
-
 from clusckpt.stateful.coverage import UNREPORTED, Coverage
+from clusckpt.stateful.internals import current_draws, current_test
 
 _MUTATIONS: Final = 6
 """The most mutations that Hypothesis makes of one example."""
@@ -36,8 +35,8 @@ class Examples:
         A background thread can make a bug show in one execution and not in the next. Hypothesis
         would stop shrinking and report a flaky test, although the violation was really observed.
         """
-        draws = getattr(current_build_context().data, "choices", None)
-        if draws is None:  # an old release of Hypothesis
+        draws = current_draws()
+        if draws is None:
             return error
         if error is not None:
             self.failures[draws] = error
@@ -50,13 +49,13 @@ _LATEST: Final[dict[object, Examples]] = {}
 
 def current_examples(machine: type) -> Examples:
     """Return the record of the run in progress. Hypothesis makes a new test function for each."""
-    test = getattr(current_build_context(), "wrapped_test", None)
+    test = current_test()
     examples = _LATEST.get(test or machine)
     if examples is None or examples.coverage not in UNREPORTED:
         examples = Examples(Coverage(machine.__name__))
         UNREPORTED.append(examples.coverage)
         _LATEST.clear()
         _LATEST[test or machine] = examples
-    if test is None:  # an old release, in which one run cannot be told from the next
+    if test is None:  # one run cannot be told from the next
         examples.failures.clear()
     return examples

@@ -1,15 +1,18 @@
 """The state machine: Hypothesis draws the steps of a walk, and the oracle checks each result."""
 
-import re
 import sys
-from collections.abc import Mapping, Sequence
-from inspect import getmembers, signature
+from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from functools import lru_cache
+from inspect import signature
+from itertools import starmap
 from typing import Any, Final
 
 import hypothesis
 import msgspec
 from hypothesis import strategies as st
-from hypothesis.stateful import RULE_MARKER, RuleBasedStateMachine, initialize, rule
+from hypothesis.errors import UnsatisfiedAssumption
+from hypothesis.stateful import initialize, invariant, precondition, rule
 
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
@@ -17,6 +20,8 @@ from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.stateful.coverage import missing_for_capture
 from clusckpt.stateful.examples import Examples, current_examples
+from clusckpt.stateful.internals import PrintingMachine, has_one_rule, postpone_initializers
+from clusckpt.stateful.printing import announce_shrinking, cluster_notes, literal
 from clusckpt.stateful.strategies import registry_values, roots_of
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.conformance.execution import extend_run, is_black_box
@@ -48,17 +53,19 @@ from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
 _OWN_VALUES: Final = st.runner().flatmap(
     lambda machine: st.none() if machine.values is registry_values() else machine.values
 )
+_OWN_CLUSTERS: Final = st.runner().flatmap(lambda machine: machine._clusters)  # noqa: SLF001
 
 
 def _random_bytes(size: int) -> st.SearchStrategy[bytes]:
     return st.binary(min_size=size, max_size=size)
 
 
-class CheckpointMachine(RuleBasedStateMachine):
+class CheckpointMachine(PrintingMachine):
     """Tests an implementation against the checkpoint rules. Define `create_system` or `command`.
 
     Attributes:
-        cluster: the cluster that every example starts with.
+        cluster: the cluster that every example starts with, or a strategy that draws one for each.
+            On an instance, it is always the cluster in use.
         reading: the reading that the oracle applies.
         values: the strategy for values to write. The default also allows near-copies of them.
         command: an adapter command to test instead of an object.
@@ -68,7 +75,7 @@ class CheckpointMachine(RuleBasedStateMachine):
         left_out: the operations that it lacks.
     """
 
-    cluster: Cluster = Cluster(
+    cluster: Any = Cluster(  # a subclass may set a strategy, but an instance has a `Cluster`
         CLUSTER_FORMAT,
         ("N1", "N2"),
         (Group("G1", "N1"),),
@@ -83,12 +90,17 @@ class CheckpointMachine(RuleBasedStateMachine):
     left_out: tuple[str, ...] = ()
 
     def __init__(self) -> None:
-        """Set up the cluster."""
+        """Set up the cluster. For a strategy, that is its simplest one until an example begins."""
         super().__init__()
         self._examples: Examples | None = None  # set if Hypothesis drives the machine
         self._failure: Exception | None = None
         self._swarm, self._is_skipped = bytes(SWARM_BYTES), False
-        self._printed: list[tuple[str, list[Any]]] = []
+        self._clusters: st.SearchStrategy[Cluster | None] = st.none()
+        self._release_initializers: Callable[[], None] = lambda: None
+        self._invariant_checks = 0
+        if isinstance(self.cluster, st.SearchStrategy):
+            self._clusters, self.cluster = self.cluster, _simplest(self.cluster)
+            self._release_initializers = postpone_initializers(self, "_begin_example")
         require_iterable(
             "command", self.command, "a list of arguments", 'use ["python", "adapter.py"]'
         )
@@ -111,8 +123,15 @@ class CheckpointMachine(RuleBasedStateMachine):
         message = f"{type(self).__name__} needs a create_system method or a command"
         raise NotImplementedError(message)
 
-    def reset(self, cluster: Cluster, registry: dict[str, WrittenTree] | None = None) -> None:
-        """Start again. By default every node has every root, with different data."""
+    def reset(
+        self, cluster: Cluster | Mapping[str, Any], registry: dict[str, WrittenTree] | None = None
+    ) -> None:
+        """Start again. By default every node has every root, with different data.
+
+        A mapping has the fields of a `Cluster`.
+        """
+        if isinstance(cluster, Mapping):
+            cluster = msgspec.convert(cluster, Cluster)
         if registry is None:
             registry = {
                 node: {root: {"Port": f"first on {node}"} for root in roots_of(cluster)}
@@ -173,18 +192,34 @@ class CheckpointMachine(RuleBasedStateMachine):
         execution = run.execution(None)
         if execution.violation and (broken := execution.violation.violation):
             lines = (f"{broken.rule} is violated", *counterexample_lines(execution.trace, broken))
-            error = RuleBroken(broken.rule, "\n".join(lines))
+            error = RuleBroken(broken.rule, "\n".join((*lines, *cluster_notes(self.cluster))))
             if self._examples is None:
                 raise error
             self._failure = error
         elif self._examples is None:
             hypothesis.reject()
 
-    @initialize(swarm=_random_bytes(SWARM_BYTES))
-    def _begin_example(self, swarm: bytes) -> None:
+    def _count_check(self) -> bool:
+        self._invariant_checks += 1
+        return False
+
+    @precondition(_count_check)
+    @invariant(check_during_init=True)
+    def _count_steps(self) -> None:
+        """Never runs. Hypothesis evaluates its precondition at the start and after each step."""
+
+    @initialize(cluster=_OWN_CLUSTERS, swarm=_random_bytes(SWARM_BYTES))
+    def _begin_example(self, swarm: bytes, cluster: Cluster | None = None) -> None:
         self._swarm, self._examples = swarm, current_examples(type(self))
+        self._release_initializers()
         # The effects of a subclass's own rules cannot be skipped.
-        self._is_skipped = self._examples.is_mutation(swarm) and not _has_own_rules(type(self))
+        self._is_skipped = self._examples.is_mutation(swarm) and has_one_rule(type(self))
+        self._printed = lines = list[str]()
+        # A reset would undo the work of an `@initialize` rule that could not be postponed.
+        if cluster is not None and self._invariant_checks <= 1:
+            lines.append(_call_text("reset", [cluster]))
+            self.reset(cluster)
+        lines.append(f"# skipped operations: {', '.join(self.left_out) or 'none'}")
         missing = missing_for_capture(
             self.left_out,
             needs_wait=self._rules.delays_captures,
@@ -200,7 +235,8 @@ class CheckpointMachine(RuleBasedStateMachine):
         Hypothesis requires an example to draw the same every time, whenever a failure shows. A
         failure therefore only turns the remaining steps into no-ops, and `teardown` raises it.
         """
-        self._printed, run = [], self._run
+        calls: list[tuple[str, list[Any]]] = []
+        self._printed, run = starmap(_call_text, calls), self._run
         is_long = len(run.lines) >= hypothesis.settings().stateful_step_count
         if self._failure or self._is_skipped or is_long:
             return
@@ -213,21 +249,10 @@ class CheckpointMachine(RuleBasedStateMachine):
                         return
                     name = method_of(event)
                     arguments = [getattr(event, field) for field in OPERATIONS[name][1]]
-                    self._printed.append((name, arguments))
+                    calls.append((name, arguments))
                     getattr(self, name)(*arguments)
         except Exception as error:  # noqa: BLE001 - raised again in `teardown`
             self._failure = error
-
-    def _repr_step(self, rule: Any, data: Any, result: Any) -> str:  # noqa: ANN401 - private types
-        """Print a step as the calls that it made, in place of the bytes that chose them."""
-        if rule.function.__name__ == "_begin_example":
-            return f"# skipped operations: {', '.join(self.left_out) or 'none'}"
-        if rule.function.__name__ != "_take_step":
-            return super()._repr_step(rule, data, result)
-        *first, last = [_call_text(*call) for call in self._printed] or ["# no call"]
-        for line in first:
-            hypothesis.note(line)
-        return last
 
     def teardown(self) -> None:
         """Close the system, record what the example covered, and raise its failure, if any."""
@@ -237,14 +262,18 @@ class CheckpointMachine(RuleBasedStateMachine):
         if self._examples is None or not isinstance(raised, Exception | None):
             return
         coverage, failure = self._examples.coverage, self._examples.failure(self._failure)
+        if failure is None and isinstance(raised, UnsatisfiedAssumption):
+            return
+        if failure is not None and not coverage.has_failed:
+            announce_shrinking(coverage.machine, failure)
         coverage.has_failed |= bool(failure or raised)
         if failure is not None:
             raise failure
         if raised is None and (self._run.has_ended or self._is_skipped):
             hypothesis.reject()  # undecided or skipped is not a pass: the example does not count
-        coverage.examples += 1
-        coverage.calls += len(self._run.lines)
-        coverage.rules |= self._run.tested
+        coverage.add(self.cluster, self._run)
+        coverage.disabled = type(self).left_out
+        coverage.lacking = [name for name in self.left_out if name not in coverage.disabled]
         for tested in self._run.tested:
             hypothesis.event(f"could have refuted {tested}")
         if self.left_out:
@@ -316,30 +345,23 @@ class CheckpointMachine(RuleBasedStateMachine):
         )
 
 
-def _has_own_rules(machine: type[CheckpointMachine]) -> bool:
-    rules = getmembers(machine, lambda member: hasattr(member, RULE_MARKER))
-    return len(rules) > 1
+@lru_cache(maxsize=16)
+def _simplest(clusters: st.SearchStrategy[Cluster]) -> Cluster:
+    """Return a strategy's simplest value. It takes a thread, because tests must not be nested."""
+    how = hypothesis.settings(
+        database=None,
+        derandomize=True,
+        max_examples=100,
+        phases=[hypothesis.Phase.generate],
+        verbosity=hypothesis.Verbosity.quiet,
+    )
+    with ThreadPoolExecutor(1) as pool:
+        return pool.submit(hypothesis.find, clusters, lambda _: True, settings=how).result()
 
 
 def _call_text(name: str, arguments: Sequence[object]) -> str:
     """Return a call as Python source that needs no import."""
     parameters = list(signature(getattr(CheckpointMachine, name)).parameters)[1:]
-    pairs = zip(parameters, msgspec.to_builtins(arguments), strict=True)
-    text = ", ".join(f"{parameter}={_literal(value)}" for parameter, value in pairs)
+    pairs = zip(parameters, msgspec.to_builtins(arguments), strict=False)
+    text = ", ".join(f"{parameter}={literal(value)}" for parameter, value in pairs)
     return f"state.{name}({text})"
-
-
-def _literal(value: object) -> str:
-    """Return `repr(value)`, with long runs of one character written as products.
-
-    >>> _literal({"hex": "1" * 100 + "0"})
-    "{'hex': '1' * 100 + '0'}"
-    """
-    if isinstance(value, dict):
-        return f"{{{', '.join(f'{name!r}: {_literal(item)}' for name, item in value.items())}}}"
-    if not isinstance(value, str) or not value:
-        return repr(value)
-    parts = re.findall(r"((.)\2{40,})|((?:(?!(.)\4{40}).)+)", value, re.DOTALL)
-    return " + ".join(
-        f"{char!r} * {len(run)}" if run else repr(rest) for run, char, rest, _ in parts
-    )

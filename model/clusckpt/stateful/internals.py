@@ -1,0 +1,74 @@
+"""Every use of Hypothesis's private interface. Each has a fallback for a release that changes it.
+
+| Private name | Without it |
+|---|---|
+| `_repr_step` | Hypothesis prints the bytes of each step, and not its calls. |
+| `_initialize_rules_to_run` | With more `@initialize` rules, fewer examples vary the cluster. |
+| the attributes that `@rule` sets | Mutations of an example are not skipped. |
+| `current_build_context`, `choices` | Hypothesis reports an intermittent violation as flaky. |
+| `wrapped_test` | The same, and the runs of one machine in one test share a coverage report. |
+"""
+
+import sys
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from inspect import getmembers, isfunction
+from typing import Any
+
+import hypothesis
+from hypothesis.stateful import RuleBasedStateMachine, rule
+
+
+class PrintingMachine(RuleBasedStateMachine):
+    """A machine whose rules can set `_printed` to the lines that are printed for the step."""
+
+    _printed: Iterable[str] | None = None
+
+    def _repr_step(self, *args: Any, **kwargs: Any) -> str:  # noqa: ANN401 - private types
+        lines, self._printed = self._printed, None
+        if lines is None:
+            return super()._repr_step(*args, **kwargs)
+        *first, last = [*lines] or ["# no call"]
+        for line in first:
+            hypothesis.note(line)
+        return last
+
+
+def postpone_initializers(machine: object, first: str) -> Callable[[], None]:
+    """Hold back every `@initialize` rule but one, and return a function that releases them."""
+    with suppress(Exception):
+        pending = vars(machine)["_initialize_rules_to_run"]
+        later = [entry for entry in pending if entry.function.__name__ != first]
+        if isinstance(pending, list) and len(pending) == len(later) + 1:
+            pending[:] = [entry for entry in pending if entry.function.__name__ == first]
+            return lambda: vars(machine)["_initialize_rules_to_run"].extend(later)
+    return lambda: None
+
+
+def has_one_rule(machine: type) -> bool:
+    """Return whether a machine is known to have exactly one `@rule`."""
+    with suppress(Exception):
+        markers = {name for name in vars(rule()(lambda _: None)) if not name.startswith("__")}
+        rules = getmembers(machine, lambda member: all(hasattr(member, name) for name in markers))
+        return len(rules) == 1
+    return False
+
+
+def current_draws() -> object | None:
+    """Return a hashable record of all that the present example has drawn, or None."""
+    with suppress(Exception):
+        draws = _context().data.choices
+        hash(draws)
+        return draws if isinstance(draws, tuple) and draws else None
+    return None
+
+
+def current_test() -> object | None:
+    """Return the test function, which Hypothesis creates for each run, or None."""
+    with suppress(Exception):
+        return test if isfunction(test := _context().wrapped_test) else None
+    return None
+
+
+def _context() -> Any:  # noqa: ANN401 - a private type
+    return sys.modules["hypothesis.control"].current_build_context()

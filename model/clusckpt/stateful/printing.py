@@ -1,0 +1,69 @@
+"""What a machine prints about a failure: a notice at once, and then calls that can be pasted."""
+
+import re
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, redirect_stderr, redirect_stdout, suppress
+from traceback import walk_stack
+
+from hypothesis import Phase, Verbosity, settings
+
+from clusckpt.oracle.verdict import RuleBroken
+from clusckpt_spec.formats.cluster import Cluster
+
+
+def announce_shrinking(machine: str, failure: Exception) -> None:
+    """Print to stderr that a failure was found, even while pytest captures the output."""
+    current = settings()
+    if Phase.shrink not in current.phases or current.verbosity == Verbosity.quiet:
+        return
+    found = f"a violation of {failure.rule}" if isinstance(failure, RuleBroken) else "an error"
+    # A closed stream or a change in pytest must not replace the failure.
+    with suppress(Exception), ExitStack() as stack:
+        stack.enter_context(redirect_stdout(sys.stdout))  # pytest would undo a redirection
+        stack.enter_context(redirect_stderr(sys.stderr))
+        for frame, _ in walk_stack(sys._getframe()):  # noqa: SLF001 - documented
+            if frame.f_code.co_name == "pytest_runtest_call":
+                with suppress(Exception):
+                    plugins = frame.f_locals["item"].config.pluginmanager
+                    capture = plugins.get_plugin("capturemanager")
+                    stack.enter_context(capture.global_and_fixture_disabled())
+                break
+        sys.stderr.write(
+            f"\n{machine}: found {found}; shrinking it, which can take minutes. "
+            "To skip that, use settings(phases=[Phase.generate]).\n"
+        )
+        sys.stderr.flush()
+
+
+def cluster_notes(cluster: Cluster) -> Iterator[str]:
+    """Yield the last lines of a counterexample whose cluster has optional features."""
+    notes = [
+        f"{resource.name} depends on {provider}: online({resource.name!r}) must start {provider} "
+        f"first, and offline({provider!r}) must stop {resource.name} first."
+        for resource in cluster.resources
+        for provider in resource.dependencies
+    ] + [
+        f"{resource.name} can run only on {', '.join(resource.possible_owners)}."
+        for resource in cluster.resources
+        if resource.possible_owners and {*cluster.nodes} - {*resource.possible_owners}
+    ]
+    if notes:
+        notes.append("If your system does not support that, use clusters(dependencies=False).")
+    return (f"   note     {note}" for note in notes)
+
+
+def literal(value: object) -> str:
+    """Return `repr(value)`, with long runs of one character written as products.
+
+    >>> literal({"hex": "1" * 100 + "0"})
+    "{'hex': '1' * 100 + '0'}"
+    """
+    if isinstance(value, dict):
+        return f"{{{', '.join(f'{name!r}: {literal(item)}' for name, item in value.items())}}}"
+    if not isinstance(value, str) or not value:
+        return repr(value)
+    parts = re.findall(r"((.)\2{40,})|((?:(?!(.)\4{40}).)+)", value, re.DOTALL)
+    return " + ".join(
+        f"{char!r} * {len(run)}" if run else repr(rest) for run, char, rest, _ in parts
+    )

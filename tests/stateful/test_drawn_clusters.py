@@ -1,0 +1,161 @@
+"""A machine whose `cluster` is a strategy, and what a machine prints about a failure."""
+
+import subprocess
+import sys
+from collections import Counter
+
+import pytest
+from hypothesis import Phase, Verbosity, settings
+from hypothesis.stateful import initialize, rule, run_state_machine_as_test
+from msgspec.structs import replace
+
+from clusckpt.stateful import RuleBroken, clusters
+from clusckpt.stateful.coverage import UNREPORTED, Coverage
+from clusckpt.testkit.conformance.clusters import WALK_LAYOUTS
+from clusckpt_spec.formats.cluster import Resource
+from tests.machines import bounded
+from tests.stateful.test_machine import NeverSaves, Replicator, machine_for
+
+pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
+
+
+class FirstRootOnly(Replicator):
+    """Passes on the default cluster."""
+
+    def roots(self, name):
+        """Forget the other roots."""
+        return super().roots(name)[:1]
+
+
+def drawing(factory):
+    """Return the machine of the how-to."""
+    return type("Machine", (machine_for(factory),), {"cluster": clusters(dependencies=False)})
+
+
+def test_examples_spread_over_the_layouts(monkeypatch):
+    """Only the examples that count are measured, not the skipped mutations."""
+    seen = []
+    monkeypatch.setattr(Coverage, "add", lambda _, cluster, __: seen.append(cluster))
+    run_state_machine_as_test(drawing(Replicator), settings=bounded(100, 3))
+    UNREPORTED.clear()
+    layouts = Counter(cluster.resources for cluster in seen)
+
+    assert len(layouts) >= len({*map(str, WALK_LAYOUTS)}) - 2
+    assert max(layouts.values()) <= 45
+    assert sum(len(cluster.nodes) == 3 for cluster in seen) >= 45
+
+
+def test_the_printed_cluster_can_be_pasted():
+    """It is shrunk, and needs no import."""
+    machine = drawing(FirstRootOnly)
+    with pytest.raises(RuleBroken) as failure:
+        run_state_machine_as_test(machine, settings=bounded(100, 8))
+    steps = [note for note in failure.value.__notes__ if note.startswith("state")]
+
+    assert steps[1].startswith("state.reset(cluster={")
+    assert "N3" not in steps[1]
+    with pytest.raises(RuleBroken, match=failure.value.rule):
+        exec("\n".join(steps), {"Machine": machine})  # noqa: S102
+
+
+def test_a_machine_constructed_by_hand_has_the_simplest_cluster():
+    """That is a value of the strategy, and not the default cluster."""
+
+    class Machine(machine_for(Replicator)):
+        cluster = clusters(nodes=3, dependencies=False)
+
+    state = Machine()
+    state.online("R1")
+    state.move("G1", "N3")
+
+    assert state.cluster.nodes == ("N1", "N2", "N3")
+
+
+def check_own_rules():
+    """Run a machine with rules that compare clusters, and return the clusters that they saw."""
+    seen = set()
+
+    class Machine(drawing(Replicator)):
+        @initialize()
+        def remember(self):
+            self.first = self.cluster, self.system
+            seen.add(self.cluster)
+
+        @rule()
+        def compare(self):
+            assert self.first == (self.cluster, self.system)
+
+    run_state_machine_as_test(Machine, settings=bounded(30, 4))
+    UNREPORTED.clear()
+    return seen
+
+
+def test_own_rules_see_the_drawn_cluster():
+    """Hypothesis would otherwise run `@initialize` rules in any order."""
+    assert len(check_own_rules()) > 3
+
+
+def test_the_counterexample_names_the_dependency():
+    """The example replicator does not start providers."""
+    state = machine_for(Replicator)()
+    dependent = Resource("R2", "G1", dependencies=("R1",))
+    state.reset(replace(state.cluster, resources=(*state.cluster.resources, dependent)))
+    state.set_value("N1", state.roots[0], "Port", 1)
+
+    with pytest.raises(RuleBroken) as failure:
+        state.online("R2")
+    assert "(OnlineClusterResource); R2 depends on R1\n" in str(failure.value)
+    assert "online('R2') must start R1 first" in str(failure.value)
+    assert str(failure.value).endswith("use clusters(dependencies=False).")
+
+
+class WithDependencies(Replicator):
+    """Supports dependencies and possible owners as the how-to describes."""
+
+    def online(self, resource):
+        """Start the providers first."""
+        for provider in self.resources[resource].dependencies:
+            self.online(provider)
+        super().online(resource)
+
+    def offline(self, resource):
+        """Stop the dependents first."""
+        for other in self.resources.values():
+            if resource in other.dependencies:
+                self.offline(other.name)
+        super().offline(resource)
+
+    def move(self, group, node):
+        """Move only to a possible owner."""
+        members = [entry for entry in self.resources.values() if entry.group == group]
+        if all(node in (entry.possible_owners or [node]) for entry in members):
+            super().move(group, node)
+
+
+def test_a_class_that_supports_dependencies_passes():
+    """It gets every kind of cluster."""
+    machine = type("Machine", (machine_for(WithDependencies),), {"cluster": clusters()})
+
+    run_state_machine_as_test(machine, settings=bounded(40, 12))
+
+
+def test_shrinking_is_announced_once_despite_capture(tmp_path):
+    """Captured output would be in the report on stdout. Two of the three runs print no notice."""
+    (tmp_path / "test_it.py").write_text(
+        f"import sys\nsys.path[:] = {sys.path!r}\n"
+        f"from {__name__} import fail_three_times as test_it\n"
+    )
+    command = [sys.executable, "-m", "pytest", "-q", "test_it.py"]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)  # noqa: S603
+
+    assert done.returncode == 0, done.stdout
+    assert done.stderr.count("Machine: found a violation of CKPT-") == 1
+
+
+def fail_three_times():
+    """Find a bug with shrinking, without it, and quietly."""
+    for changes in ({}, {"phases": [Phase.generate]}, {"verbosity": Verbosity.quiet}):
+        with pytest.raises(RuleBroken):
+            run_state_machine_as_test(
+                machine_for(NeverSaves), settings=settings(bounded(100, 4), **changes)
+            )

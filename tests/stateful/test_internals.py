@@ -1,0 +1,101 @@
+"""A release of Hypothesis that changes its private interface does not change a verdict."""
+
+import re
+import runpy
+from pathlib import Path
+from types import SimpleNamespace
+
+import hypothesis.control
+import hypothesis.stateful
+import pytest
+from hypothesis import Phase, settings
+from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
+
+import clusckpt
+from clusckpt.stateful import RuleBroken, internals, machine
+from clusckpt.stateful.coverage import UNREPORTED
+from tests.machines import bounded
+from tests.stateful.test_drawn_clusters import check_own_rules, drawing
+from tests.stateful.test_machine import NeverSaves, Replicator
+
+pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
+
+PRIVATE = re.compile(
+    r"_repr_step|RULE_MARKER|build_context|\.data\.choices|wrapped_test|_initialize_rules_to_run"
+    r"|conjecture|_hypothesis_internal|hypothesis\.(internal|control|core|vendor|\w+\._)"
+)
+
+
+def context(choices, test):
+    """Return a replacement for `current_build_context`."""
+    return lambda: SimpleNamespace(data=SimpleNamespace(choices=choices), wrapped_test=test)
+
+
+CHANGES = {
+    "no context": (hypothesis.control, "current_build_context", None),
+    "empty context": (hypothesis.control, "current_build_context", object),
+    "other types": (hypothesis.control, "current_build_context", context([1], [])),
+    "constants": (hypothesis.control, "current_build_context", context((), "test")),
+    "unhashable": (hypothesis.control, "current_build_context", context(([],), None)),
+    "no printing hook": (internals.PrintingMachine, "_repr_step", None),
+    "no marker": (internals, "rule", lambda: lambda function: function),
+}
+
+
+@pytest.mark.parametrize("change", CHANGES)
+def test_verdicts_survive_a_change(monkeypatch, change):
+    """The module loads, a bug is found, and the same machine passes once the bug is fixed."""
+    owner, name, value = CHANGES[change]
+    if value is None:
+        monkeypatch.delattr(owner, name)
+    else:
+        monkeypatch.setattr(owner, name, value)
+    runpy.run_path(internals.__file__)
+    systems = [NeverSaves]
+    tested = drawing(lambda *arguments: systems[-1](*arguments))  # noqa: PLW0108 - looked up late
+    with pytest.raises(RuleBroken):
+        run_state_machine_as_test(
+            tested, settings=settings(bounded(50, 8), phases=[Phase.generate])
+        )
+    systems.append(Replicator)
+
+    run_state_machine_as_test(tested, settings=bounded(5, 8))
+    UNREPORTED.clear()
+
+
+def test_a_renamed_rule_marker_is_recognized(monkeypatch):
+    """Mutations are still skipped."""
+    monkeypatch.setattr(hypothesis.stateful, "RULE_MARKER", "renamed")
+
+    class Machine(RuleBasedStateMachine):
+        step = hypothesis.stateful.rule()(lambda _: None)
+
+    assert internals.has_one_rule(Machine)
+
+
+def test_printing_accepts_another_signature():
+    """The hook does not read its arguments."""
+    state = drawing(Replicator)()
+    state._printed = ["state.wait()"]  # noqa: SLF001
+
+    assert state._repr_step(1, other=2) == "state.wait()"  # noqa: SLF001
+
+
+def test_own_initializers_are_not_undone_if_they_cannot_be_postponed(monkeypatch):
+    """An example in which one runs first keeps the simplest cluster."""
+    monkeypatch.setattr(
+        machine,
+        "postpone_initializers",
+        lambda _, first: internals.postpone_initializers(SimpleNamespace(), first),
+    )
+
+    assert len(check_own_rules()) > 1
+
+
+def test_only_one_module_uses_the_private_interface():
+    """The others need no guard."""
+    sources = Path(clusckpt.__file__).parent.rglob("*.py")
+
+    assert [path for path in sources if PRIVATE.search(path.read_text("utf-8"))] == [
+        Path(internals.__file__)
+    ]
