@@ -263,5 +263,6 @@ def test_half_finished_quick_run_resumes(verdict):
     now, verdicts, expected = resume_quick_run(FILES, verdict)
 
     assert (now["suite"], now["resumed"]) == ("quick/2", True)
-    assert has_all(verdicts, expected)
+    # That release skipped these two cases, only because the adapter refuses dependencies.
+    assert has_all(verdicts, expected | {"nested-roots": "conforms", "many-roots": "conforms"})
     assert run((now["findings"][-1] if STATUSES[verdict] else now)["check"]) == STATUSES[verdict]

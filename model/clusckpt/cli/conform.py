@@ -134,10 +134,11 @@ DatabaseOption = Annotated[
     ),
 ]
 ShrinkOption = Annotated[
-    bool,
+    bool | None,
     typer.Option(
-        "--shrink",
-        help="Shrink the quick suite's failures. This takes many resets.",
+        "--shrink/--no-shrink",
+        help="Shrink failures, which takes many resets. By default, only the random suite does.",
+        show_default=False,
         rich_help_panel=_PROGRAMS,
     ),
 ]
@@ -225,7 +226,7 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     keep_going: KeepGoingOption = False,
     suite: SuiteOption = Suite.RANDOM,
     allow: AllowOption = None,
-    shrink: ShrinkOption = False,
+    shrink: ShrinkOption = None,
     key_prefix: KeyPrefixOption = None,
     dry_run: DryRunOption = False,
     require: RequireOption = None,

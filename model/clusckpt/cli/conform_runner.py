@@ -91,7 +91,7 @@ class RunOptions:
     keep_going: bool
     quick: bool
     allow: frozenset[str]
-    shrink: bool
+    shrink: bool | None
     key_prefix: str | None
     dry_run: bool
     required: tuple[str, ...]
@@ -162,7 +162,7 @@ def _require_one_system(*systems: object) -> None:
 
 def _reject_ignored_options(options: RunOptions) -> None:
     """Reject options that the chosen suite would ignore."""
-    ignored: dict[str, object] = {"--allow": options.allow, "--shrink": options.shrink}
+    ignored: dict[str, object] = {"--allow": options.allow}
     if options.quick:
         ignored = {
             "--budget": options.budgets,
@@ -214,6 +214,7 @@ def _plan(options: RunOptions) -> Plan:
         by_hand=options.console is not None,
         sandbox=Sandbox.under(options.key_prefix),
         required=frozenset(rule(name).id for name in options.required),
+        shrink=options.shrink is not False,
     )
 
 
@@ -239,7 +240,7 @@ def _run_suite(system: SystemUnderTest, plan: Plan, options: RunOptions) -> Resu
         with temporary_hypothesis_home(), ExitStack() as stack:
             work = partial(run, system, capabilities, plan)
             if options.quick:
-                quick_options = QuickOptions(options.allow, options.artifacts, options.shrink)
+                quick_options = QuickOptions(options.allow, options.artifacts, bool(options.shrink))
                 stderr_console().print(f"traces and progress are saved in {quick_options.folder}")
                 work = partial(
                     run_quick, system, capabilities, plan, quick_options, stderr_console().print

@@ -35,12 +35,14 @@ def conform(  # noqa: PLR0913 - the options of the command
     require: Iterable[str] = (),
     key_prefix: str | None = None,
     timeout: float = 60.0,
+    shrink: bool | None = None,
 ) -> ConformanceReport:
     """Test an implementation and return the report. The options are those of `clusckpt conform`.
 
     `system` is a class or function that takes `(cluster, registry)` and returns an object as
     `CheckpointMachine` tests it; or an object with the adapter protocol's methods (`initialize`,
-    `reset`, `call`, `observe`, `close`); or an adapter command as a list of words.
+    `reset`, `call`, `observe`, `close`); or an adapter command as a list of words. By default, only
+    the random suite shrinks its failures. `print(report)` prints the text report.
 
     >>> import sys
     >>> conform([sys.executable, "-m", "clusckpt.testkit.systems"], budget=1).verdict
@@ -52,8 +54,10 @@ def conform(  # noqa: PLR0913 - the options of the command
     """
     for name, value in {"readings": readings, "allow": allow, "require": require}.items():
         require_iterable("conform", value, "a list", f"use {name}=[...]")
-    suite, allowed = to_struct(
-        [suite, list(allow)], tuple[Suite, list[Disruption]], FileLine("conform")
+    suite, allowed, shrink = to_struct(
+        [suite, list(allow), shrink],
+        tuple[Suite, list[Disruption], bool | None],
+        FileLine("conform"),
     )
     plan = Plan(
         tuple(named_reading("conform", reading) for reading in readings) or PRODUCT_READINGS,
@@ -61,10 +65,12 @@ def conform(  # noqa: PLR0913 - the options of the command
         seed,
         sandbox=Sandbox.under(key_prefix),
         required=frozenset(rule(name).id for name in require),
+        shrink=shrink is not False,
     )
     with failed_outputs(), closing(_open_system(system, timeout)) as opened:
         if suite == "quick":
-            result = run_quick(opened, opened.initialize(), plan, QuickOptions(frozenset(allowed)))
+            options = QuickOptions(frozenset(allowed), shrink=bool(shrink))
+            result = run_quick(opened, opened.initialize(), plan, options)
         else:
             result = run(opened, opened.initialize(), plan)
         if result.interrupted:

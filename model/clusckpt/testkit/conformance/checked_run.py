@@ -31,6 +31,7 @@ class Execution:
     the transition system's actions that explain some outcome of a call. `tested` are the rules that
     a different result would have violated. `skipped` counts calls that were impossible in the state
     reached, and `unsupported` counts by name those that the system refused as unsupported.
+    `refusals` has the system's first message for each of those names.
     """
 
     program: Program
@@ -41,6 +42,7 @@ class Execution:
     skipped: int = 0
     unsupported: Counter[str] = field(default_factory=Counter)
     tested: frozenset[RuleID] = field(default_factory=frozenset)
+    refusals: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def violation(self) -> Report | None:
@@ -87,6 +89,13 @@ class CheckedRun:
         self._kinds: set[object] = set()
         self.skipped = 0
         self.unsupported: Counter[str] = Counter()
+        self.refusals: dict[str, str] = {}
+
+    def refuse(self, name: str, faults: Sequence[Fault]) -> None:
+        """Record the system's refusals of a call."""
+        for fault in faults:
+            self.unsupported[name] += 1
+            self.refusals.setdefault(name, fault.detail)
 
     @property
     def has_ended(self) -> bool:
@@ -178,6 +187,7 @@ class CheckedRun:
             fault=fault,
             actions=actions,
             skipped=self.skipped,
-            unsupported=self.unsupported,
+            unsupported=+self.unsupported,
             tested=self.tested,
+            refusals=self.refusals,
         )

@@ -1,6 +1,5 @@
 """Run one program on a system under test, and check the result of each call."""
 
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
@@ -58,14 +57,14 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     judged = partial(
         CheckedRun, rulebooks=rulebooks, settled=is_black_box(capabilities), reconsider=reconsider
     )
-    confined, fault, refused = sandbox.confine(program), None, 0
+    confined, fault, refused = sandbox.confine(program), None, list[Fault]()
     run = None
     try:
         for start in _fallback_starts(confined.start, capabilities):
-            if not reset or set_up(system, start, sandbox):
+            if not reset or not (refusal := set_up(system, start, sandbox)):
                 run = judged(Program(start, ()))
                 break
-            refused += 1
+            refused.append(refusal)
         if run is not None:
             names = ClusterNames.of(start.cluster)
             extend_run(system, capabilities, run, confined.events, names, sparing=sparing)
@@ -76,12 +75,8 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     except SystemFault as error:
         fault = error.fault
     run = run or judged(confined if fault else Program(confined.start, ()))
-    run.unsupported += Counter(
-        {
-            "reset": refused,
-            "calls outside the test keys": len(program.events) - len(confined.events),
-        }
-    )
+    run.refuse("reset", refused)
+    run.unsupported["calls outside the test keys"] += len(program.events) - len(confined.events)
     return run.execution(fault)
 
 
@@ -108,11 +103,11 @@ def is_black_box(capabilities: Capabilities) -> bool:
     return "states" not in capabilities.observes
 
 
-def set_up(system: SystemUnderTest, start: ResetParams, sandbox: Sandbox) -> bool:
-    """Reset the system; return False if it does not support this cluster."""
+def set_up(system: SystemUnderTest, start: ResetParams, sandbox: Sandbox) -> Fault | None:
+    """Reset the system, and return its refusal if it does not support this cluster."""
     with _catch_unsupported() as refusals:
         system.reset(sandbox.confine(Program(start, ())).start)
-    return not refusals
+    return next(iter(refusals), None)
 
 
 def _fallback_starts(start: ResetParams, capabilities: Capabilities) -> Iterator[ResetParams]:
@@ -172,7 +167,7 @@ def _make_calls(
         else:
             with _catch_unsupported() as refusals:
                 answered.append((event, system.call(event)))
-            run.unsupported[call_name(event)] += len(refusals)
+            run.refuse(call_name(event), refusals)
         # Checking takes time, so it is postponed until a burst of writes has ended.
         if not answered or continues_burst(calls, index):
             continue

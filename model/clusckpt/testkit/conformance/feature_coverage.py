@@ -40,6 +40,9 @@ def covered_items(start: ResetParams, called: Sequence[AnyEvent]) -> frozenset[C
         data = _CheckpointedData.of(Program(start, tuple(called)))
         covered |= {kind for kind, is_among in _DATA.items() if any(map(is_among, data.values))}
         covered |= {kind for kind, is_so in _KEYS.items() if is_so(data)}
+    dependents = {fold(entry.name) for entry in start.cluster.resources if entry.dependencies}
+    if any(isinstance(event, _ONLINE) and fold(event.resource) in dependents for event in called):
+        covered.add(_DEPENDENCIES)
     return frozenset(covered)
 
 
@@ -247,5 +250,7 @@ _LIFECYCLES: Final[dict[CoverageItem, _EventPredicate]] = dict(
     ]
 )
 
-COVERAGE_ITEMS: Final[tuple[CoverageItem, ...]] = (*_DATA, *_KEYS, *_LIFECYCLES)
+_DEPENDENCIES: Final = CoverageItem("life cycles", "dependencies", frozenset({_ONLINE}))
+
+COVERAGE_ITEMS: Final[tuple[CoverageItem, ...]] = (*_DATA, *_KEYS, _DEPENDENCIES, *_LIFECYCLES)
 """All coverage items, in report order."""

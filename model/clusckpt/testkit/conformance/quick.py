@@ -26,7 +26,7 @@ from clusckpt.testkit.conformance.program import Program, shrink_program
 from clusckpt.testkit.conformance.quick_cases import CASES, EARLIER_SUITES, SUITE, Case
 from clusckpt.testkit.conformance.result import Finding, Plan, Result, result_of, session_for
 from clusckpt.testkit.conformance.saved_traces import session_header
-from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule
+from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule, shrink_progress
 from clusckpt.testkit.systems.system import SystemUnderTest
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities, ResetParams
@@ -55,6 +55,7 @@ class _Progress(msgspec.Struct):
     run: str
     traces: dict[str, str] = {}
     refused: dict[str, dict[str, int]] = {}
+    refusals: dict[str, dict[str, str]] = {}
 
 
 def start_of(cases: Sequence[Case], capabilities: Capabilities) -> ResetParams:
@@ -100,6 +101,12 @@ def discard_progress(result: Result, folder: Path) -> None:
             (folder / PROGRESS_FILE).unlink(missing_ok=True)
 
 
+def _is_optional(case: Case) -> bool:
+    """Return whether a case's cluster has a feature that the other cases do not need."""
+    roots = [root.key for resource in case.resources for root in resource.registry_checkpoints]
+    return case.optional or len(set(roots)) < len(roots)
+
+
 class _QuickRun:
     def __init__(
         self, session: Session, plan: Plan, options: QuickOptions, log: Callable[[str], None]
@@ -110,6 +117,7 @@ class _QuickRun:
         self._progress = self._load()
         self._resumed = bool(self._progress.traces)
         self._traces: set[Path] = set()
+        self._refused_resets: dict[tuple[str, ...], str] = {}
 
     def _why_skipped(self, case: Case) -> str:
         needs = {"RegSetValueEx", "OnlineClusterResource", *case.needs}
@@ -161,7 +169,9 @@ class _QuickRun:
         began, interrupted, session = time.monotonic(), False, self._session
         for name, text in self._progress.traces.items():
             self._done[name] = session.recheck(
-                parse_trace(text, PROGRESS_FILE), self._progress.refused.get(name, {})
+                parse_trace(text, PROGRESS_FILE),
+                self._progress.refused.get(name, {}),
+                self._progress.refusals.get(name, {}),
             )
         try:
             for _, cases in groupby(CASES, attrgetter("stage")):
@@ -200,15 +210,39 @@ class _QuickRun:
         )
 
     def _run_stage(self, cases: list[Case]) -> None:
+        """Run cases with one reset, and skip only those that the adapter cannot set up.
+
+        A refused reset changes nothing, so leaving out one case at a time is cheap. Only an adapter
+        that refuses several features needs more than one successful reset.
+        """
+        if not (refusal := self._try_cases(cases)):
+            return
+        optional = [case for case in reversed(cases) if _is_optional(case)]  # dependencies first
+        for left_out in optional:
+            self._skipped[left_out.name] = refusal  # before the run, which can be interrupted
+            if not self._try_cases([case for case in cases if case is not left_out]):
+                return
+            del self._skipped[left_out.name]
+        if refusal := self._try_cases([case for case in cases if not _is_optional(case)]):
+            self._skipped |= {case.name: refusal for case in cases}
+            return
+        for case in reversed(optional):
+            if refusal := self._try_cases([case]):
+                self._skipped[case.name] = refusal
+
+    def _try_cases(self, cases: list[Case]) -> str:
+        """Set cases up and run them. Return the reason if the adapter refuses the reset."""
+        names = tuple(case.name for case in cases)
+        if cases and names not in self._refused_resets:
+            self._log("setting up the cluster")
+            if fault := self._session.reset(start_of(cases, self._session.capabilities)):
+                self._refused_resets[names] = f"the adapter cannot set up this case: {fault.detail}"
+            else:
+                self._run_cases(cases)
+        return self._refused_resets.get(names, "")
+
+    def _run_cases(self, cases: list[Case]) -> None:
         session, capabilities = self._session, self._session.capabilities
-        if not cases:
-            return
-        self._log("setting up the cluster")
-        if not session.reset(start_of(cases, capabilities)):
-            refused = [case for case in cases if case.optional] or cases
-            self._skipped |= {case.name: "the adapter cannot set up this case" for case in refused}
-            self._run_stage([case for case in cases if case not in refused])
-            return
         whole, lines = start_of(cases, capabilities), list[TraceLine]()
         for case in cases:
             self._log(f"[{CASES.index(case) + 1}/{len(CASES)}] {case.name}")
@@ -232,6 +266,7 @@ class _QuickRun:
         with secondary_output(f"save the progress after {case.name}"):
             self._progress.traces[case.name] = dump_trace(execution.trace)
             self._progress.refused[case.name] = dict(+execution.unsupported)
+            self._progress.refusals[case.name] = dict(execution.refusals)
             write_file(folder / PROGRESS_FILE, msgspec.json.encode(self._progress), "--artifacts")
 
     def _save_trace(self, path: Path, start: ResetParams, lines: Sequence[TraceLine]) -> None:
@@ -250,9 +285,10 @@ class _QuickRun:
 
     def _shrunk(self, finding: Finding) -> Finding:
         self._log(f"shrinking a violation of {finding.rule}")
-        smallest = [finding.execution]
+        smallest, show = [finding.execution], shrink_progress(finding.rule)
 
         def still_fails(program: Program) -> bool:
+            show(smallest[0])
             execution = self._session.run_under_reading(program, finding.readings[0])
             if fails := broken_rule(execution.violation) is finding.rule:
                 smallest[0] = execution
@@ -277,7 +313,10 @@ class _QuickRun:
             return CaseRecord(case.name, "skipped" if reason else "undecided", reason or _NOT_RUN)
         if decisive := execution.judgement.reports[reading].decisive:
             return CaseRecord(case.name, "undecided", decisive)
-        refused = ", ".join(sorted(+execution.unsupported))
+        refused = ", ".join(
+            f"{name} ({message})" if (message := execution.refusals.get(name)) else name
+            for name in sorted(+execution.unsupported)
+        )
         called = {type(line.event).__name__ for line in execution.trace.lines}
         ran = called.issuperset(case.needs)
         return CaseRecord(

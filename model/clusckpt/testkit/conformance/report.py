@@ -20,9 +20,11 @@ from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.feature_coverage import COVERAGE_ITEMS, CoverageItem
 from clusckpt.testkit.conformance.programs import callable_events
 from clusckpt.testkit.conformance.result import Finding, Result
+from clusckpt.testkit.conformance.rule_coverage import REFUTABLE_BY, STATE_RULES, STATUS
 from clusckpt.testkit.conformance.saved_traces import check_command, saved_trace
 from clusckpt.testkit.conformance.swarm import Feature, pairs_of, supported
 from clusckpt_spec.ambiguities import AMBIGUITIES
+from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats.conformance import (
     CONFORMANCE_FORMAT,
     ConformanceReport,
@@ -34,6 +36,7 @@ from clusckpt_spec.formats.conformance import (
     TriedRecord,
     Verdict,
 )
+from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RULES, RuleID
 
@@ -55,17 +58,39 @@ def rule_results(result: Result) -> Iterator[tuple[RuleID, RuleVerdict, int, str
 
 def why_not_tested(rule: RuleID, result: Result) -> str:
     """Return the reason why no execution tested a rule."""
-    kinds = callable_events(result.capabilities.calls)
-    about = [scenario for scenario in CATALOGUE if rule in scenario.rules]
-    if about and not any(scenario.needs <= kinds for scenario in about):
-        nearest = min(about, key=lambda scenario: len(scenario.needs - kinds))
-        missing = sorted(kind.__name__ for kind in nearest.needs - kinds)
-        return f"the implementation does not support {' or '.join(missing)}"
+    if reason := _missing_calls(rule, result) or _missing_results(rule, result):
+        return reason
     if not any(_rule_applies(reading, rule) for reading in result.plan.readings):
         return "none of the selected readings has this rule"
     if result.plan.rules and rule not in result.plan.rules:
         return "not selected by --rules"
     return _why_not_observed(rule, result)
+
+
+def _accepted_events(result: Result) -> frozenset[type[AnyEvent]]:
+    """Return the declared calls, except those that were refused every time."""
+    refused = {name.split()[0] for name in result.always_refused} - result.calls.keys()
+    return callable_events(set(result.capabilities.calls) - refused)
+
+
+def _missing_calls(rule: RuleID, result: Result) -> str:
+    kinds = _accepted_events(result)
+    needs = [{kind} for kind, tested in STATE_RULES.items() if tested is rule]
+    needs = needs or [{*scenario.needs} for scenario in CATALOGUE if rule in scenario.rules]
+    nearest = min((needed - kinds for needed in needs), key=len, default=set())
+    refused = {name.partition(" ")[2] for name in result.always_refused} - {""}
+    missing = sorted(kind.__name__ for kind in nearest)
+    missing = missing or sorted(code for code in refused if control_code(code).rule is rule)[-1:]
+    return f"the implementation does not support {' or '.join(missing)}" if missing else ""
+
+
+def _missing_results(rule: RuleID, result: Result) -> str:
+    shown = {*result.capabilities.observes, *[STATUS] * result.has_statuses}
+    if rule is RuleID.NOT_PASSED_TO_DLL and not shown >= {STATUS, "states"}:
+        return "this needs a resource DLL, the statuses of control codes and resource states"
+    if rule in REFUTABLE_BY and shown.isdisjoint(REFUTABLE_BY[rule]):
+        return f"the implementation does not report {' or '.join(REFUTABLE_BY[rule])}"
+    return ""
 
 
 def _why_not_observed(rule: RuleID, result: Result) -> str:
@@ -88,6 +113,8 @@ def _why_not_observed(rule: RuleID, result: Result) -> str:
         return "no executed case could detect a violation"
     if result.findings and not result.plan.keep_going:
         return "the run stopped at the first violation; use --keep-going to continue"
+    if result.plan.by_hand:
+        return "no program of the console session tested it"
     return "no program within the budget tested it; increase --budget or select it with --rules"
 
 
@@ -153,6 +180,7 @@ def report(
         undecided=result.undecided,
         calls=dict(sorted(result.calls.items())),
         unsupported=dict(sorted(result.unsupported.items())),
+        refusals=dict(sorted(result.refusals.items())),
         tried=tuple(_coverage_record(item, result) for item in COVERAGE_ITEMS),
         own_choices=tuple(
             f"{ambiguity} {choice}: {AMBIGUITIES[ambiguity].question}"
@@ -198,10 +226,7 @@ def _with_tolerance(entry: DecidedRecord, result: Result) -> DecidedRecord:
 def _coverage_record(kind: CoverageItem, result: Result) -> TriedRecord:
     """Return how many programs covered an item and, if none did, the reason."""
     programs = result.tried[kind]
-    missing = sorted(
-        event_type.__name__
-        for event_type in kind.calls - callable_events(result.capabilities.calls)
-    )
+    missing = sorted(event_type.__name__ for event_type in kind.calls - _accepted_events(result))
     if programs:
         reason = ""
     elif missing:
@@ -210,6 +235,8 @@ def _coverage_record(kind: CoverageItem, result: Result) -> TriedRecord:
         reason = "no executed case covers it"
     elif result.findings and not result.plan.keep_going:
         reason = "the run stopped at the first violation; use --keep-going to continue"
+    elif kind.name == "dependencies" and "reset" in result.refusals:
+        reason = "the implementation refused some clusters"
     else:
         reason = "no program within the budget covered it"
     return TriedRecord(kind.group, kind.name, programs, reason)

@@ -51,6 +51,8 @@ class Plan:
     sandbox: Sandbox = DEFAULT_SANDBOX
     required: frozenset[RuleID] = frozenset()
     """The run is undecided if it does not test each of these rules."""
+    shrink: bool = True
+    """Whether the random suite shrinks its failures."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,6 +99,8 @@ class Result:
     refused as unsupported. `own_choices` has, for each reading, the ambiguities in which the
     implementation chose differently. `interrupted` is true if the user stopped the run.
     `resumed` is true if it continued an earlier run. `traces` are the quick suite's trace files.
+    `refusals` has the first message for each refused call. `has_statuses` is true if the Cluster
+    service returned any status.
     """
 
     plan: Plan
@@ -116,6 +120,8 @@ class Result:
     own_choices: Mapping[str, Mapping[AmbiguityID, str]]
     without_status: frozenset[str]
     always_refused: frozenset[str]
+    refusals: Mapping[str, str]
+    has_statuses: bool
     interrupted: bool = False
     programs_not_run: int = 0
     pairs: frozenset[Pair] = frozenset()
@@ -213,6 +219,10 @@ def result_of(
         calls=session.calls,
         actions=frozenset(session.actions),
         unsupported=session.unsupported,
+        refusals=session.refusals,
+        has_statuses=any(
+            CALLS[name].traits.origin != "application" for name in session.with_status
+        ),
         own_choices={reading.name: session.own_choices(reading) for reading in plan.readings},
         without_status=frozenset(session.calls.keys() - session.with_status - _HAVE_NO_STATUS),
         always_refused=frozenset(

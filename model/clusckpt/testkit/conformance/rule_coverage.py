@@ -1,10 +1,11 @@
 """Determine which rules a conforming trace tested: those that another result would violate.
 
 A rule counts only if it explains the observation in every possible run, under every consistent
-reading. A restore counts only if it changed a value.
+reading. A restore counts only if it changed a value. `REFUTABLE_BY` limits which kind of result can
+test which rule, so a system gets no credit for a rule that it cannot break.
 """
 
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from itertools import chain
 from typing import Any, Final, cast
 
@@ -17,29 +18,51 @@ from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.cell import key_path
 from clusckpt.oracle.rule_coverage import has_service_status, observed_places
+from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.register.record import RuleID
 
-_NEED_DATA: Final = frozenset(
-    {
-        RuleID.CAPTURE_ONLINE,
-        RuleID.RESTORE_BEFORE_ONLINE,
-        RuleID.KB_CAPTURE_AT_ADD,
-        RuleID.DELETED_WITH_RESOURCE,
-        RuleID.IN_BACKUP,
-        RuleID.FAILOVER,
-    }
-)
-"""Rules that a status alone cannot test."""
+STATUS: Final = "statuses"
+_DATA: Final = ("registry", "containers", "stored")
 
-_STATE_RULES: Final[dict[type, RuleID]] = {
+REFUTABLE_BY: Final[Mapping[RuleID, tuple[str, ...]]] = {
+    **{code.rule: (STATUS, "checkpoints", "stored") for code in ControlCode},
+    RuleID.CAPTURE_ONLINE: _DATA,
+    RuleID.OFFLINE_OVERWRITTEN: _DATA,
+    RuleID.RESTORE_BEFORE_ONLINE: ("registry", "containers"),
+    RuleID.DELETED_WITH_RESOURCE: ("checkpoints", "stored"),
+    RuleID.IN_BACKUP: (*_DATA, "backup_files"),
+    RuleID.INSTANCES: ("registry",),
+    RuleID.NOT_PASSED_TO_DLL: ("states",),
+    RuleID.KB_CAPTURE_AT_ADD: _DATA,
+    RuleID.KB_SAVE_AT_OFFLINE: _DATA,
+    RuleID.CRYPTO_CONTAINERS: ("containers",),
+    RuleID.ONLINE_STATES: (STATUS, "states"),
+    RuleID.OFFLINE_STATES: (STATUS, "states"),
+    RuleID.DELETE_STATES: (STATUS,),
+    RuleID.MOVE_GROUP: (STATUS, "states", "owners"),
+    RuleID.FAILOVER: ("states", "owners"),
+    RuleID.RESTORE_DATABASE: (STATUS, *_DATA, "checkpoints"),
+}
+"""The results that can test each rule: a status, or a part of an observation.
+
+The other rules refine one of these, and their violations are reported under its name.
+"""
+
+_OBSERVED_AS: Final = {
+    Part.COPY: "stored",
+    Part.LIST: "checkpoints",
+    Part.REGISTRY: "registry",
+    Part.CONTAINER: "containers",
+}
+
+STATE_RULES: Final[dict[type, RuleID]] = {
     events.OnlineClusterResource: RuleID.ONLINE_STATES,
     events.OfflineClusterResource: RuleID.OFFLINE_STATES,
     events.MoveClusterGroup: RuleID.MOVE_GROUP,
     events.NodeCrash: RuleID.FAILOVER,
-    events.ClusterResourceControl: RuleID.NOT_PASSED_TO_DLL,
 }
 
 
@@ -86,6 +109,8 @@ class RuleCoverage:
             per_reading.append(tested)
         if per_reading:
             self.rules |= set.intersection(*per_reading)
+            if _could_reach_dll(line):
+                self.rules.add(RuleID.NOT_PASSED_TO_DLL)
 
     def _changed(self, seen: Observation) -> set[tuple[Folded, Where]]:
         """Record observed values, and return the keys and containers that differ from before."""
@@ -107,24 +132,31 @@ class RuleCoverage:
     def _tested(
         self, candidate: Candidate, line: TraceLine, changed: Container[tuple[Folded, Where]]
     ) -> Iterator[RuleID]:
-        if (
-            has_service_status(line)
-            and candidate.outcome
-            and candidate.outcome.rule not in _NEED_DATA
-        ):
-            yield candidate.outcome.rule
+        for result, rule in self._explained(candidate, line, changed):
+            if result in REFUTABLE_BY.get(rule, ()):
+                yield rule
+
+    def _explained(
+        self, candidate: Candidate, line: TraceLine, changed: Container[tuple[Folded, Where]]
+    ) -> Iterator[tuple[str, RuleID]]:
+        """Yield each kind of result in a line, with a rule that explains it."""
+        is_request = line.event.traits.origin != "environment"
+        if is_request and has_service_status(line) and candidate.outcome:
+            yield STATUS, candidate.outcome.rule
         seen = line.observed or Observation()
-        if (seen.states or seen.owners) and (rule := _STATE_RULES.get(type(line.event))):
-            yield rule
+        if rule := STATE_RULES.get(type(line.event)):
+            yield from ((part, rule) for part in ("states", "owners") if getattr(seen, part))
         if any(
             name.upper().endswith((".CPT", ".CPR")) for name in chain(*seen.backup_files.values())
         ):
-            yield RuleID.IN_BACKUP
+            yield "backup_files", RuleID.IN_BACKUP
         for place in observed_places(seen):
+            rules = []
             if place.part in {Part.COPY, Part.LIST}:
-                yield from _last_changed_by(candidate, place.part, place.subject, place.where)
+                rules = _last_changed_by(candidate, place.part, place.subject, place.where)
             elif (place.subject, place.where) in changed:
-                yield from self._restored(candidate, place)
+                rules = [*self._restored(candidate, place)]
+            yield from ((_OBSERVED_AS[place.part], rule) for rule in rules)
 
     def _restored(self, candidate: Candidate, place: Mismatch) -> Iterator[RuleID]:
         """Yield the rules that a restored value tests: the restore, and the capture of its copy."""
@@ -149,6 +181,21 @@ class RuleCoverage:
             == 1
         ):
             yield from _last_changed_by(candidate, Part.COPY, *copies.pop())
+
+
+def _could_reach_dll(line: TraceLine) -> bool:
+    """Return whether a Cluster service handled a control code for a resource whose DLL is running.
+
+    A DLL that gets the code hangs, and its resource fails. A system that returns no status, such
+    as a Python class, does not dispatch control codes.
+    """
+    if not isinstance(line.event, events.ClusterResourceControl) or line.returned is None:
+        return False
+    states = (line.observed or Observation()).states
+    return any(
+        fold(name) == fold(line.event.resource) and state == "Online"
+        for name, state in states.items()
+    )
 
 
 def _last_changed_by(

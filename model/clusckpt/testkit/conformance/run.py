@@ -26,6 +26,7 @@ from clusckpt.testkit.conformance.session import (
     broken_rule,
     save_program,
     saved_programs,
+    shrink_progress,
 )
 from clusckpt.testkit.conformance.swarm import Swarm
 from clusckpt.testkit.conformance.walk import WALK_RULES, random_walk
@@ -36,6 +37,9 @@ from clusckpt_spec.register import RuleID
 
 _BATCHES_PER_SWARM: Final = 100
 """With a large budget, all pairs of features are covered again after this many batches."""
+
+MAX_CONSECUTIVE_NOT_RUN: Final = 100
+"""Refused programs do not count against the budget, so the run ends after this many in a row."""
 
 Progress = Callable[[int], None]
 """A callback that receives the number of programs run so far."""
@@ -82,7 +86,7 @@ class _SearchLoop:
 
     def __init__(self, session: Session, plan: Plan, progress: Progress) -> None:
         self.session, self.plan, self.progress = session, plan, progress
-        self.programs = self.not_run = 0
+        self.programs = self.not_run = self._consecutive_not_run = 0
         self.swarm = Swarm(session.capabilities, plan.seed)
         self._latest: Execution | None = None
         self.lost = self.ended = self.interrupted = False
@@ -208,10 +212,13 @@ class _SearchLoop:
 
     def _is_over(self, idle_batches: int = 0) -> bool:
         """Return whether the run must stop, or a full round of scenarios gave no new program."""
-        if idle_batches > len(self.scenarios):
+        if (
+            idle_batches > len(self.scenarios)
+            or self._consecutive_not_run >= MAX_CONSECUTIVE_NOT_RUN
+        ):
             return True
         programs = self.plan.budget.programs
-        used_up = programs is not None and self.programs >= programs
+        used_up = programs is not None and self.programs - self.not_run >= programs
         late = self.programs > 0 and self._is_late
         return self.lost or self.ended or self.interrupted or used_up or late
 
@@ -233,7 +240,10 @@ class _SearchLoop:
         if self.shortest is None:
             self.programs += 1
             self.not_run += not execution.trace.lines
-            self.progress(self.programs)
+            self._consecutive_not_run = (
+                0 if execution.trace.lines else self._consecutive_not_run + 1
+            )
+            self.progress(self.programs - self.not_run)
         rule = broken_rule(execution.violation)
         if rule is None:
             self._note_refuted(execution)
@@ -298,11 +308,12 @@ class _SearchLoop:
         """
         if self.plan.by_hand:
             return Finding(rule, readings, first, steady=True)
-        seen, program = [first], first.program
+        seen, program, show = [first], first.program, shrink_progress(rule)
 
         def still(candidate: Program) -> bool:
             if self._is_late and len(seen) > 1:
                 return False
+            show(seen[-1])
             execution = again(candidate)
             if broken_rule(execution.violation) is not rule:
                 return False
@@ -312,7 +323,7 @@ class _SearchLoop:
         try:
             steady = still(program)
             with secondary_output("shrink a violation", requested=False, reraise=(SystemLost,)):
-                if steady:
+                if steady and self.plan.shrink:
                     shorter = shrink_program(program, still)
                     steady = self._is_late or still(shorter)
         except SystemLost:

@@ -1,7 +1,10 @@
 """Run a series of programs on one system, with statistics, fault recovery and saved failures."""
 
+import sys
+import time
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final, Protocol, runtime_checkable
@@ -106,6 +109,7 @@ class Session:
         self.tried: Counter[CoverageItem] = Counter()
         self.calls: Counter[str] = Counter()
         self.unsupported: Counter[str] = Counter()
+        self.refusals: dict[str, str] = {}
         self.actions: set[str] = set()
         self.undecided = 0
         self.executions = 0
@@ -133,8 +137,8 @@ class Session:
             self._check_refuted_readings(self._execute(program, rulebooks, reset=reset, more=more))
         )
 
-    def reset(self, start: ResetParams) -> bool:
-        """Set a cluster up for several programs; return False if the system does not support it.
+    def reset(self, start: ResetParams) -> Fault | None:
+        """Set a cluster up for several programs, and return the system's refusal, if any.
 
         Raises:
             SystemLost: after a fault.
@@ -146,7 +150,9 @@ class Session:
             self._restart(Program(start, ()))  # so that it can clean up at shutdown
             raise SystemLost from error
 
-    def recheck(self, trace: Trace, refused: Mapping[str, int]) -> Execution:
+    def recheck(
+        self, trace: Trace, refused: Mapping[str, int], refusals: Mapping[str, str] | None = None
+    ) -> Execution:
         """Judge and record a program that an interrupted run has executed."""
         header = trace.header
         program = Program(
@@ -160,6 +166,7 @@ class Session:
             reconsider=self._reconsider,
         )
         run.unsupported.update(refused)
+        run.refusals.update(refusals or {})
         for line in trace.lines:
             run.follow(line)
         return self._record(run.execution(None))
@@ -184,6 +191,7 @@ class Session:
         )
         self.calls.update(type(line.event).__name__ for line in execution.trace.lines)
         self.unsupported.update(+execution.unsupported)
+        self.refusals = {**execution.refusals, **self.refusals}
         self.actions |= execution.actions
         self.tested.update(execution.tested)
         called = [line.event for line in execution.trace.lines]
@@ -314,6 +322,26 @@ def broken_rule(report: Report | None) -> RuleID | None:
     if report is None or report.kind is not VerdictKind.VIOLATES or report.violation is None:
         return None
     return report.violation.rule
+
+
+SHRINK_PROGRESS_INTERVAL: Final = 2.0
+"""The minimum number of seconds between two lines of progress while shrinking."""
+
+
+def shrink_progress(rule: RuleID) -> Callable[[Execution], None]:
+    """Return a function that prints the size of the smallest failure so far, on a terminal."""
+    began = last = time.monotonic()
+
+    def show(smallest: Execution) -> None:
+        nonlocal last
+        with suppress(AttributeError, OSError, ValueError):  # standard error is closed
+            # A progress bar replaces standard error with a proxy.
+            is_terminal = getattr(sys.stderr, "rich_proxied_file", sys.stderr).isatty()
+            if is_terminal and time.monotonic() - last >= SHRINK_PROGRESS_INTERVAL:
+                last, calls = time.monotonic(), len(smallest.trace.lines)
+                sys.stderr.write(f"shrinking {rule}: {calls} calls left, {last - began:.0f} s\n")
+
+    return show
 
 
 MAX_SAVED_PROGRAM_BYTES: Final = 2**20

@@ -130,7 +130,7 @@ class ObjectSystem:
         if self._plain_clusters and any(
             resource.dependencies or resource.possible_owners for resource in resources
         ):
-            _refuse("reset")
+            _refuse("reset", "a Python class is not given dependencies or restricted owners")
         self.close()
         self._nodes, self._down, self._failed = start.cluster.nodes, set(), set()
         self._groups = {resource.name: resource.group for resource in resources}
@@ -156,8 +156,11 @@ class ObjectSystem:
     def call(self, event: AnyEvent) -> Answer:
         """Call the event's method. Its result is ignored, and its exceptions propagate."""
         name = method_of(event)
-        if not self.has(name) or not self._is_valid(event, name):
-            _refuse(type(event).__name__)
+        if not self.has(name):
+            detail = f"the class has no {name}()" if name else "a Python class cannot receive it"
+            _refuse(type(event).__name__, detail)
+        if not self._is_valid(event, name):
+            _refuse(type(event).__name__, "a Python class gets only plain calls that must succeed")
         getattr(self.target, name)(*(getattr(event, field) for field in OPERATIONS[name][1]))
         if isinstance(event, events.NodeCrash | events.NodeJoin):
             self._down ^= {event.node}
@@ -234,7 +237,5 @@ class ObjectSystem:
         self.target = None
 
 
-def _refuse(method: str) -> NoReturn:
-    raise SystemFault(
-        Fault(FaultKind.UNSUPPORTED, method, "not supported for a plain Python object", "")
-    )
+def _refuse(method: str, detail: str) -> NoReturn:
+    raise SystemFault(Fault(FaultKind.UNSUPPORTED, method, detail, ""))
