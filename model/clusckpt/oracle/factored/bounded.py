@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
-from typing import Final
+from typing import Final, Self
 
 from msgspec import structs
 
@@ -126,18 +126,26 @@ class FactoredFollower(ProductFollower):
         hit_low_limit = self._has_cut_controls or (self._lost_at and has_shared_cell)
         if self._is_thorough or not hit_low_limit or is_out_of_work():
             return False
-        self._is_thorough, states = True, self._states
-        other = FactoredFollower(
-            self._header, self._rules, goes_on=states.repairs, settled=states.settled, thorough=True
-        )
+        self._is_thorough = True
         with share_of_budget(_THOROUGH_SHARE):
-            for line in self._earlier_lines():
-                other.follow(line)
+            other = self._followed_again()
             if is_out_of_work() and self._decisive:
-                self._decisive = other._decisive or self._decisive
-        if is_better := not other.is_undecided and len(other._violations) >= len(self._violations):
+                self._decisive = other._decisive or self._decisive  # noqa: SLF001
+        if is_better := not other.is_undecided and len(other.report().violations) >= len(
+            self._violations
+        ):
             vars(self).update(vars(other))
         return is_better
+
+    def _followed_again(self) -> Self:
+        """Return a follower that has checked the lines so far with all states."""
+        states = self._states
+        other = type(self)(
+            self._header, self._rules, goes_on=states.repairs, settled=states.settled, thorough=True
+        )
+        for line in self._earlier_lines():
+            other.follow(line)
+        return other
 
     def _backtrack(self, search: RunSearch[FactoredStates]) -> bool:
         """Search with the low limit first: an assumed failure multiplies the control states."""
@@ -184,6 +192,9 @@ class FactoredFollower(ProductFollower):
         try:
             return super()._apply(line)
         except Inexact as reason:
+            if self._skips_snapshots:
+                vars(self).update(vars(self._followed_again()))
+                return self._apply(line)
             if self._header.missing:  # `oracle.missing` has its own arguments
                 raise
             bound, earlier = self._upper_bound, self._earlier_lines()

@@ -1,7 +1,9 @@
 """Apply lines to factored states, and retry a line if the layout or precision must change."""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import TypeVar
+from contextlib import suppress
+from functools import partial
+from typing import Self, TypeVar
 
 from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import Rulebook
@@ -17,7 +19,7 @@ from clusckpt.oracle.factored.regrouping import multiplied_out
 from clusckpt.oracle.factored.retries import regrouped, with_lower_precision
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, Overflow, initial_states
 from clusckpt.oracle.factored.transitions import Precision
-from clusckpt.oracle.replay import BaseFollower
+from clusckpt.oracle.replay import UNDECIDED_ERRORS, BaseFollower
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
@@ -36,7 +38,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
         super().__init__(header, states.components[0].model.rules, states, goes_on=goes_on)
         self._lost_at: dict[int, TraceLine | None] = {}
         """For each component that is not exact, the line at which it had too many states."""
-        self._has_cut_controls = False
+        self._has_cut_controls = self._skips_snapshots = False
         self._bursts = Bursts()
         self._last: TraceLine | None = None
         self._deferred: TraceLine | None = None
@@ -45,6 +47,18 @@ class ProductFollower(BaseFollower[FactoredStates]):
     def is_undecided(self) -> bool:
         """Whether some line is neither known to be possible, nor known to be a violation."""
         return bool(self._decisive) and not self._violations
+
+    def without_snapshots(self) -> Self:
+        """Let each capture take one step. That explains most traces, with far fewer states.
+
+        A line that these states reject is undecided, unless a subclass tries again with snapshots.
+        """
+        if self._rules.delays_captures:
+            self._skips_snapshots = True
+            lower = partial(Component.with_precision, precision=Precision.NO_SNAPSHOTS)
+            with suppress(*UNDECIDED_ERRORS):  # the first line reports it
+                self._states = self._states.mapped(self._states.components, lower)
+        return self
 
     def can_reread(self, lines: Iterable[TraceLine]) -> None:
         """Name the lines that will be followed, for a follower that may read them again."""

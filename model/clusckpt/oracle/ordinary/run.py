@@ -1,10 +1,9 @@
 """Check a trace against the ordinary run."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from typing import Final, Self
+from typing import Final
 
 from msgspec import structs
 
@@ -12,13 +11,11 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.accepted_run import exact_header
 from clusckpt.oracle.capture_delay import may_show_capture
-from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.outline import Outline
 from clusckpt.oracle.factored.pace import PENDING, Pace, Unfinished
 from clusckpt.oracle.factored.states import FactoredStates
-from clusckpt.oracle.factored.transitions import Precision
 from clusckpt.oracle.followers import Watcher, follow_watched
 from clusckpt.oracle.line import call_failed
 from clusckpt.oracle.ordinary.deadlines import Deadlines
@@ -88,14 +85,6 @@ class OrdinaryFollower(ProductFollower):
         has_delay = rules.delays_captures and not exceptions.late_captures
         self._longest_delay = _longest_delay(header) if has_delay else None
         self.has_hindrances = False
-
-    def without_snapshots(self) -> Self:
-        """Let each capture take one step. That explains most traces, with far fewer states."""
-        if self._rules.delays_captures:
-            lower = partial(Component.with_precision, precision=Precision.NO_SNAPSHOTS)
-            with suppress(*UNDECIDED_ERRORS):  # the first line reports it
-                self._states = self._states.mapped(self._states.components, lower)
-        return self
 
     def follow(self, line: TraceLine) -> None:
         """Check one more line, unless the report is final."""

@@ -4,7 +4,6 @@ from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from functools import partial
 
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.steps import step
@@ -80,7 +79,7 @@ class CheckedRun:
         `settled` relies on the protocol's promise that no resource is pending after a call.
         """
         self.program, self._reconsider = program, reconsider
-        self._follower = partial(FactoredFollower, program.header, settled=settled, thorough=True)
+        self._settled = settled
         self.rulebooks = {rules.reading.name: rules for rules in rulebooks}
         self.followers = {name: self._follower(rules) for name, rules in self.rulebooks.items()}
         self.lines: list[TraceLine] = []
@@ -96,6 +95,12 @@ class CheckedRun:
         for fault in faults:
             self.unsupported[name] += 1
             self.refusals.setdefault(name, fault.detail)
+
+    def _follower(self, rules: Rulebook) -> FactoredFollower:
+        follower = FactoredFollower(
+            self.program.header, rules, settled=self._settled, thorough=True
+        )
+        return follower.without_snapshots()
 
     @property
     def has_ended(self) -> bool:

@@ -5,10 +5,12 @@ An implementation that detects changes by a hash, a size or a loose comparison m
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from random import Random
 from typing import Final
 
 from clusckpt.core.registry import Value
 from clusckpt.core.registry.serialization import value_of, written_value
+from clusckpt.testkit.conformance.alphabets import draw_bytes, draw_text, draw_value, lookalike
 from clusckpt.testkit.conformance.contents import raw
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 
@@ -85,3 +87,23 @@ NEAR_COPIES: Final = (
     NearCopy(_text_change(lambda text: text[:-1]), ("text",)),
     NearCopy(_emptied, ("text", 1, _BYTES)),
 )
+
+
+def draw_near_copy(random: Random) -> tuple[WrittenValue, WrittenValue]:
+    """Draw a value and a small change of it, in either direction."""
+    pair: list[WrittenValue]
+    match random.randrange(3):
+        case 0:
+            pair = [text := draw_text(random), lookalike(random, text)]
+        case 1:
+            data = draw_bytes(random)
+            cut = random.choice((1, len(data) // 2, random.randrange(len(data))))
+            head, tail = data[:cut], data[cut:]
+            other = random.choice((tail + head, head, tail, data + head, data + b"\0", data[::-1]))
+            pair = [raw(RegistryType.REG_BINARY, content) for content in (data, other)]
+        case _:
+            pair = [value := draw_value(random)]
+            changes = (near.change(value) for near in NEAR_COPIES)
+            pair.append(random.choice([other for other in changes if other != value]))
+    random.shuffle(pair)
+    return pair[0], pair[1]

@@ -1,12 +1,14 @@
 """Test programs, and how to shrink a failing one."""
 
+import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import chain, combinations
+from itertools import chain, combinations, count
 from typing import Final
 
 import msgspec
 
+from clusckpt.core.names import SEPARATOR
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
@@ -15,6 +17,7 @@ from clusckpt_spec.formats.events import (
     MoveClusterGroup,
     NodeCrash,
     RegCreateKeyEx,
+    RegistryWrite,
     RegSetValueEx,
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
@@ -58,7 +61,7 @@ class ProgramNames:
 
 
 def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> Program:
-    """Shrink a program by removing calls, roots and data, and by simplifying values.
+    """Shrink a program by removing calls, roots and data, and by simplifying names and values.
 
     Args:
         program: a program that fails.
@@ -96,7 +99,10 @@ def _shrink(program: Program, still_fails: Callable[[Program], bool]) -> Program
     )
     shorter = Program(_with_registry_items(start, written), events)
     plainer = chain(
-        _without_detours(shorter), _with_plain_values(shorter), _with_simpler_start(shorter)
+        _without_detours(shorter),
+        _with_plain_names(shorter),
+        _with_plain_values(shorter),
+        _with_simpler_start(shorter),
     )
     simpler = next((candidate for candidate in plainer if still_fails(candidate)), None)
     return shorter if simpler is None else _shrink(simpler, still_fails)
@@ -162,6 +168,35 @@ def _without_detours(program: Program) -> Iterator[Program]:
 def _with_nodes_exchanged(event: AnyEvent, first: str, second: str) -> AnyEvent:
     other = {first: second, second: first}.get(getattr(event, "node", ""))
     return event if other is None else msgspec.structs.replace(event, node=other)
+
+
+def _with_plain_names(program: Program) -> Iterator[Program]:
+    """Yield variants of a program in which one unusual name is replaced wherever it is written."""
+    writes = [event for event in program.events if isinstance(event, RegistryWrite)]
+    names = dict.fromkeys(
+        name
+        for event in writes
+        for name in (*event.key.split(SEPARATOR), getattr(event, "name", "v"))
+    )
+    initial = {
+        name for _, key, _ in _registry_items(program.start) for name in key.split(SEPARATOR)
+    }
+    plain = next(name for number in count(1) if (name := f"Name{number}") not in names)
+    for old in (name for name in names if not (_PLAIN_NAME.fullmatch(name) or name in initial)):
+        yield Program(program.start, tuple(_renamed(call, old, plain) for call in program.events))
+
+
+_PLAIN_NAME: Final = re.compile("[A-Za-z][A-Za-z0-9]{0,11}")
+
+
+def _renamed(event: AnyEvent, old: str, new: str) -> AnyEvent:
+    paths = {
+        field: SEPARATOR.join(new if name == old else name for name in path.split(SEPARATOR))
+        for field in ("key", "input")
+        if (path := getattr(event, field, None))
+    }
+    name = {"name": new} if getattr(event, "name", None) == old else {}
+    return msgspec.structs.replace(event, **paths, **name)
 
 
 def _with_plain_values(program: Program) -> Iterator[Program]:

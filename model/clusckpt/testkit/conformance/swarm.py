@@ -202,6 +202,8 @@ class _Builder:
             for _ in range(2 if Feature.TWICE in self._features else 1):
                 operation(self)
                 self._change()
+        if Feature.CONTAINER in self._features or Feature.READD in self._features:
+            self._checkpoint_what_was_restored()
         # An orderly move saves the tree, so only a crash shows a watcher to a black-box adapter.
         if "stored" in self._capabilities.observes or "NodeCrash" not in self._capabilities.calls:
             self.move()
@@ -313,6 +315,15 @@ class _Builder:
             self._do(wait, events.RegDeleteValue(self._owner, f"{key}\\Old", name, self._view))
             self._do(wait, events.RegDeleteTree(self._owner, f"{key}\\Old", self._view), wait)
 
+    def _checkpoint_what_was_restored(self) -> None:
+        """A restored tree or container must be as usable as one that was created on its node."""
+        self.move()
+        self._code("DELETE_REGISTRY_CHECKPOINT")
+        self._container("DELETE")
+        self._add()
+        self._container("ADD")
+        self._change()
+
     def move(self) -> None:
         self._owner, self._other = self._other, self._owner
         self._do(events.MoveClusterGroup("G1", self._owner))
@@ -373,9 +384,11 @@ class _Builder:
         self._recover()
 
     def _blocked(self, block: AnyEvent, unblock: AnyEvent) -> None:
-        self._offline()
-        self._write()
-        self._do(block, events.OnlineClusterResource("R1"), unblock)
+        """Start twice while a key is blocked: the first restore must leave the block as it is."""
+        for before, after in (([block], []), ([], [unblock])):
+            self._offline()
+            self._write()
+            self._do(*before, events.OnlineClusterResource("R1"), *after)
         self._recover()
         self.edit_offline()
 

@@ -4,7 +4,9 @@
 
 1. A *situation*: usually the resource is online, and sometimes it is offline, failed, or without
    its checkpoint.
-2. An *edit* of the registry, usually below a root on the owner (see `walk_edits`).
+2. An *edit* of the registry, usually below a root on the owner (see `walk_edits`). It often has
+   *company*: a second edit, or the same one on a similar name or in another root. Many restores
+   apply a difference, so the group often moves just before the edit, and then moves back.
 3. An *exit*, which makes the cluster restore the tree. An orderly move saves the tree first and so
    hides a missed capture. Most exits therefore wait, and then crash the owner or fail the resource.
 
@@ -12,31 +14,45 @@ Each walk switches a random subset of these off (swarm testing). All randomness 
 of a fixed length, so what is drawn never depends on what the system under test did.
 """
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Generator, Iterable, Mapping, Sequence
+from functools import partial
+from itertools import chain
 from random import Random
 from typing import Final, TypeVar
 
-from clusckpt.core.names import fold
-from clusckpt.files.trace_line import status_number
+from msgspec.structs import replace
+
+from clusckpt.core.names import fold, parse_path
+from clusckpt.core.registry import key_fits, value_name_fits
+from clusckpt.testkit.conformance.alphabets import draw_key_name
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.conformance.walk_edits import (
     EDITS,
+    WAIT,
     Bursts,
     Choices,
     Editor,
-    Tree,
-    is_under,
+    moved,
     one_in,
+    other_case,
     pick,
 )
+from clusckpt.testkit.conformance.walk_state import KnownCluster, Tree, is_under
 from clusckpt.testkit.systems.objects import method_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.formats.values import WrittenValue
 from clusckpt_spec.register import RuleID
 
 _T = TypeVar("_T")
+_Pair = tuple[str, str]
+_Burst = Sequence[AnyEvent]
+_Edit = tuple[list[_Burst], list[_Burst]]
+"""The calls that prepare an edit, ending with a wait, and those of the change itself."""
+
+_MAX_ROOTS: Final = 4
+_MAX_LEVELS: Final = 24
+"""One call can create 32 levels of keys, and a key prefix can add 8."""
 
 CALLS_PER_WALK: Final = 60
 STEP_BYTES: Final = len(Choices._fields)
@@ -53,59 +69,6 @@ WALK_RULES: Final = frozenset(
 """The rules that walks are aimed at."""
 
 
-class _Cluster:
-    """The state of the cluster, as far as the calls and observations of a run show it."""
-
-    def __init__(self, run: CheckedRun) -> None:
-        self._run, self._read = run, 0
-        cluster = run.program.start.cluster
-        self.nodes = cluster.nodes
-        self.down: list[str] = []
-        self.online: set[str] = set()
-        self.groups = {resource.name: resource.group for resource in cluster.resources}
-        self.owners = {group.name: group.owner or self.nodes[0] for group in cluster.groups}
-        self.roots = {
-            resource.name: [root.key for root in resource.registry_checkpoints]
-            for resource in cluster.resources
-        }
-
-    @property
-    def up(self) -> list[str]:
-        return [node for node in self.nodes if node not in self.down]
-
-    def update(self) -> None:
-        """Read the lines that are new, including those of calls that the walk did not choose."""
-        for line in self._run.lines[self._read :]:
-            if line.returned is None or status_number(line.returned) in {0, 997}:
-                self._apply(line)
-            seen = line.observed or Observation()
-            self.owners |= seen.owners
-            self.online -= seen.states.keys()
-            self.online |= {name for name, state in seen.states.items() if state == "Online"}
-        self._read = len(self._run.lines)
-
-    def _apply(self, line: TraceLine) -> None:
-        match event := line.event:
-            case events.OnlineClusterResource():
-                self.online.add(event.resource)
-            case events.OfflineClusterResource() | events.FailClusterResource():
-                self.online.discard(event.resource)
-            case events.MoveClusterGroup(group=group, node=str(node)):
-                self.owners[group] = node
-            case events.NodeJoin(node=node) if node in self.down:
-                self.down.remove(node)
-            case events.NodeCrash(node=node):
-                self.down.append(node)
-                if len(self.up) == 1:
-                    self.owners = dict.fromkeys(self.owners, self.up[0])
-            case events.ClusterResourceControl(input=str(key)) if event.resource in self.roots:
-                others = [root for root in self.roots[event.resource] if fold(root) != fold(key)]
-                changed = {"add_checkpoint": [*others, key], "remove_checkpoint": others}
-                self.roots[event.resource] = changed.get(
-                    method_of(event), self.roots[event.resource]
-                )
-
-
 class Walk:
     """Generates the steps of one run. The caller makes each burst of calls before the next one."""
 
@@ -117,17 +80,18 @@ class Walk:
             operations: the methods that the system has, named as in `objects.OPERATIONS`.
             swarm: `SWARM_BYTES` random bytes. Zeros leave everything switched on.
         """
-        self._cluster, self._operations = _Cluster(run), operations
+        self._cluster, self._operations = KnownCluster(run), operations
         self._cluster.update()
         is_off = iter([one_in(3, byte) for byte in swarm])
         self._one_value = next(is_off)
+        self._keeps_roots_equal = all([next(is_off), next(is_off)])
 
         def enabled(weights: Mapping[_T, int]) -> list[_T]:
             kept = [item for item in weights if not next(is_off) or item in _ALWAYS_ON]
             return [item for item in kept for _ in range(weights[item])]
 
         self._situations, self._edits = enabled(_SITUATIONS), enabled(EDITS)
-        self._exits = enabled(_EXITS)
+        self._exits, self._companies = enabled(_EXITS), enabled(_COMPANIES)
         cluster, registry = self._cluster, run.program.start.registry
         self._tree = Tree(
             {
@@ -139,14 +103,22 @@ class Walk:
                 if any(is_under(root, key) for root in roots)
             }
         )
-        self._known_roots = [root for roots in cluster.roots.values() for root in roots]
-        resources = sorted(cluster.roots, key=lambda name: not cluster.roots[name])
-        self._resource = next(iter(resources), "")
-        self._root = next(iter(self._known_roots), DEFAULT_ROOT)
-        self._steps = 0
+        self._pairs = [(name, root) for name, roots in cluster.roots.items() for root in roots]
+        self._pairs += [
+            (name, self._first_root) for name in cluster.roots if not cluster.roots[name]
+        ]
+        """Each resource with each root that it has, had or is going to get."""
+        self._resource, self._root = next(iter(self._pairs), ("", DEFAULT_ROOT))
+        self._has_several_roots = sum(map(len, cluster.roots.values())) > 1
+        self._serial = 0
         self._choices = Choices(*bytes(STEP_BYTES))
+        self._random = Random(0)  # noqa: S311 - not used for security
         self._only_value: WrittenValue | None = None
-        self._edited_node: str | None = None
+        self._stale_node: str | None = None
+
+    @property
+    def _first_root(self) -> str:
+        return next(chain(*self._cluster.roots.values()), DEFAULT_ROOT)
 
     def step(self, choices: bytes, only_value: WrittenValue | None = None) -> Bursts:
         """Yield the calls of one step, given `STEP_BYTES` random bytes.
@@ -154,18 +126,26 @@ class Walk:
         With `only_value`, the step writes that value or earlier ones, and invents no data.
         """
         self._choices, self._only_value = Choices(*choices), only_value
-        self._steps += 1
+        self._random.seed(choices)
         self._cluster.update()
         for burst in self._calls() if self._resource else ():
-            if supported := [event for event in burst if method_of(event) in self._operations]:
+            if supported := [event for event in burst if self._can_call(event)]:
                 yield supported
                 self._cluster.update()
 
+    def _can_call(self, event: AnyEvent) -> bool:
+        """Leave out a write that must fail, because a changed name has grown past a limit."""
+        if isinstance(event, events.RegistryWrite):
+            path = parse_path(event.key)
+            fits = key_fits(path) and value_name_fits(getattr(event, "name", ""))
+            if not fits or len(path) > _MAX_LEVELS:
+                return False
+        return method_of(event) in self._operations
+
     def _calls(self) -> Bursts:
         cluster, focus = self._cluster, self._choices.focus
-        if one_in(4, focus):
-            self._resource = pick([*cluster.roots], focus * 4 % 256)
-            self._root = pick(cluster.roots[self._resource] or [self._root], focus * 32 % 256)
+        if one_in(3, focus):
+            self._resource, self._root = pick(self._pairs, focus * 3 % 256)
         if cluster.down and one_in(4, self._choices.node * 4 % 256):
             yield [events.NodeJoin(cluster.down[0])]
         yield from self._find_owner()
@@ -196,101 +176,196 @@ class Walk:
         if self._resource in self._cluster.online:
             yield [events.OfflineClusterResource(self._resource)]
 
-    def _edit(self, node: str, *, lasts: bool) -> Bursts:
-        """Edit the registry of a node. An edit that `lasts` should survive the next restore."""
-        editor = Editor(
+    def _partner(self) -> _Pair | None:
+        """Choose another root, or the same root of another resource."""
+        others = [pair for pair in self._pairs if pair != (self._resource, self._root)]
+        return pick(others, self._choices.focus * 16 % 256) if others else None
+
+    def _focused(self, pair: _Pair, part: "_Part") -> Bursts:
+        """Apply a part of a step to another resource and root."""
+        own = self._resource, self._root
+        self._resource, self._root = pair
+        yield from part(self)
+        self._resource, self._root = own
+
+    def _editor(self, root: str, choices: Choices, *, one_value: bool = False) -> Editor:
+        self._serial += 1
+        return Editor(
             self._tree,
-            node,
-            self._root,
-            self._choices,
-            serial=self._steps,
+            root,
+            choices,
+            serial=self._serial,
             only_value=self._only_value,
-            one_value=self._one_value,
+            one_value=one_value or self._one_value,
         )
-        has_changed = False
-        for burst in pick(self._edits, self._choices.edit)(editor):
+
+    def _other_edit(self, root: str, *, one_value: bool = False) -> _Edit:
+        choices = Choices(*self._random.randbytes(STEP_BYTES))._replace(drawn=self._choices.drawn)
+        editor = self._editor(root, choices, one_value=one_value)
+        return _split(pick(self._edits, choices.edit)(editor))
+
+    def _prepared(self) -> Generator[Sequence[AnyEvent], None, list[_Burst]]:
+        """Prepare an edit and its company on the owner, and return the change itself.
+
+        In place of a node, a call names the resource on whose owner it is made, if not this one.
+        """
+        company, own = pick(self._companies, self._choices.company), (self._resource, self._root)
+        if self._keeps_roots_equal:
+            company = "equal roots"
+        other = (company.endswith("roots") and self._partner()) or own
+        editor = self._editor(self._root, self._choices)
+        before, change = _split(pick(self._edits, self._choices.edit)(editor))
+        more: _Edit = [], []
+        if other != own:
+            yield from self._focused(other, Walk._ready)
+        if company == "used again":
+            yield from self._made([*before, *change, WAIT])
+            before, change = self._other_edit(self._root, one_value=True)
+        elif company in {"pair", "two roots"}:
+            more = self._other_edit(other[1])
+        elif company != "alone":
+            is_twin = other == own
+            copy = editor.twin() if is_twin else partial(moved, source=self._root, target=other[1])
+            before = before or [*editor.prepare()]
+            # Either both are changed alike, or the twin must stay as it is.
+            is_alike = self._random.random() < (0.9 if self._keeps_roots_equal else 0.5)
+            more = _copied(before, copy), _copied(change, copy) if is_alike else []
+        address = partial(_on_node, node=other[0])
+        more = _copied(more[0], address), _copied(more[1], address)
+        if preparation := [*before[:-1], *more[0][:-1]]:
+            yield from self._made([*preparation, WAIT])
+        return [*change, *more[1]] if self._random.getrandbits(1) else [*more[1], *change]
+
+    def _made(self, bursts: Iterable[_Burst], node: str = "", *, lasts: bool = True) -> Bursts:
+        """Edit the registry of a node, by default the owner's. Data that `lasts` is captured."""
+        for burst in bursts:
             # The scenarios delete roots, where the readings differ.
             calls = [event for event in burst if not self._deletes_a_root(event)]
             for event in calls if lasts else ():
                 self._tree.apply(event)
-            has_changed = True
-            yield calls
-        if has_changed and not one_in(5, self._choices.hurry):
-            yield [events.CaptureDelayPasses()]
+            yield [_on_node(event, node or self._owner_for(event)) for event in calls]
+
+    def _owner_for(self, event: AnyEvent) -> str:
+        cluster = self._cluster
+        owner = cluster.owners[cluster.groups[getattr(event, "node", "") or self._resource]]
+        return owner if owner in cluster.up else self._owner
+
+    def _change(self, change: Sequence[_Burst], node: str = "", *, lasts: bool = True) -> Bursts:
+        yield from self._made(change, node, lasts=lasts)
+        if change and not one_in(5, self._choices.hurry):
+            yield WAIT
+
+    def _hand_over(self) -> Bursts:
+        """Sometimes move, so that another node has the tree as it is now."""
+        if one_in(3, self._choices.handover):
+            left = self._owner
+            yield from self.move()
+            self._stale_node = left
 
     def _deletes_a_root(self, event: AnyEvent) -> bool:
         return isinstance(event, events.RegDeleteTree) and any(
-            is_under(event.key, root) for root in self._known_roots
+            is_under(event.key, root) for _, root in self._pairs
         )
 
+    def _ready(self) -> Bursts:
+        yield from self._list("ADD")
+        yield from self._start()
+
     def _exit(self) -> Bursts:
-        yield from pick(self._exits, self._choices.exit)(self)
+        goes_back = self._stale_node and one_in(2, self._choices.handover * 16 % 256)
+        yield from (Walk.move if goes_back else pick(self._exits, self._choices.exit))(self)
+        yield from self._start()
+        # Only a restore of the other root shows what was captured there.
+        partner = self._partner()
+        if partner and partner[0] != self._resource and one_in(3, self._choices.exit * 16 % 256):
+            yield from self._focused(partner, Walk._find_owner)
+            yield from self._focused(partner, self._random.choice(self._exits))
+            yield from self._focused(partner, Walk._start)
 
     def _list(self, verb: str) -> Bursts:
         code = f"CLUSCTL_RESOURCE_{verb}_REGISTRY_CHECKPOINT"
         listed = fold(self._root) in map(fold, self._cluster.roots[self._resource])
         if listed is (verb == "DELETE"):
             yield from self._find_owner()
-            spelled = self._root.upper() if self._root.isascii() else self._root
-            key = spelled if listed and one_in(6, self._choices.name) else self._root
+            key = other_case(self._root) if listed and one_in(6, self._choices.name) else self._root
             yield [events.ClusterResourceControl(self._resource, code, key)]
 
     # Situations
 
     def while_online(self) -> Bursts:
         """Edit on the owner while the resource is online."""
-        yield from self._list("ADD")
-        yield from self._start()
-        yield from self._edit(self._owner, lasts=True)
+        yield from self._ready()
+        change = yield from self._prepared()
+        yield from self._hand_over()
+        yield from self._change(change)
         yield from self._exit()
-        yield from self._start()
 
     def on_another_node(self) -> Bursts:
         """Edit on a node that does not own the group, which is then the target of a move."""
         yield from self._start()
+        change = yield from self._prepared()
+        yield from self._hand_over()
         if others := [node for node in self._cluster.up if node != self._owner]:
-            self._edited_node = self._pick_node(others)
-            yield from self._edit(self._edited_node, lasts=False)
+            stale = self._stale_node
+            self._stale_node = stale if stale and stale in others else self._pick_node(others)
+            yield from self._change(change, self._stale_node, lasts=False)
         yield from self._exit()
-        yield from self._start()
 
     def while_offline(self) -> Bursts:
         """Edit on the owner while the resource is offline."""
-        yield from self._stop()
-        yield from self._edit_then_start()
+        yield from self._while_stopped(self._stop)
 
     def while_failed(self) -> Bursts:
         """Edit on the owner after the resource has failed."""
-        yield from self._start()
-        yield from self.fail()
-        yield from self._edit_then_start()
+        yield from self._while_stopped(self.fail)
 
-    def _edit_then_start(self) -> Bursts:
-        yield from self._edit(self._owner, lasts=self._resource in self._cluster.online)
-        if one_in(2, self._choices.hurry * 2 % 256):
-            yield from self._exit()
-        yield from self._start()
+    def _while_stopped(self, stop: Callable[[], Bursts]) -> Bursts:
+        if stop == self.fail or self._serial:  # the first edit may precede the first start
+            yield from self._start()
+        change = yield from self._prepared()
+        yield from stop()
+        yield from self._change(change, lasts=self._resource in self._cluster.online)
+        yield from self._exit() if one_in(2, self._choices.hurry * 2 % 256) else self._start()
 
     def while_removed(self) -> Bursts:
         """Remove the checkpoint and edit. Add it again now, or leave that to a later step."""
         detail = self._choices.hurry * 4 % 256
-        yield from self._stop() if one_in(2, detail) else self._start()
+        yield from self._start()
+        change = yield from self._prepared()
+        yield from self._stop() if one_in(2, detail) else ()
         yield from self._list("DELETE")
-        yield from self._edit(self._owner, lasts=True)
+        yield from self._change(change)
         if one_in(2, detail * 2 % 256):
             yield from self._list("ADD")
+            if one_in(2, detail * 4 % 256):
+                yield from self._start()
+                yield from self._change([*self._editor(self._root, self._choices).write()])
         yield from self._exit()
-        yield from self._start()
+
+    def without_other_root(self) -> Bursts:
+        """Remove another checkpoint, often before or just after an edit of this root."""
+        partner = self._partner()
+        removal = self._focused(partner, partial(Walk._list, verb="DELETE")) if partner else ()
+        yield from self._ready()
+        change = (yield from self._prepared()) if one_in(2, self._choices.hurry) else []
+        yield from removal if one_in(2, self._choices.handover) else ()
+        yield from self._made(change)
+        yield from removal
+        yield WAIT if change else ()
+        yield from self._exit()
 
     def with_new_root(self) -> Bursts:
-        """Add a second root, whose name begins like the first one's, or return to the first."""
-        first = next(iter(self._known_roots), DEFAULT_ROOT)
-        if "add_checkpoint" in self._operations:
-            self._root = first if self._root == f"{first}2" else f"{first}2"
-        if fold(self._root) not in self._tree.keys:
-            value = self._steps if self._only_value is None else self._only_value
-            self._tree.apply(write := events.RegSetValueEx(self._owner, self._root, "Port", value))
-            yield [write]
+        """Add a root beside the first one. If there are several, it may overlap one of them."""
+        first = self._pairs[0][1]
+        roots = [f"{first}2"]
+        if self._has_several_roots:
+            drawn = f"{first} later\\{draw_key_name(self._random)}"
+            roots += [drawn, drawn, f"{first}\\Sub", self._pairs[-1][1]]
+        if "add_checkpoint" in self._operations and len(self._pairs) < _MAX_ROOTS:
+            self._root = pick(roots, self._choices.handover * 16 % 256)
+            self._pairs = [*dict.fromkeys([*self._pairs, (self._resource, self._root)])]
+        value = self._serial if self._only_value is None else self._only_value
+        yield from self._made([[events.RegSetValueEx("", self._root, "Port", value)]], self._owner)
         yield from self.while_online()
 
     # Exits
@@ -322,8 +397,8 @@ class Walk:
     def move(self) -> Bursts:
         """Move the group. A node that is down joins first, as before a failback."""
         others = [node for node in self._cluster.nodes if node != self._owner] or [self._owner]
-        edited, self._edited_node = self._edited_node, None
-        target = edited if edited and edited in others else self._pick_node(others)
+        stale, self._stale_node = self._stale_node, None
+        target = stale if stale and stale in others else self._pick_node(others)
         if target in self._cluster.down:
             yield [events.NodeJoin(target)]
         yield [events.MoveClusterGroup(self._group, target)]
@@ -350,6 +425,15 @@ _SITUATIONS: Final[Mapping[_Part, int]] = {
     Walk.while_failed: 2,
     Walk.while_removed: 3,
     Walk.with_new_root: 1,
+    Walk.without_other_root: 2,
+}
+_COMPANIES: Final = {
+    "alone": 7,
+    "pair": 2,
+    "used again": 2,
+    "twin": 4,
+    "two roots": 2,
+    "equal roots": 2,
 }
 _EXITS: Final[Mapping[_Part, int]] = {
     Walk.stay: 2,
@@ -360,9 +444,24 @@ _EXITS: Final[Mapping[_Part, int]] = {
     Walk.crash_another_node: 1,
     Walk.repeat_request: 1,
 }
-_ALWAYS_ON: Final = (Walk.while_online, Editor.write, Walk.move)
+_ALWAYS_ON: Final = (Walk.while_online, Editor.write, Walk.move, "alone")
 
-SWARM_BYTES: Final = 1 + len(_SITUATIONS) + len(EDITS) + len(_EXITS)
+SWARM_BYTES: Final = 3 + len(_SITUATIONS) + len(EDITS) + len(_EXITS) + len(_COMPANIES)
+
+
+def _split(bursts: Bursts) -> _Edit:
+    """Split an edit after its last wait."""
+    whole = list(bursts)
+    end = max((index for index, burst in enumerate(whole, 1) if burst is WAIT), default=0)
+    return whole[:end], whole[end:]
+
+
+def _on_node(event: AnyEvent, node: str) -> AnyEvent:
+    return replace(event, node=node) if isinstance(event, events.RegistryWrite) else event
+
+
+def _copied(bursts: Iterable[_Burst], copy: Callable[[AnyEvent], AnyEvent]) -> list[_Burst]:
+    return [[*map(copy, burst)] for burst in bursts]
 
 
 def random_walk(run: CheckedRun, operations: Collection[str], random: Random) -> Bursts:

@@ -1,19 +1,37 @@
-"""The registry edits of a random walk, chosen from what the walk has written so far."""
+"""The registry edits of a random walk, chosen from what the walk has written so far.
 
+An edit names no node. What precedes its last `WAIT` only prepares the tree, so that the walk can
+give that tree to another node before it makes the change itself.
+"""
+
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from random import Random
 from typing import Final, NamedTuple, TypeVar
 
-from clusckpt.core.names import SEPARATOR, Folded, fold
+from msgspec.structs import replace
+
+from clusckpt.core.names import SEPARATOR, fold
+from clusckpt.testkit.conformance.alphabets import (
+    draw_key_name,
+    draw_value,
+    draw_value_name,
+    is_key_name,
+    is_value_name,
+    lookalike,
+)
 from clusckpt.testkit.conformance.contents import NAME_POOL, VALUE_POOL
-from clusckpt.testkit.conformance.near_copies import NEAR_COPIES
+from clusckpt.testkit.conformance.near_copies import NEAR_COPIES, draw_near_copy
+from clusckpt.testkit.conformance.walk_state import Tree, is_under
 from clusckpt_spec.formats.events import (
     AnyEvent,
     CaptureDelayPasses,
     RegDeleteTree,
     RegDeleteValue,
+    RegistryWrite,
     RegSetValueEx,
 )
-from clusckpt_spec.formats.values import WrittenTree, WrittenValue
+from clusckpt_spec.formats.values import WrittenValue
 
 _T = TypeVar("_T")
 
@@ -34,6 +52,10 @@ class Choices(NamedTuple):
     detail: int
     node: int
     focus: int
+    drawn: int
+    company: int
+    handover: int
+    seed: int
 
 
 def pick(options: Sequence[_T], byte: int) -> _T:
@@ -54,56 +76,33 @@ _NAMES: Final = (*("Port", "Mode") * 10, "", "", "", "", "Port2", "Sub", "@", *N
 _REPEATS: Final = (2, 3, 3, 4, 6, 9, 12, 18)
 """Counts around the usual thresholds of batches, generations and compaction."""
 
-_WAIT: Final = (CaptureDelayPasses(),)
+_BULK: Final = (35, 70, 130)
+
+WAIT: Final = (CaptureDelayPasses(),)
 
 
-class Tree:
-    """The keys and values that the online resources should have, with each value's history."""
-
-    def __init__(self, initial: WrittenTree) -> None:
-        """Start with the given keys."""
-        self.keys: dict[Folded, str] = {}
-        self.values: dict[tuple[Folded, Folded], tuple[str, str]] = {}
-        self.history: dict[tuple[Folded, Folded], list[WrittenValue]] = {}
-        self.latest: tuple[str, str] | None = None
-        for key, values in initial.items():
-            self.keys[fold(key)] = key
-            for name, value in values.items():
-                self.apply(RegSetValueEx("", key, name, value))
-        self.latest = None
-
-    def apply(self, event: AnyEvent) -> None:
-        """Record a write or a deletion."""
-        match event:
-            case RegSetValueEx(key=key, name=name, value=value):
-                self.latest = self.values[fold(key), fold(name)] = key, name
-                self.history.setdefault((fold(key), fold(name)), []).append(value)
-                while key:
-                    self.keys.setdefault(fold(key), key)
-                    key = key.rpartition(SEPARATOR)[0]
-            case RegDeleteValue(key=key, name=name):
-                self.values.pop((fold(key), fold(name)), None)
-            case RegDeleteTree(key=key):
-                self.keys = {at: text for at, text in self.keys.items() if not is_under(key, at)}
-                self.values = {at: slot for at, slot in self.values.items() if at[0] in self.keys}
+def moved(event: AnyEvent, source: str, target: str) -> AnyEvent:
+    """Return a call below `target` in place of one below `source`. Others stay as they are."""
+    if isinstance(event, RegistryWrite) and is_under(source, event.key):
+        return replace(event, key=target + event.key[len(source) :])
+    return event
 
 
-def is_under(root: str, key: str) -> bool:
-    """Return whether a key is a root or lies below it."""
-    return (fold(key) + SEPARATOR).startswith(fold(root) + SEPARATOR)
+def other_case(name: str) -> str:
+    """Swap the case of the Latin and Cyrillic letters, on which all implementations agree."""
+    return re.sub("[A-Za-zÀ-ÖØ-Þà-öø-þ\u0410-\u044f]+", lambda found: found[0].swapcase(), name)
 
 
 class Editor:
-    """Generates one edit below a root on a node.
+    """Generates one edit below a root.
 
     With `only_value`, no other data is invented. With `one_value`, the edit stays with the value
-    that was written last.
+    that was changed last.
     """
 
     def __init__(
         self,
         tree: Tree,
-        node: str,
         root: str,
         choices: Choices,
         *,
@@ -111,15 +110,46 @@ class Editor:
         only_value: WrittenValue | None,
         one_value: bool,
     ) -> None:
-        """Choose the key and the value name. `serial` is a number that no earlier step had."""
-        self._tree, self._node, self._root, self._choices = tree, node, root, choices
+        """Choose the key and the value name. `serial` is a number that no earlier edit had."""
+        self._tree, self._root, self._choices = tree, root, choices
         self._serial, self._only_value = serial, only_value
-        fresh = root + pick(_SUBKEYS, choices.key * 2 % 256), pick(_NAMES, choices.name)
+        self._random = Random(bytes(choices))  # noqa: S311 - not used for security
+        self._is_drawn = choices.drawn >= 128  # noqa: PLR2004 - half of the time
         latest = tree.latest if tree.latest and is_under(root, tree.latest[0]) else None
-        self._key, self._name = latest if latest and (one_value or choices.key < 128) else fresh  # noqa: PLR2004 - half of the time
+        existing = self._existing_values()
+        if latest and (one_value or choices.key < 80):  # noqa: PLR2004 - a weight
+            self._key, self._name = latest
+        elif existing and choices.key < 112:  # noqa: PLR2004 - a weight
+            self._key, self._name = pick(existing, choices.name)
+        else:
+            self._key, self._name = self._new_slot()
+
+    def _new_slot(self) -> tuple[str, str]:
+        key, name = pick(_SUBKEYS, self._choices.key * 7 % 256), pick(_NAMES, self._choices.name)
+        if self._is_drawn:
+            drawn = SEPARATOR + draw_key_name(self._random)
+            second = SEPARATOR + draw_key_name(self._random)
+            key = self._random.choice(("", drawn, drawn, drawn + second, key + drawn, drawn + key))
+            name = self._random.choice((name, *[draw_value_name(self._random)] * 3))
+        return self._root + key, name
+
+    def twin(self) -> Callable[[AnyEvent], AnyEvent]:
+        """Return a function that repeats a call on a sibling key or value with a similar name."""
+        parent, _, last = self._key.rpartition(SEPARATOR)
+        is_key = len(self._key) > len(self._root) and self._random.random() < 0.6  # noqa: PLR2004 - a weight
+        own = last if is_key else self._name
+        other = lookalike(self._random, own, fold) if self._is_drawn else f"{own}2"
+        other = other if (is_key_name if is_key else is_value_name)(other) else f"{own}2"
+        if is_key:
+            return lambda event: moved(event, self._key, parent + SEPARATOR + other)
+        return lambda event: (
+            replace(event, name=other)
+            if isinstance(event, RegSetValueEx | RegDeleteValue) and event.name == own
+            else event
+        )
 
     def _set(self, value: WrittenValue, slot: tuple[str, str] | None = None) -> AnyEvent:
-        return RegSetValueEx(self._node, *(slot or (self._key, self._name)), value)
+        return RegSetValueEx("", *(slot or (self._key, self._name)), value)
 
     def _number(self, offset: int = 0) -> WrittenValue:
         """Return a number that was never written before."""
@@ -135,40 +165,62 @@ class Editor:
         keys = self._tree.keys.values()
         return [key for key in keys if is_under(self._root, key) and len(key) > len(self._root)]
 
-    def _captured(self, slot: tuple[str, str] | None = None) -> Bursts:
+    def _any_value(self) -> WrittenValue:
+        """Return a new number, or a value of any type."""
+        value = self._choices.value
+        if value < 64 or self._only_value is not None:  # noqa: PLR2004 - a quarter
+            return self._number()
+        return (
+            draw_value(self._random) if self._is_drawn else pick(VALUE_POOL, (value - 64) * 4 // 3)
+        )
+
+    def prepare(self, slot: tuple[str, str] | None = None) -> Bursts:
         """Write a value and wait, so that the next change is the only one."""
         yield [self._set(self._number(1), slot)]
-        yield _WAIT
+        yield WAIT
 
     def write(self) -> Bursts:
-        """Write a new number, or a value of any type."""
-        value = self._choices.value
-        is_number = value < 64 or self._only_value is not None  # noqa: PLR2004 - a quarter
-        yield [self._set(self._number() if is_number else pick(VALUE_POOL, (value - 64) * 4 // 3))]
+        """Write one value."""
+        yield [self._set(self._any_value())]
+
+    def write_drawn(self) -> Bursts:
+        """Write several values with drawn keys, names and data."""
+        self._is_drawn = True
+        yield [
+            self._set(
+                draw_value(self._random) if self._only_value is None else self._only_value,
+                self._new_slot(),
+            )
+            for _ in range(pick((3, 4, 6, 9), self._choices.detail))
+        ]
 
     def write_near_copy(self) -> Bursts:
         """Change the present value slightly, or first write one that the change fits."""
         if self._only_value is not None:
             yield from self.write()
             return
-        near = pick(NEAR_COPIES, self._choices.value)
         present = self._history(self._key, self._name)[-1:]
-        options = [value for value in present if near.change(value) != value]
-        original = pick([*options, *near.originals], self._choices.detail)
+        if self._is_drawn:
+            original, changed = draw_near_copy(self._random)
+        else:
+            near = pick(NEAR_COPIES, self._choices.value)
+            options = [value for value in present if near.change(value) != value]
+            original = pick([*options, *near.originals], self._choices.detail)
+            changed = near.change(original)
         if original not in present:
             yield [self._set(original)]
-            yield _WAIT
-        yield [self._set(near.change(original))]
+            yield WAIT
+        yield [self._set(changed)]
 
     def write_earlier_value(self) -> Bursts:
         """Return to a value that was there before the present one, or write that one again."""
         earlier = self._history(self._key, self._name)[::-1]
         if len(earlier) < 2:  # noqa: PLR2004 - the present value and an earlier one
             if not earlier:
-                yield from self._captured()
+                yield from self.prepare()
             first = earlier[0] if earlier else self._number(1)
             yield [self._set(self._number())]
-            yield _WAIT
+            yield WAIT
             yield [self._set(first)]
         else:
             yield [self._set(pick([earlier[1], *earlier[1:4], earlier[0]], self._choices.value))]
@@ -176,7 +228,11 @@ class Editor:
     def write_in_other_case(self) -> Bursts:
         """Write through another spelling of the key or of the value name."""
         key, name = self._key, self._name
-        slots = (key, name.swapcase()), (key.swapcase(), name), (key.lower(), name.upper())
+        slots = (
+            (key, other_case(name)),
+            (other_case(key), name),
+            (other_case(key), other_case(name)),
+        )
         yield [self._set(self._number(), pick(slots, self._choices.detail))]
 
     def write_beside_root(self) -> Bursts:
@@ -184,33 +240,37 @@ class Editor:
         yield [self._set(self._number(), (f"{self._root}2", self._name))]
 
     def write_burst(self) -> Bursts:
-        """Write one value several times, or several values, without a pause."""
-        spread = one_in(2, self._choices.value)
+        """Write one value several times, or several values or subkeys, without a pause."""
+        key, name, value = self._key, self._name, self._choices.value
+        is_bulk = value >= 128 and one_in(4, self._choices.drawn)  # noqa: PLR2004 - the spread ones
         yield [
-            self._set(self._number(index), (self._key, f"Item {index}") if spread else None)
-            for index in range(pick(_REPEATS, self._choices.detail))
+            self._set(
+                self._number(index),
+                pick((None, None, (key, f"Item {index}"), (f"{key}\\{index}", name)), value),
+            )
+            for index in range(pick(_BULK if is_bulk else _REPEATS, self._choices.detail))
         ]
 
     def capture_repeatedly(self) -> Bursts:
         """Take one value through many captures."""
         for index in range(pick(_REPEATS, self._choices.detail)):
             if index:
-                yield _WAIT
+                yield WAIT
             yield [self._set(self._number(index))]
 
     def move_data(self) -> Bursts:
         """Rename a value, or exchange two: the tree keeps its data, but in other places."""
         here = self._key, self._name
-        there = pick(
-            ((self._key, f"{self._name}2"), (f"{self._key}\\Sub", self._name)), self._choices.detail
-        )
-        yield from self._captured()
+        as_key = f"{self._key}\\{self._name if is_key_name(self._name) else 'Sub'}", "Port"
+        places = (self._key, f"{self._name}2"), (f"{self._key}\\Sub", self._name), as_key
+        there = pick(places, self._choices.detail)
+        yield from self.prepare()
         if one_in(2, self._choices.value):
             yield [self._set(self._number(2), there)]
-            yield _WAIT
+            yield WAIT
             yield [self._set(self._number(1), there), self._set(self._number(2))]
         else:
-            yield [self._set(self._number(1), there), RegDeleteValue(self._node, *here)]
+            yield [self._set(self._number(1), there), RegDeleteValue("", *here)]
 
     def delete_value(self) -> Bursts:
         """Delete a value that exists, often the last one of its key."""
@@ -218,40 +278,56 @@ class Editor:
         if one_in(2, self._choices.value) and (existing := self._existing_values()):
             slot = pick(existing, self._choices.detail)
         elif (fold(self._key), fold(self._name)) not in self._tree.values:
-            yield from self._captured()
-        yield [RegDeleteValue(self._node, slot[0], self._spelled(slot[1]))]
+            yield from self.prepare()
+        yield [RegDeleteValue("", slot[0], self._spelled(slot[1]))]
+
+    def _subkey(self) -> tuple[str, list[Sequence[AnyEvent]]]:
+        """Choose a subkey, and return it with the calls that create it, if it needs any."""
+        is_own = len(self._key) > len(self._root)
+        if (existing := self._existing_subkeys()) and (not is_own or one_in(3, self._choices.name)):
+            return pick(existing, self._choices.detail), []
+        key = self._key if is_own else f"{self._root}\\Sub"
+        below = pick(("", "", "\\Deep"), self._choices.detail)
+        is_there = fold(key) in self._tree.keys
+        return key, [] if is_there else [*self.prepare((key + below, self._name))]
 
     def delete_key(self) -> Bursts:
         """Delete a subkey that exists."""
-        if not (existing := self._existing_subkeys()):
-            existing = [f"{self._root}\\Sub"]
-            below = pick(("", "\\Deep"), self._choices.detail)
-            yield from self._captured((existing[0] + below, self._name))
-        key = pick(existing, self._choices.detail)
-        if one_in(4, self._choices.value):  # a sibling whose name begins alike must stay
-            yield from self._captured((f"{key}2", self._name))
-        yield [RegDeleteTree(self._node, self._spelled(key))]
+        key, calls = self._subkey()
+        yield from calls
+        yield [RegDeleteTree("", self._spelled(key))]
 
     def recreate_key(self) -> Bursts:
-        """Delete a subkey, and create it again with another value."""
-        key = pick(self._existing_subkeys() or [f"{self._root}\\Sub"], self._choices.detail)
-        yield from self.delete_key()
-        if one_in(2, self._choices.value):
-            yield _WAIT
-        yield [self._set(self._number(), (key, self._name))]
+        """Delete a subkey, and create it again with the same value or another one."""
+        key, calls = self._subkey()
+        yield from calls
+        yield [RegDeleteTree("", key)]
+        if one_in(3, self._choices.value):
+            yield WAIT
+        yield [self._set(self._number(self._choices.value % 2), (key, self._name))]
+
+    def copy_key(self) -> Bursts:
+        """Copy a subkey to a new name or parent, and often delete the original."""
+        key, calls = self._subkey()
+        yield from calls
+        values = [slot for slot in self._existing_values() if is_under(key, slot[0])]
+        writes = [self._set(self._history(*slot)[-1], slot) for slot in values[: _REPEATS[4]]]
+        target = pick((f"{key}2", f"{self._root}\\Moved\\Sub"), self._choices.detail * 4 % 256)
+        copies = [moved(write, key, target) for write in (calls[0] if calls else writes)]
+        yield copies if one_in(3, self._choices.value) else [*copies, RegDeleteTree("", key)]
 
     def create_empty_key(self) -> Bursts:
         """Create a subkey that has no values."""
         slot = f"{self._key}\\Empty", self._name
-        yield [self._set(self._number(), slot), RegDeleteValue(self._node, *slot)]
+        yield [self._set(self._number(), slot), RegDeleteValue("", *slot)]
 
     def delete_everything(self) -> Bursts:
         """Leave the root without subkeys and values, unless that takes many calls."""
         depth = self._root.count(SEPARATOR) + 1
         keys = [key for key in self._existing_subkeys() if key.count(SEPARATOR) == depth]
         slots = [slot for slot in self._existing_values() if len(slot[0]) == len(self._root)]
-        calls: list[AnyEvent] = [RegDeleteTree(self._node, key) for key in keys]
-        calls += [RegDeleteValue(self._node, *slot) for slot in slots]
+        calls: list[AnyEvent] = [RegDeleteTree("", key) for key in keys]
+        calls += [RegDeleteValue("", *slot) for slot in slots]
         yield calls[: _REPEATS[-1]]
 
     def do_nothing(self) -> Bursts:
@@ -259,23 +335,25 @@ class Editor:
         yield from ()
 
     def _spelled(self, name: str) -> str:
-        return name.swapcase() if name.isascii() and one_in(6, self._choices.name) else name
+        return other_case(name) if one_in(6, self._choices.name) else name
 
 
 EDITS: Final[Mapping[Callable[[Editor], Bursts], int]] = {
-    Editor.do_nothing: 3,
-    Editor.write: 8,
-    Editor.delete_value: 3,
-    Editor.delete_key: 3,
+    Editor.do_nothing: 2,
+    Editor.write: 7,
+    Editor.delete_value: 4,
+    Editor.delete_key: 4,
     Editor.write_near_copy: 10,
     Editor.write_earlier_value: 4,
     Editor.write_in_other_case: 1,
     Editor.write_beside_root: 1,
     Editor.create_empty_key: 1,
     Editor.delete_everything: 1,
-    Editor.recreate_key: 1,
-    Editor.move_data: 1,
+    Editor.recreate_key: 2,
+    Editor.move_data: 2,
+    Editor.copy_key: 1,
     Editor.write_burst: 1,
     Editor.capture_repeatedly: 1,
+    Editor.write_drawn: 8,
 }
 """Each kind of edit with its weight, the simplest first."""
