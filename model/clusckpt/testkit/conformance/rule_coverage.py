@@ -9,6 +9,8 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from itertools import chain
 from typing import Any, Final, cast
 
+from msgspec.structs import replace
+
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, fold, lies_under
 from clusckpt.core.rules import Part, Rulebook
@@ -101,8 +103,9 @@ class RuleCoverage:
         for follower, rules in followers:
             tested = set[RuleID]()
             for candidates, part in follower.witnesses(line):
+                news = _without_unchanged_keys(part, changed)
                 tested |= set.intersection(
-                    *({*self._tested(candidate, part, changed)} for candidate in candidates)
+                    *({*self._tested(candidate, news, changed)} for candidate in candidates)
                 )
             if rules.delays_captures and not self._has_waited:
                 tested.discard(RuleID.CAPTURE_ONLINE)
@@ -181,6 +184,17 @@ class RuleCoverage:
             == 1
         ):
             yield from _last_changed_by(candidate, Part.COPY, *copies.pop())
+
+
+def _without_unchanged_keys(line: TraceLine, changed: Container[tuple[Folded, Where]]) -> TraceLine:
+    """Drop what tests no rule, once and not for each possible state."""
+    if line.observed is None:
+        return line
+    registry = {
+        node: {key: named for key, named in tree.items() if (fold(node), key_path(key)) in changed}
+        for node, tree in line.observed.registry.items()
+    }
+    return replace(line, observed=replace(line.observed, registry=registry))
 
 
 def _could_reach_dll(line: TraceLine) -> bool:
