@@ -67,11 +67,11 @@ def main(arguments=None):
     options = parser.parse_args(arguments)
     names = [name for name, case in GALLERY_CASES.items() if case.kind is Kind.BUG]
     work, found, alone = partial(measured, programs=options.programs), Counter(), Counter()
-    for name, (first, is_alone) in in_parallel(work, names, options.jobs):
+    for index, (first, is_alone) in in_parallel(work, names, options.jobs):
         found[first or "none"] += 1
         alone[first] += is_alone
         if is_alone or not first:
-            print(f"{first or 'none'}: {name}", flush=True)  # noqa: T201
+            print(f"{first or 'none'}: {names[index]}", flush=True)  # noqa: T201
     for generator, count in found.items():
         sys.stdout.write(f"{generator}: finds {count} first, and {alone[generator]} alone\n")
 

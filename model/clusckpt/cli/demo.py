@@ -82,6 +82,7 @@ def _test(console: Console) -> bool:
     _print(console, "", "2. Stateful test (Hypothesis): a replicator whose restore merges keys")
     settings = hypothesis.settings(
         derandomize=True,
+        verbosity=hypothesis.Verbosity.quiet,
         database=None,
         deadline=None,
         stateful_step_count=20,

@@ -12,7 +12,7 @@ import unicodedata
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
-from itertools import count, islice
+from itertools import chain, count, islice
 from random import Random
 from typing import Final
 from urllib.parse import quote, unquote
@@ -38,6 +38,7 @@ _UNICODE: Final = (
     *("e\u0301", "A\u030a", "\u1112\u1161"),
 )
 _KINDS: Final = (_SEPARATORS, _SEPARATORS, _QUOTING, _PATTERNS, _NUMBERS, _WORDS, _UNICODE)
+TOKENS: Final = tuple(dict.fromkeys(chain(*_KINDS)))
 
 
 def _has_plain_case(char: str) -> bool:

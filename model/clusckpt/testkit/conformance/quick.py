@@ -332,9 +332,7 @@ class _QuickRun:
                 choices, refuted = [choice.name for choice in record.choices], set[str]()
                 for execution in filter(None, (self._done.get(case.name) for case in cases)):
                     failing = {
-                        choice
-                        for choice in choices
-                        if self._refutes(execution.trace, ambiguity, choice)
+                        choice for choice in choices if self._refutes(execution, ambiguity, choice)
                     }
                     # A trace that no choice explains is wrong for another reason.
                     refuted |= failing if len(failing) < len(choices) else set()
@@ -347,12 +345,20 @@ class _QuickRun:
                     WINDOWS_OBSERVED[ambiguity],
                 )
 
-    def _refutes(self, trace: Trace, ambiguity: AmbiguityID, choice: str) -> bool:
+    def _refutes(self, execution: Execution, ambiguity: AmbiguityID, choice: str) -> bool:
+        session = self._session
+        if ambiguity is not AmbiguityID.A39 and any(
+            reading.name in execution.judgement.consistent
+            and session.rulebooks[reading.name].reading[ambiguity] == choice
+            and not session.own_choices(reading)
+            for reading in session.readings
+        ):
+            return False  # the case has passed with that choice
         variants = (
             dataclasses.replace(
                 rulebook(with_choice(rules.reading, ambiguity, choice)),
                 of_product=ambiguity is not AmbiguityID.A39,  # which allows both choices
             )
-            for rules in self._session.rulebooks.values()
+            for rules in session.rulebooks.values()
         )
-        return all(self._session.replay(trace, rules).violation for rules in variants)
+        return all(session.replay(execution.trace, rules).violation for rules in variants)

@@ -6,13 +6,20 @@ depends on another.
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
+from itertools import chain, product
 from typing import Final
 
+from msgspec.structs import replace
+
+from clusckpt.testkit.conformance.alphabets import TOKENS, is_key_name, is_value_name
 from clusckpt.testkit.conformance.contents import sample_tree
 from clusckpt.testkit.conformance.near_copies import NEAR_COPIES
 from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS
 from clusckpt.testkit.conformance.scenarios import LARGE_BUFFER
 from clusckpt.testkit.conformance.swarm import MANY_ROOTS
+from clusckpt.testkit.conformance.walk import STEP_BYTES
+from clusckpt.testkit.conformance.walk_edits import Choices, Editor, split_edit
+from clusckpt.testkit.conformance.walk_state import Tree
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint, Resource, View
 from clusckpt_spec.formats.events import (
@@ -24,9 +31,9 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.values import WrittenTree
 
-SUITE: Final = "quick/2"
-EARLIER_SUITES: Final = ("quick/1",)
-"""Suites whose runs this one resumes. It has the same cases, each with at least the same tests."""
+SUITE: Final = "quick/3"
+EARLIER_SUITES: Final = ("quick/1", "quick/2")
+"""Suites whose runs this one resumes. It has all their cases, each with at least the same tests."""
 
 WAIT: Final = CaptureDelayPasses()
 
@@ -196,6 +203,11 @@ def _nested_roots(case: Case) -> None:
     case.do(OnlineClusterResource(resource))
     case.write("N1", [outer, f"{outer}\\Sub"])
     case.do(WAIT, MoveClusterGroup(group, "N2"))
+    case.write("N2", [f"{outer}\\Sub"])
+    case.probe(resource, group, "N1")
+    case.code(resource, _DELETE, outer)
+    case.write("N1", [outer, f"{outer}\\Sub"])
+    case.probe(resource, group, "N2")
 
 
 _CAPTURES: Final = 11
@@ -232,6 +244,95 @@ def _captured_while_online(case: Case) -> None:
             events.RegDeleteTree(node, f"{pruned}\\Sub" + "\\Deep" * side),
         )
         case.probe(resource, group, target)
+
+
+@_case(Case("unusual-names", (_MOVE,)))
+def _unusual_names(case: Case) -> None:
+    """Use each token as a whole text, and inside one or at its ends."""
+    resource, group = case.resource(roots := case.keys(2))
+    keys, values = roots
+    long_names = [f"{'n' * 254}{end}" for end in "12"]
+    inner = [token for token in TOKENS if is_key_name(f"a{token}b")]
+    packed = [f"a{'b'.join(inner[start::16])}b" for start in range(16)]
+    ends = [f"{token}a{token}" if is_value_name(token) else f"a{token}" for token in TOKENS]
+    case.do(OnlineClusterResource(resource))
+    names = filter(is_key_name, (*TOKENS, *packed, "a.", "a ", *long_names))
+    case.write("N1", [f"{keys}\\{name}" for name in names])
+    for index, text in enumerate((*TOKENS, *ends, *long_names)):
+        name = text if is_value_name(text) else f"Text {index}"
+        case.do(events.RegSetValueEx("N1", values, name, text))
+    case.probe(resource, group, "N2")
+    # As patterns, these match their siblings.
+    for name in ("*", "_", "%"):
+        case.do(events.RegDeleteTree("N2", f"{keys}\\{name}"))
+        case.do(events.RegDeleteValue("N2", values, name))
+    case.probe(resource, group, "N1")
+
+
+_EDITS: Final = (
+    *(Editor.write, Editor.write_in_other_case, Editor.delete_value, Editor.delete_key),
+    *(Editor.recreate_key, Editor.move_data, Editor.copy_key, Editor.create_empty_key),
+)
+
+
+def _on(node: str, calls: Iterable[AnyEvent]) -> list[AnyEvent]:
+    return [replace(call, node=node) for call in calls if isinstance(call, events.RegistryWrite)]
+
+
+@_case(Case("edits-of-a-known-tree", (_MOVE,)))
+def _edits_of_a_known_tree(case: Case) -> None:
+    """Give each edit a root, and move to a node that has the tree from just before the edit."""
+    kinds = [*product(_EDITS, ("alone", "both twins", "one twin", "used again"))]
+    resource, group = case.resource(roots := case.keys(len(kinds)))
+    before, changes, again = list[AnyEvent](), list[AnyEvent](), list[str]()
+    for index, (root, (edit, company)) in enumerate(zip(roots, kinds, strict=True)):
+        variety = (0, 255, 100, 0)[index % 4]
+        choices = Choices(*bytes(STEP_BYTES))._replace(key=125, value=variety, detail=variety)
+        editor = Editor(Tree({}), root, choices, serial=index, only_value=None, one_value=False)
+        first, change = ([*chain(*bursts)] for bursts in split_edit(edit(editor)))
+        first, twin = first or [*chain(*editor.prepare())], editor.twin()
+        before += [*first, *map(twin, first if "twin" in company else ())]
+        changes += [*change, *map(twin, change if company == "both twins" else ())]
+        again += [getattr(change[-1], "key", root)] if company == "used again" else []
+    case.do(OnlineClusterResource(resource), *_on("N1", before), MoveClusterGroup(group, "N2"))
+    case.do(*_on("N2", changes))
+    for _ in range(2):
+        case.do(WAIT)
+        case.write("N2", again)
+    case.probe(resource, group, "N1")
+
+
+@_case(Case("equal-roots", (_MOVE,)))
+def _equal_roots(case: Case) -> None:
+    """Roots have the same data and pending changes. One changes or is removed, and not the rest."""
+    (first,) = case.keys(1)
+    roots = [first, f"{first}2", f"{first}22", f"{first}3\\K00"]
+    (resource, group), (other, other_group) = case.resource(roots[:2]), case.resource(roots[2:])
+    case.do(OnlineClusterResource(resource), OnlineClusterResource(other))
+    case.do(*(events.RegSetValueEx("N1", f"{root}\\Sub", "Port", 1) for root in roots), WAIT)
+    case.code(resource, _DELETE, first)
+    case.do(events.RegDeleteTree("N1", f"{roots[2]}\\Sub"), WAIT)
+    case.do(events.FailClusterResource(resource), MoveClusterGroup(group, "N2"))
+    case.write("N1", roots[2:])
+    case.do(OfflineClusterResource(resource))
+    case.probe(other, other_group, "N2")
+    case.write("N2", roots[:2])
+    case.code(resource, _ADD, first)
+    case.do(OnlineClusterResource(resource))
+    case.write("N2", roots)
+    case.probe(resource, group, "N1")
+    case.probe(other, other_group, "N1")
+
+
+@_case(Case("blocked-restore", ("RegSetKeySecurity", "OfflineClusterResource")))
+def _blocked_restore(case: Case) -> None:
+    """The key stays protected after a restore that it blocked."""
+    resource, _ = case.resource(roots := case.keys(1))
+    for is_writable in (False, None, True):
+        case.write("N1", roots)
+        if is_writable is not None:
+            case.do(events.RegSetKeySecurity("N1", roots[0], is_writable))
+        case.do(OnlineClusterResource(resource), OfflineClusterResource(resource))
 
 
 @_case(Case("many-roots", (_MOVE,), optional=True))
@@ -325,6 +426,8 @@ def _container(case: Case) -> None:
     case.do(events.CryptGenKey("N1", box, "online"), WAIT, MoveClusterGroup(group, "N2"))
     case.code(resource, "GET_CRYPTO_CHECKPOINTS")
     case.code(resource, "DELETE_CRYPTO_CHECKPOINT", box)
+    case.code(resource, "ADD_CRYPTO_CHECKPOINT", box)
+    case.do(MoveClusterGroup(group, "N1"))
 
 
 def _outage(case: Case, *calls: AnyEvent) -> None:

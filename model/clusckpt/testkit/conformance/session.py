@@ -173,9 +173,8 @@ class Session:
 
     def replay(self, trace: Trace, rules: Rulebook) -> Report:
         """Check a recorded trace of this system against a rulebook."""
-        return FactoredFollower(
-            trace.header, rules, settled=is_black_box(self.capabilities)
-        ).follow_all(trace.lines)
+        follower = FactoredFollower(trace.header, rules, settled=is_black_box(self.capabilities))
+        return follower.without_snapshots().follow_all(trace.lines)
 
     def own_choices(self, reading: Reading) -> dict[AmbiguityID, str]:
         """Return the open choices in which the system has differed from a reading."""

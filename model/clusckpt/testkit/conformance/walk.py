@@ -36,6 +36,7 @@ from clusckpt.testkit.conformance.walk_edits import (
     one_in,
     other_case,
     pick,
+    split_edit,
 )
 from clusckpt.testkit.conformance.walk_state import KnownCluster, Tree, is_under
 from clusckpt.testkit.systems.objects import method_of
@@ -202,7 +203,7 @@ class Walk:
     def _other_edit(self, root: str, *, one_value: bool = False) -> _Edit:
         choices = Choices(*self._random.randbytes(STEP_BYTES))._replace(drawn=self._choices.drawn)
         editor = self._editor(root, choices, one_value=one_value)
-        return _split(pick(self._edits, choices.edit)(editor))
+        return split_edit(pick(self._edits, choices.edit)(editor))
 
     def _prepared(self) -> Generator[Sequence[AnyEvent], None, list[_Burst]]:
         """Prepare an edit and its company on the owner, and return the change itself.
@@ -214,7 +215,7 @@ class Walk:
             company = "equal roots"
         other = (company.endswith("roots") and self._partner()) or own
         editor = self._editor(self._root, self._choices)
-        before, change = _split(pick(self._edits, self._choices.edit)(editor))
+        before, change = split_edit(pick(self._edits, self._choices.edit)(editor))
         more: _Edit = [], []
         if other != own:
             yield from self._focused(other, Walk._ready)
@@ -447,13 +448,6 @@ _EXITS: Final[Mapping[_Part, int]] = {
 _ALWAYS_ON: Final = (Walk.while_online, Editor.write, Walk.move, "alone")
 
 SWARM_BYTES: Final = 3 + len(_SITUATIONS) + len(EDITS) + len(_EXITS) + len(_COMPANIES)
-
-
-def _split(bursts: Bursts) -> _Edit:
-    """Split an edit after its last wait."""
-    whole = list(bursts)
-    end = max((index for index, burst in enumerate(whole, 1) if burst is WAIT), default=0)
-    return whole[:end], whole[end:]
 
 
 def _on_node(event: AnyEvent, node: str) -> AnyEvent:

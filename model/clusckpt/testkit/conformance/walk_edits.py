@@ -81,6 +81,13 @@ _BULK: Final = (35, 70, 130)
 WAIT: Final = (CaptureDelayPasses(),)
 
 
+def split_edit(bursts: Bursts) -> tuple[list[Sequence[AnyEvent]], list[Sequence[AnyEvent]]]:
+    """Split an edit after its last wait."""
+    whole = list(bursts)
+    end = max((index for index, burst in enumerate(whole, 1) if burst is WAIT), default=0)
+    return whole[:end], whole[end:]
+
+
 def moved(event: AnyEvent, source: str, target: str) -> AnyEvent:
     """Return a call below `target` in place of one below `source`. Others stay as they are."""
     if isinstance(event, RegistryWrite) and is_under(source, event.key):
