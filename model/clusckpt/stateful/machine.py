@@ -25,7 +25,7 @@ from clusckpt.stateful.printing import announce_shrinking, cluster_notes, litera
 from clusckpt.stateful.strategies import registry_values, roots_of
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.conformance.execution import extend_run, is_black_box
-from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import Sandbox
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
 from clusckpt.testkit.conformance.walk import DEFAULT_ROOT, STEP_BYTES, SWARM_BYTES, Walk
@@ -94,6 +94,7 @@ class CheckpointMachine(PrintingMachine):
         super().__init__()
         self._examples: Examples | None = None  # set if Hypothesis drives the machine
         self._failure: Exception | None = None
+        self._is_in_burst = False
         self._swarm, self._is_skipped = bytes(SWARM_BYTES), False
         self._clusters: st.SearchStrategy[Cluster | None] = st.none()
         self._release_initializers: Callable[[], None] = lambda: None
@@ -186,7 +187,14 @@ class CheckpointMachine(PrintingMachine):
             message = f"{event} is outside the test keys; clusckpt conform --dry-run lists them"
             raise ValueError(message)
         if not run.has_ended and self._failure is None:
-            extend_run(self._adapter, self._capabilities, run, calls, self._names)
+            extend_run(
+                self._adapter,
+                self._capabilities,
+                run,
+                calls,
+                self._names,
+                in_burst=self._is_in_burst,
+            )
         if not run.has_ended or self._failure is not None:
             return
         execution = run.execution(None)
@@ -244,15 +252,19 @@ class CheckpointMachine(PrintingMachine):
         self._walk = self._walk or Walk(run, operations, self._swarm)
         try:
             for burst in self._walk.step(choices, value):
-                for event in self._confined(Program(run.program.start, tuple(burst))).events:
+                confined = self._confined(Program(run.program.start, tuple(burst))).events
+                for index, event in enumerate(confined):
                     if self._failure or run.has_ended:
                         return
                     name = method_of(event)
                     arguments = [getattr(event, field) for field in OPERATIONS[name][1]]
                     calls.append((name, arguments))
+                    self._is_in_burst = continues_burst(confined, index)
                     getattr(self, name)(*arguments)
         except Exception as error:  # noqa: BLE001 - raised again in `teardown`
             self._failure = error
+        finally:
+            self._is_in_burst = False
 
     def teardown(self) -> None:
         """Close the system, record what the example covered, and raise its failure, if any."""

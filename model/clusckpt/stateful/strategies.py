@@ -12,6 +12,7 @@ from clusckpt.testkit.conformance.clusters import (
     node_names,
     starts,
     walk_cluster,
+    with_drawn_roots,
 )
 from clusckpt.testkit.conformance.contents import drawn_trees, values
 from clusckpt.testkit.conformance.programs import single_calls
@@ -28,14 +29,10 @@ def clusters(*, nodes: int | None = None, dependencies: bool = True) -> st.Searc
     """
     if dependencies:
         return starts(plain=True, nodes=nodes).map(lambda drawn: drawn[0].cluster)
-    return (
-        st.sampled_from([nodes] if nodes else [2, 3, 3])
-        .map(node_names)
-        .flatmap(
-            lambda names: st.builds(
-                walk_cluster, st.sampled_from(WALK_LAYOUTS), st.just(names), st.sampled_from(names)
-            )
-        )
+    layouts = st.builds(with_drawn_roots, st.sampled_from(WALK_LAYOUTS), st.integers(0, 2**16))
+    names = st.sampled_from([nodes] if nodes else [2, 3, 3]).map(node_names)
+    return names.flatmap(
+        lambda drawn: st.builds(walk_cluster, layouts, st.just(drawn), st.sampled_from(drawn))
     )
 
 

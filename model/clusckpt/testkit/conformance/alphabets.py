@@ -183,7 +183,8 @@ _INTERPRETATIONS: Final[tuple[Callable[[str], str], ...]] = (
     unquote,
     partial(quote, safe=""),
     _as_number,
-    partial(re.sub, r"\[a\]|\{a,b\}|\.\*|[*?%_.]", "a"),  # what it matches as a pattern
+    # What it matches as a pattern of a shell, of SQL, or as a regular expression.
+    *(partial(re.sub, wild, "a") for wild in (r"[*?]|\[a\]|\{a,b\}", "[%_]", r"\.\*?|\[a\]")),
     partial(re.sub, r"[^A-Za-z0-9]", "_"),
     partial(re.sub, r"[^A-Za-z0-9]", ""),
     lambda text: re.split(r"\W", text, maxsplit=1)[0],
@@ -191,13 +192,19 @@ _INTERPRETATIONS: Final[tuple[Callable[[str], str], ...]] = (
 )
 
 
-def lookalike(random: Random, text: str, key: Callable[[str], str] = str) -> str:
-    """Return another text that some layer would confuse with this one.
+def lookalikes(text: str, key: Callable[[str], str] = str) -> list[str]:
+    """Return the other texts that some layer would turn this one into.
 
     Texts with the same `key` count as equal.
 
-    >>> lookalike(Random(2), "01"), lookalike(Random(0), "a*")
-    ('1', 'aa')
+    >>> lookalikes("a_1 ")
+    ['a_1', 'a_1%20', 'aa1 ', 'a_1_', 'a1', 'a_12']
     """
-    others = [other for change in _INTERPRETATIONS if key(other := change(text)) != key(text)]
-    return random.choice([*filter(None, others), text + random.choice(("2", " ", ".", "-a", "/a"))])
+    others = dict.fromkeys(change(text) for change in _INTERPRETATIONS)
+    return [other for other in others if other and key(other) != key(text)]
+
+
+def lookalike(random: Random, text: str, key: Callable[[str], str] = str) -> str:
+    """Draw one of the `lookalikes` of a text, or a text that begins with it."""
+    longer = text + random.choice(("2", " ", ".", "-a", "/a"))
+    return random.choice([*lookalikes(text, key), longer])

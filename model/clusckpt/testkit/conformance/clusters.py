@@ -1,12 +1,14 @@
 """Hypothesis strategies for initial states: small clusters with overlapping roots."""
 
 from collections.abc import Sequence
+from itertools import count
 from random import Random
 from typing import Final
 
 from hypothesis import strategies as st
 
 from clusckpt.core.names import SEPARATOR
+from clusckpt.testkit.conformance.alphabets import draw_key_name
 from clusckpt.testkit.conformance.contents import VALUES, drawn_trees, sample_tree, stale_tree
 from clusckpt.testkit.conformance.program import ProgramNames
 from clusckpt_spec.formats.adapter import ResetParams
@@ -124,6 +126,9 @@ def starts(
 _MAIN: Final = "Software\\App"
 _BESIDE, _ALIKE, _BELOW = f"{_MAIN}2", "Software\\Other\\App", f"{_MAIN}\\Sub"
 
+_MAX_ROOT_NAME: Final = 100
+"""Other names are made by appending to that of a root."""
+
 Layout = Sequence[tuple[str, str, Sequence[str]]]
 """The name, the group and the roots of each resource."""
 
@@ -138,6 +143,18 @@ WALK_LAYOUTS: Final[Sequence[Layout]] = (
     ],
 )
 """Clusters without dependencies, the simplest first. Some names begin with other names."""
+
+
+def with_drawn_roots(layout: Layout, seed: int) -> Layout:
+    """Move the roots to keys with a drawn name, for one seed in three but not for 0."""
+    random = Random(seed)  # noqa: S311 - not used for security
+    if not seed or random.randrange(3):
+        return layout
+    name = next(name for _ in count() if len(name := draw_key_name(random)) <= _MAX_ROOT_NAME)
+    return [
+        (resource, group, [root.replace("App", f"App\\{name}") for root in roots])
+        for resource, group, roots in layout
+    ]
 
 
 def walk_cluster(
@@ -156,7 +173,8 @@ def walk_cluster(
 def walk_start(random: Random, nodes: int | None, platform: Platform | None) -> ResetParams:
     """Choose the cluster of a random walk. Its trees are small, so that calls are cheap."""
     names = node_names(nodes or random.choice((2, 3, 3)))
-    layout, second_owner = random.choice(WALK_LAYOUTS), random.choice(names)
+    layout = with_drawn_roots(random.choice(WALK_LAYOUTS), random.getrandbits(32))
+    second_owner = random.choice(names)
     is_everywhere = random.getrandbits(1)
     registry: dict[str, WrittenTree] = {}
     for _, group, roots in layout:

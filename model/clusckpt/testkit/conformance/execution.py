@@ -88,10 +88,14 @@ def extend_run(
     names: ClusterNames,
     *,
     sparing: bool = False,
+    in_burst: bool = False,
 ) -> None:
-    """Append confined calls to a run's program, and make them until the run ends."""
+    """Append confined calls to a run's program, and make them until the run ends.
+
+    With `in_burst`, more writes follow, so nothing is observed yet.
+    """
     run.program = Program(run.program.start, (*run.program.events, *calls))
-    asked = observation_request(run.program, capabilities.observes)
+    asked = ObserveParams() if in_burst else observation_request(run.program, capabilities.observes)
     for line in _make_calls(system, run, calls, asked, names, sparing=sparing):
         run.follow(line)
         if run.has_ended:

@@ -22,7 +22,7 @@ from typing import Final, TypeVar
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import fold, parse_path
+from clusckpt.core.names import SEPARATOR, fold, parse_path
 from clusckpt.core.registry import key_fits, value_name_fits
 from clusckpt.testkit.conformance.alphabets import draw_key_name
 from clusckpt.testkit.conformance.checked_run import CheckedRun
@@ -150,6 +150,9 @@ class Walk:
         if cluster.down and one_in(4, self._choices.node * 4 % 256):
             yield [events.NodeJoin(cluster.down[0])]
         yield from self._find_owner()
+        if not self._serial and not self._root.replace(SEPARATOR, "").isalnum():
+            # A restore or a capture may confuse an unusual root with its neighbours.
+            yield from self._made(self._editor(self._root, self._choices).write_beside_root())
         yield from pick(self._situations, self._choices.situation)(self)
 
     @property

@@ -19,6 +19,7 @@ from clusckpt.testkit.conformance.alphabets import (
     is_key_name,
     is_value_name,
     lookalike,
+    lookalikes,
 )
 from clusckpt.testkit.conformance.contents import NAME_POOL, VALUE_POOL
 from clusckpt.testkit.conformance.near_copies import NEAR_COPIES, draw_near_copy
@@ -76,7 +77,7 @@ _NAMES: Final = (*("Port", "Mode") * 10, "", "", "", "", "Port2", "Sub", "@", *N
 _REPEATS: Final = (2, 3, 3, 4, 6, 9, 12, 18)
 """Counts around the usual thresholds of batches, generations and compaction."""
 
-_BULK: Final = (35, 70, 130)
+_BULK: Final = (40, 40, 70, 140)
 
 WAIT: Final = (CaptureDelayPasses(),)
 
@@ -243,20 +244,28 @@ class Editor:
         yield [self._set(self._number(), pick(slots, self._choices.detail))]
 
     def write_beside_root(self) -> Bursts:
-        """Write to a key whose name only begins like the root's."""
-        yield [self._set(self._number(), (f"{self._root}2", self._name))]
+        """Write to keys whose names only resemble the root's."""
+        parent, _, own = self._root.rpartition(SEPARATOR)
+        others = [] if own.isalnum() else filter(is_key_name, lookalikes(own, fold))
+        below = pick(("", "\\Sub"), self._choices.detail)
+        yield [self._set(self._number(), (f"{self._root}2{below}", self._name))]
+        yield [self._set(self._number(), (f"{parent}\\{name}\\Sub", "Port")) for name in others]
 
-    def write_burst(self) -> Bursts:
+    def write_burst(self, counts: Sequence[int] = _REPEATS) -> Bursts:
         """Write one value several times, or several values or subkeys, without a pause."""
         key, name, value = self._key, self._name, self._choices.value
-        is_bulk = value >= 128 and one_in(4, self._choices.drawn)  # noqa: PLR2004 - the spread ones
         yield [
             self._set(
                 self._number(index),
-                pick((None, None, (key, f"Item {index}"), (f"{key}\\{index}", name)), value),
+                pick((None, (key, f"Item {index}"), *[(f"{key}\\{index}", name)] * 2), value),
             )
-            for index in range(pick(_BULK if is_bulk else _REPEATS, self._choices.detail))
+            for index in range(pick(counts, self._choices.detail))
         ]
+
+    def write_in_bulk(self) -> Bursts:
+        """Make more changes than a small queue or batch holds, after an ordinary capture."""
+        yield from self.prepare()
+        yield from self.write_burst(_BULK)
 
     def capture_repeatedly(self) -> Bursts:
         """Take one value through many captures."""
@@ -362,5 +371,6 @@ EDITS: Final[Mapping[Callable[[Editor], Bursts], int]] = {
     Editor.write_burst: 1,
     Editor.capture_repeatedly: 1,
     Editor.write_drawn: 8,
+    Editor.write_in_bulk: 1,
 }
 """Each kind of edit with its weight, the simplest first."""
