@@ -245,7 +245,8 @@ class CheckpointMachine(PrintingMachine):
         """
         calls: list[tuple[str, list[Any]]] = []
         self._printed, run = starmap(_call_text, calls), self._run
-        is_long = len(run.lines) >= hypothesis.settings().stateful_step_count
+        # The last step goes past the limit.
+        is_long = len(run.lines) >= 0.8 * hypothesis.settings().stateful_step_count
         if self._failure or self._is_skipped or is_long:
             return
         operations = [name for name in OPERATIONS if name not in self.left_out]

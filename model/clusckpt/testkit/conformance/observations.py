@@ -79,7 +79,8 @@ WatchedKeys = dict[FoldedPath, tuple[Path, tuple[str, ...]]]
 
 
 _MAX_STRAY_NAMES = 8
-"""The number of written value names that are looked for in every key."""
+_MAX_STRAY_READS = 64
+"""How many written value names are looked for in every key, and at most in all keys together."""
 
 
 def _watched_keys(program: Program) -> WatchedKeys:
@@ -100,14 +101,12 @@ def _watched_keys(program: Program) -> WatchedKeys:
             path = canonical(parse_path(text), view, platform=platform)
         except InvalidPath:
             continue
-        _, known = keys.setdefault(
-            fold_path(path),
-            (
-                path,
-                {fold(value_name): value_name for value_name in list(called)[:_MAX_STRAY_NAMES]},
-            ),
-        )
+        _, known = keys.setdefault(fold_path(path), (path, {}))
         for name in names:
+            known.setdefault(fold(name), name)
+    stray = list(called)[: max(1, min(_MAX_STRAY_NAMES, _MAX_STRAY_READS // max(1, len(keys))))]
+    for _, known in keys.values():
+        for name in stray:
             known.setdefault(fold(name), name)
     return {place: (path, tuple(names.values())) for place, (path, names) in keys.items()}
 

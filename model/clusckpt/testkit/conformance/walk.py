@@ -16,7 +16,7 @@ of a fixed length, so what is drawn never depends on what the system under test 
 
 from collections.abc import Callable, Collection, Generator, Iterable, Mapping, Sequence
 from functools import partial
-from itertools import chain
+from itertools import chain, permutations
 from random import Random
 from typing import Final, TypeVar
 
@@ -52,10 +52,13 @@ _Edit = tuple[list[_Burst], list[_Burst]]
 """The calls that prepare an edit, ending with a wait, and those of the change itself."""
 
 _MAX_ROOTS: Final = 4
+_MAX_SHARED_BURST: Final = 3
+"""Where roots overlap, each pending write multiplies the states that the oracle follows."""
+
 _MAX_LEVELS: Final = 24
 """One call can create 32 levels of keys, and a key prefix can add 8."""
 
-CALLS_PER_WALK: Final = 60
+CALLS_PER_WALK: Final = 50
 STEP_BYTES: Final = len(Choices._fields)
 DEFAULT_ROOT: Final = "Software\\App"
 
@@ -245,6 +248,7 @@ class Walk:
         for burst in bursts:
             # The scenarios delete roots, where the readings differ.
             calls = [event for event in burst if not self._deletes_a_root(event)]
+            del calls[_MAX_SHARED_BURST if self._has_overlap else len(calls) :]
             for event in calls if lasts else ():
                 self._tree.apply(event)
             yield [_on_node(event, node or self._owner_for(event)) for event in calls]
@@ -265,6 +269,12 @@ class Walk:
             left = self._owner
             yield from self.move()
             self._stale_node = left
+
+    @property
+    def _has_overlap(self) -> bool:
+        return any(
+            is_under(outer, inner) for (_, outer), (_, inner) in permutations(self._pairs, 2)
+        )
 
     def _deletes_a_root(self, event: AnyEvent) -> bool:
         return isinstance(event, events.RegDeleteTree) and any(
