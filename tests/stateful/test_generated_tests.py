@@ -10,12 +10,13 @@ from msgspec.structs import replace
 
 import clusckpt
 from clusckpt.oracle import PRODUCT_READINGS
-from clusckpt.stateful import CheckpointMachine, RuleBroken
+from clusckpt.stateful import CheckpointMachine, RuleBroken, clusters
 from clusckpt.testkit.conformance import Budget, Plan, quick
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES
 from clusckpt.testkit.systems.objects import ObjectSystem
 from tests.machines import bounded
+from tests.stateful import diff_replicator
 from tests.stateful.journal_replicator import BUGS, VARIANTS, Replicator
 
 THREE_NODES = replace(CheckpointMachine.cluster, nodes=("N1", "N2", "N3"))
@@ -131,3 +132,18 @@ def test_the_quick_suite_shrinks_to_ten_calls(monkeypatch, case, bug):
     system.close()
 
     assert len(finding.execution.trace.lines) <= 10
+
+
+@pytest.mark.parametrize(
+    "bug", ["slash_in_key", "xor_digest", "shared_debounce", "watch_recreated"]
+)
+def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):
+    """Both routes find each, and `conform` shrinks it."""
+    factory = partial(diff_replicator.Replicator, bug=bug)
+    machine = machine_for(factory)
+    machine.cluster = clusters(dependencies=False)
+    with pytest.raises(RuleBroken):
+        run_state_machine_as_test(machine, settings=SEARCH)
+    (finding,) = clusckpt.conform(factory).findings
+
+    assert len(finding.trace) - 1 <= 12
