@@ -68,7 +68,8 @@ def test_no_name_leads_out_of_a_folder(paths, base):
     """A wrong implementation may join a name to a path, and then delete that path."""
     for name in (*drawn(draw_key_name), *drawn(draw_value_name)):
         joined = paths.normpath(paths.join(base, name))
-        assert joined.startswith(base) or joined[:2] in {"a:", "b:", "A:", "B:"}, name
+        is_no_disk = joined[1:2] == ":" and not "C" <= joined[0].upper() <= "Z"
+        assert joined.startswith(base) or is_no_disk, name
 
 
 @pytest.mark.parametrize("name", ["/", "~", "..", "a/../..", "D:", "%2F", "%TEMP%", "a /", "a *"])

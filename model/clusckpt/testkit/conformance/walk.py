@@ -130,7 +130,7 @@ class Walk:
         With `only_value`, the step writes that value or earlier ones, and invents no data.
         """
         self._choices, self._only_value = Choices(*choices), only_value
-        self._random.seed(choices)
+        self._random.seed(~self._choices.seed)
         self._cluster.update()
         for burst in self._calls() if self._resource else ():
             if supported := [event for event in burst if self._can_call(event)]:
@@ -260,6 +260,11 @@ class Walk:
 
     def _change(self, change: Sequence[_Burst], node: str = "", *, lasts: bool = True) -> Bursts:
         yield from self._made(change, node, lasts=lasts)
+        if lasts and one_in(3, self._choices.hurry * 8 % 256) and _has_deletion(change):
+            # The first write recreates what was deleted, and the second must be noticed there.
+            for _ in range(2):
+                editor = self._editor(self._root, self._choices, one_value=True)
+                yield from self._made([WAIT, *editor.write_number()], node)
         if change and not one_in(5, self._choices.hurry):
             yield WAIT
 
@@ -461,6 +466,11 @@ _EXITS: Final[Mapping[_Part, int]] = {
 _ALWAYS_ON: Final = (Walk.while_online, Editor.write, Walk.move, "alone")
 
 SWARM_BYTES: Final = 3 + len(_SITUATIONS) + len(EDITS) + len(_EXITS) + len(_COMPANIES)
+
+
+def _has_deletion(bursts: Iterable[_Burst]) -> bool:
+    kinds = events.RegDeleteTree | events.RegDeleteValue
+    return any(isinstance(event, kinds) for event in chain(*bursts))
 
 
 def _on_node(event: AnyEvent, node: str) -> AnyEvent:

@@ -56,7 +56,13 @@ class Choices(NamedTuple):
     drawn: int
     company: int
     handover: int
-    seed: int
+    seed_high: int
+    seed_low: int
+
+    @property
+    def seed(self) -> int:
+        """The seed of what is drawn. It stays while the other bytes shrink."""
+        return self.seed_high << 8 | self.seed_low
 
 
 def pick(options: Sequence[_T], byte: int) -> _T:
@@ -77,7 +83,7 @@ _NAMES: Final = (*("Port", "Mode") * 10, "", "", "", "", "Port2", "Sub", "@", *N
 _REPEATS: Final = (2, 3, 3, 4, 6, 9, 12, 18)
 """Counts around the usual thresholds of batches, generations and compaction."""
 
-_BULK: Final = (40, 40, 70, 140)
+_BULK: Final = (1, 40, 40, 40, 40, 70, 70, 140)
 
 WAIT: Final = (CaptureDelayPasses(),)
 
@@ -121,7 +127,7 @@ class Editor:
         """Choose the key and the value name. `serial` is a number that no earlier edit had."""
         self._tree, self._root, self._choices = tree, root, choices
         self._serial, self._only_value = serial, only_value
-        self._random = Random(bytes(choices))  # noqa: S311 - not used for security
+        self._random = Random(choices.seed)  # noqa: S311 - not used for security
         self._is_drawn = choices.drawn >= 128  # noqa: PLR2004 - half of the time
         latest = tree.latest if tree.latest and is_under(root, tree.latest[0]) else None
         existing = self._existing_values()
@@ -191,15 +197,18 @@ class Editor:
         """Write one value."""
         yield [self._set(self._any_value())]
 
+    def write_number(self) -> Bursts:
+        """Write a number that is new."""
+        yield [self._set(self._number())]
+
     def write_drawn(self) -> Bursts:
         """Write several values with drawn keys, names and data."""
-        self._is_drawn = True
+        self._is_drawn = self._choices.drawn > 0
+        is_plain = self._only_value is not None or not self._choices.value
+        count = pick((1, 3, 4, 4, 6, 6, 9, 9), self._choices.detail)
         yield [
-            self._set(
-                draw_value(self._random) if self._only_value is None else self._only_value,
-                self._new_slot(),
-            )
-            for _ in range(pick((3, 4, 6, 9), self._choices.detail))
+            self._set(self._number() if is_plain else draw_value(self._random), self._new_slot())
+            for _ in range(count)
         ]
 
     def write_near_copy(self) -> Bursts:
