@@ -155,21 +155,29 @@ class ConformanceReport(_Part, frozen=True):
 
     def __str__(self) -> str:
         """Return the plain-text report."""
-        return "\n".join(text(self))
+        return "\n".join(self.lines())
+
+    def lines(self, *, coverage: bool = False) -> tuple[str, ...]:
+        """Return the lines of the plain-text report. `coverage` adds what was tested."""
+        return _text(self, coverage=coverage)
+
+    def caveats(self) -> tuple[str, ...]:
+        """Return the lines that qualify the verdict: what was not tested, and any errors."""
+        resumed = [_RESUMED] if self.resumed else []
+        return (*resumed, *_not_tested_lines(self), *_warning_lines(self))
 
 
-RARELY_TRIED = 5
+_RARELY_TRIED = 5
 """Coverage items with fewer programs than this are listed as rarely tried."""
 
 
-RESUMED = "resumed: some results come from an earlier, unfinished run"
+_RESUMED = "resumed: some results come from an earlier, unfinished run"
 
 _ESSENTIAL_RULES = {"capture": RuleID.CAPTURE_ONLINE, "restore": RuleID.RESTORE_BEFORE_ONLINE}
 """A pass that did not test one of these means little, so it gets a warning."""
 
 
-def text(document: ConformanceReport, *, coverage: bool = False) -> tuple[str, ...]:
-    """Return the lines of the plain-text report. `coverage` adds the lists of what was tested."""
+def _text(document: ConformanceReport, *, coverage: bool = False) -> tuple[str, ...]:
     return (
         _headline(document),
         *_findings(document),
@@ -181,8 +189,8 @@ def text(document: ConformanceReport, *, coverage: bool = False) -> tuple[str, .
         *_other_readings(document),
         *((*_coverage(document), *_pairs(document), *_rules(document)) if coverage else ()),
         "",
-        *not_tested_lines(document),
-        *warning_lines(document),
+        *_not_tested_lines(document),
+        *_warning_lines(document),
         _summary(document) + ("" if coverage else "; --coverage lists what was tested"),
     )
 
@@ -197,7 +205,7 @@ _MAX_NOT_TESTED = 5
 _MAIN_FEATURES = ("a key shared by two resources", "nested roots", "dependencies")
 
 
-def not_tested_lines(document: ConformanceReport) -> Iterator[str]:
+def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
     """Unless there is a violation, yield the first rules and features that were not tested."""
     if document.findings:
         return
@@ -216,7 +224,7 @@ def _first(names: Sequence[str], limit: int, hint: str = "") -> list[str]:
     return [*names[:limit], f"and {more} more{hint}"] if more > 1 else [*names]
 
 
-def warning_lines(document: ConformanceReport) -> Iterator[str]:
+def _warning_lines(document: ConformanceReport) -> Iterator[str]:
     """Yield a warning for each essential rule that was not tested, and the errors."""
     untested = {
         rule.rule: rule.reason for rule in document.rules if rule.verdict == "not exercised"
@@ -244,7 +252,7 @@ def _rules_tested(document: ConformanceReport) -> str:
 
 def _details(document: ConformanceReport) -> Iterator[str]:
     if document.resumed:
-        yield f"  {RESUMED}"
+        yield f"  {_RESUMED}"
     if document.required_not_tested:
         yield f"  required, but not tested: {', '.join(document.required_not_tested)}"
     if document.consistent:
@@ -375,7 +383,7 @@ def _coverage(document: ConformanceReport) -> Iterator[str]:
             reasons.setdefault(item.reason, []).append(item.kind)
     for reason, names in reasons.items():
         yield from _wrapped_list(f"not tried ({reason})", names)
-    seldom = [item.kind for item in document.tried if 0 < item.programs < RARELY_TRIED]
+    seldom = [item.kind for item in document.tried if 0 < item.programs < _RARELY_TRIED]
     if seldom and not document.suite and document.verdict == "conforms":
         yield from _wrapped_list("rarely tried (increase --budget for more coverage)", seldom)
 

@@ -20,7 +20,7 @@ from clusckpt.testkit.conformance.quick_cases import CASES
 from clusckpt.testkit.conformance.report import dump_report, report
 from clusckpt.testkit.conformance.result import Finding, result_of, session_for
 from clusckpt.testkit.conformance.saved_traces import saved_trace, session_header
-from clusckpt.testkit.conformance.text import RESUMED, junit, text
+from clusckpt.testkit.conformance.text import junit, text
 from clusckpt.testkit.conformance.tolerances import OPEN_CHOICES
 from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt.testkit.systems.model import ModelSystem
@@ -199,7 +199,7 @@ def test_resumed_quick_suite_is_marked_in_every_format(only, tmp_path):
     second = report(run_quick(system, system.initialize(), Plan(), options))
 
     assert "resumed" not in "".join((*text(first), junit(first), dump_report(first)))
-    assert f"  {RESUMED}" in text(second)
+    assert "  resumed: some results come from an earlier, unfinished run" in text(second)
     assert text(second)[-1].startswith("conforms (resumed): 2 cases")
     assert json.loads(dump_report(second))["resumed"] is True
     assert '<property name="resumed" value="true" />' in junit(second)

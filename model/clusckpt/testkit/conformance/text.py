@@ -3,16 +3,9 @@
 from xml.etree import ElementTree as ET
 
 from clusckpt.pages.junit import replace_invalid_xml
-from clusckpt_spec.formats.conformance import (
-    RESUMED,
-    ConformanceReport,
-    RuleResult,
-    not_tested_lines,
-    text,
-    warning_lines,
-)
+from clusckpt_spec.formats.conformance import ConformanceReport, RuleResult
 
-__all__ = ["RESUMED", "junit", "text"]
+text = ConformanceReport.lines
 
 
 def junit(document: ConformanceReport) -> str:
@@ -53,11 +46,7 @@ def junit(document: ConformanceReport) -> str:
         ET.SubElement(
             case, "error", message=replace_invalid_xml(lines[0])
         ).text = replace_invalid_xml("\n".join(lines))
-    if notes := [
-        *[RESUMED] * document.resumed,
-        *not_tested_lines(document),
-        *warning_lines(document),
-    ]:
+    if notes := document.caveats():
         ET.SubElement(suite, "system-out").text = replace_invalid_xml("\n".join(notes))
     for count, tag in (
         ("tests", "testcase"),
