@@ -16,7 +16,9 @@ from clusckpt.importers.facts import NO_KINDS, Facts, Unread
 from clusckpt.importers.native_formats import CLUSTER
 from clusckpt.importers.pasted_text import is_structured
 from clusckpt.importers.reader import FileContents, NoUsableData, Reader
+from clusckpt.importers.script_detection import language_by_name, script_language
 from clusckpt.importers.scripts import SCRIPT
+from clusckpt.importers.scripts.source import MAX_SCRIPT_BYTES
 
 ALL_READERS: Final[tuple[Reader, ...]] = (
     CLUSTER,
@@ -40,7 +42,7 @@ def read_facts(path: str | Path, readers: Iterable[Reader] = ALL_READERS) -> Fac
     """Read the facts about a cluster from a file in any supported format.
 
     Args:
-        path: the file. Its name does not affect format detection.
+        path: the file. Its extension matters only for a script that its contents do not identify.
         readers: the readers to try, in order.
 
     Raises:
@@ -64,6 +66,8 @@ def read_contents(contents: FileContents, readers: Iterable[Reader] = ALL_READER
     readers = tuple(readers)
     reader = _detect_from_head(contents.path, contents.raw[:HEAD_BYTES], readers)
     reader = reader or _detect(contents, readers)
+    if SCRIPT in readers and (script := _read_other_script(contents, reader)) is not None:
+        return script
     if reader is None:
         return _report_mentions(contents, readers)
     try:
@@ -77,6 +81,26 @@ def read_contents(contents: FileContents, readers: Iterable[Reader] = ALL_READER
     if reader.by_line:
         return with_overlooked_lines(facts, contents.text, contents.understood)
     return facts
+
+
+def _read_other_script(contents: FileContents, detected: Reader | None) -> Facts | None:
+    """Read a script that has no checkpoint command, or return None for any other file.
+
+    The readers of output also accept a script that only quotes a table or a command of theirs.
+    """
+    if detected not in {None, CONSOLE, powershell.CSV, powershell.PRINTED}:
+        return None
+    language = script_language(contents) or (None if detected else language_by_name(contents))
+    if language is None:
+        return None
+    if len(contents.raw) > MAX_SCRIPT_BYTES:
+        reason = f"the script is larger than {MAX_SCRIPT_BYTES} bytes"
+        return Facts(unread=(Unread(None, "", reason),))
+    try:
+        facts = (CLUSTER_EXE if language == "batch" else SCRIPT).read(contents)
+    except NoUsableData as refusal:
+        facts = Facts(unread=refusal.unread)
+    return with_overlooked_lines(facts, contents.text, contents.understood)
 
 
 def _report_mentions(contents: FileContents, readers: Iterable[Reader]) -> Facts:

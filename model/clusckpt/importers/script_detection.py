@@ -1,0 +1,122 @@
+"""Recognize PowerShell scripts and batch files, whatever commands they contain.
+
+A script consists mostly of statements and shows no output. Prose that quotes a command and source
+code in another language are not scripts.
+"""
+
+import re
+from pathlib import PurePath
+from typing import Final, Literal
+
+from clusckpt.importers.console import CONSOLE
+from clusckpt.importers.pasted_text import PROMPT, is_structured, normalize_command
+from clusckpt.importers.powershell import CSV
+from clusckpt.importers.powershell.console_lines import BARE_COMMAND, ERROR
+from clusckpt.importers.powershell.console_text import has_table_or_list
+from clusckpt.importers.powershell.objects import is_header
+from clusckpt.importers.powershell.trimmed_tables import checkpoint_row
+from clusckpt.importers.reader import FileContents
+
+Language = Literal["powershell", "batch"]
+
+_SUFFIXES: Final[dict[str, Language]] = {
+    ".ps1": "powershell",
+    ".psm1": "powershell",
+    ".bat": "batch",
+    ".cmd": "batch",
+}
+_MAX_CHARACTERS: Final = 1024 * 1024
+"""The length of the start of a file that is inspected."""
+_NOT_CODE = re.compile(
+    r"<#(?s:.*?)(?:#>|\Z)|^[ \t]*+#(?!requires -).*|@['\"]$(?s:.*?)(?:^['\"]@|\Z)",
+    re.MULTILINE | re.IGNORECASE,
+)
+_VERBS = (
+    "add|clear|convert(?:from|to)?|copy|disable|enable|enter|expand|export|foreach|format|get|grant"
+    "|import|initialize|install|invoke|join|mount|move|new|out|pop|push|read|register|remove|rename"
+    "|repair|reset|restart|restore|resume|save|select|send|set|start|stop|suspend|test|unblock"
+    "|uninstall|unregister|update|wait|where|write"
+)
+_POWERSHELL = re.compile(
+    rf"(?:.*[|{{(=;] *+|[\w.]++\\|)(?:{_VERBS})-(?-i:[A-Z]|[a-z]*+(?= ++[-$'\"(]|$)|cluster)\w*+"
+    r"(?![\w-]*+[.:,=])|(?:\[[\w.\[\]]+\] *+)?\$[\w:{}]++(?:[.\[]\S*+)? *+(?:[-+]?=.*[^;]$|=$|\|)"
+    r"|\$\S+\.\w++\(|#requires -|param *+\(|\[cmdletbinding\(|\[[\w.]++\]::"
+    r"|(?:if|foreach|while|switch) *+\(+ *+(?:-not )?\$\w.*(?: -[a-z]{2}| in )|function \w++-\w"
+    r"|[&.] ++['\"$.(]|['\"]?[\w.:$]*+\\.*\.ps1\b",
+    re.IGNORECASE,
+)
+_BATCH = re.compile(
+    r"@?(?:echo o(?:ff|n)$|(?:set|end)local\b|set (?:/[ap] )?\"?\w++=|goto :?\w++$|exit /b"
+    r"|if (?:/i )?(?:not )?(?:exist |errorlevel |defined |\"?%)|for (?:/\w .*)?%%"
+    r"|call (?::|.*\.(?:bat|cmd)\b))|@?(?-i:rem|REM)\b|::|@echo\b",
+    re.IGNORECASE,
+)
+_PROGRAM = re.compile(
+    r"@?(?:\"[^\"]*\.(?:exe|bat|cmd)\"|\S*\.(?:exe|bat|cmd))(?: .*[-/]\w|$)"
+    r"|@?(?:\S*\\)?(?:cluster(?:\.exe)? (?:.* )?/\w|(?:reg|sc|net)(?:\.exe)? "
+    r"(?:add|delete|import|copy|export|query|create|config|start|stop|use|share) "
+    r"|(?:powershell|pwsh|msiexec|wmic|x?copy|robocopy)(?:\.exe)? .*[-/\\])",
+    re.IGNORECASE,
+)
+"""A command line that is valid in both languages."""
+_FRAGMENT = re.compile(
+    r"""[-$@{}()\[\]|'"]|:\w|.*(?:[{(|`^,=]$|\$\w|%\w++%| [-/][a-z]|\w ?= ?['"\d@])"""
+    r"|(?:echo|exit|return|throw|try|else|break|pause|cls|cd|mkdir|md|del|title)\b",
+    re.IGNORECASE,
+)
+"""A line that is ordinary in a script, but does not identify one."""
+_QUOTES_CODE = re.compile(
+    r"""[$='"%]|(?:^|\s)[-/]\w|\w-\w+ |^(?:reg|rem|echo)\b|^::""", re.IGNORECASE
+)
+_MAX_LINE: Final = 500
+
+
+def language_by_name(contents: FileContents) -> Language | None:
+    """Return the script language that the extension of a file indicates, if any."""
+    return _SUFFIXES.get(PurePath(contents.path).suffix.lower())
+
+
+def script_language(contents: FileContents) -> Language | None:
+    """Return the language of a script, or None for any other text.
+
+    >>> script_language(FileContents("a", b"Start-Service Spooler"))
+    'powershell'
+    >>> script_language(FileContents("a", b"@echo off")), script_language(FileContents("a", b"Hi"))
+    ('batch', None)
+    """
+    text = normalize_command(contents.text[:_MAX_CHARACTERS]).replace("\r\n", "\n")
+    code = _NOT_CODE.sub("", text)
+    lines = [line.strip()[:_MAX_LINE] for line in code.split("\n") if line.strip()]
+    kinds = [_kind(line) for line in lines]
+    is_code = 2 * kinds.count("") < len(kinds) and not set(kinds) <= {"", "fragment"}
+    if not is_code or is_structured(text) or _shows_output(contents.path, code, lines):
+        return None
+    if named := language_by_name(contents):
+        return named
+    return "powershell" if kinds.count("powershell") > kinds.count("batch") else "batch"
+
+
+def _kind(line: str) -> str:
+    patterns = {"batch": _BATCH, "powershell": _POWERSHELL, "both": _PROGRAM, "fragment": _FRAGMENT}
+    return next((kind for kind, pattern in patterns.items() if pattern.match(line)), "")
+
+
+def _shows_output(path: str, code: str, lines: list[str]) -> bool:
+    """Return whether a text is a console session, which shows what its commands did."""
+    if has_table_or_list(code.replace("/listowners", "")) or any(map(_is_output, lines)):
+        return True
+    if all(map(_lists_checkpoints, lines)):
+        return True  # the output is empty or missing
+    rest = FileContents(path, f"rem\n{code}".encode("utf-8", "replace"))
+    return CONSOLE.recognises(rest) or CSV.recognises(rest)
+
+
+def _lists_checkpoints(line: str) -> bool:
+    return bool(BARE_COMMAND.fullmatch(line) and re.search("(?i)get-clustercheck|/check", line))
+
+
+def _is_output(line: str) -> bool:
+    if PROMPT.match(line) or (ERROR.match(line) and "-cluster" in line.lower()):
+        return True
+    is_row = not _QUOTES_CODE.search(line) and not _kind(line) and checkpoint_row(line)
+    return bool(is_row) or is_header(line.lower().replace("|", " ").split())
