@@ -104,7 +104,7 @@ def _convert(inputs: Sequence[Path], to: Target, skew: float, pseudonyms: Pseudo
     for assumed in (entry for facts in given.facts for entry in facts.assumed):
         console.print(f"assumed: {assumed}")
     if to is Target.CLUSTER:
-        cluster = given.exported()
+        cluster = given.with_open_lists()
         return dump_cluster(pseudonyms.cluster(cluster) if pseudonyms else cluster)
     trace = _trace_from_logs(given, skew, console)
     return dump_trace(pseudonyms.whole_trace(trace, given.files[0]) if pseudonyms else trace)

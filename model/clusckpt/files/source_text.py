@@ -2,7 +2,7 @@ r"""Read and decode text files, whole or line by line, within size limits.
 
 The accepted encodings are UTF-8 and UTF-16 (which `>` writes in Windows PowerShell), with or
 without a byte order mark, and a Windows code page that an XML declaration names. Anything else is
-rejected, because guessing could produce wrong characters.
+rejected, because guessing could produce wrong characters. The importers convert Windows-1252 first.
 
 Only `\n` ends a line. When reading line by line, undecodable bytes become lone surrogates. Valid
 text never contains these, so the error can name the exact line.
@@ -153,6 +153,11 @@ def encoding_of(head: bytes) -> str:
     if zeros == [False, True, False, True]:
         return "utf-16-le"
     return "utf-16-be" if zeros == [True, False, True, False] else "utf-8-sig"
+
+
+def declares_encoding(head: bytes) -> bool:
+    """Return whether a file starts as UTF-16, or with an XML declaration of a code page."""
+    return encoding_of(head) != "utf-8-sig" or _DECLARED.match(head) is not None
 
 
 def encoding_error(path: str | Path, line: int | None, problem: str) -> UnusableInput:

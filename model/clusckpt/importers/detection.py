@@ -3,14 +3,15 @@
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
-from typing import Final
+from typing import BinaryIO, Final, cast
 
 from clusckpt.files.conversion import SEE_FORMAT_DOCS
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.source_text import opened, read_source
+from clusckpt.files.source_text import declares_encoding, opened, read_source
 from clusckpt.importers import hives, logs, powershell
 from clusckpt.importers.backstop import names_checkpoint_subject, with_overlooked_lines
 from clusckpt.importers.cluster_exe import CLUSTER_EXE
+from clusckpt.importers.code_pages import Transcoder, is_utf8
 from clusckpt.importers.console import CONSOLE
 from clusckpt.importers.facts import NO_KINDS, Facts, Unread
 from clusckpt.importers.native_formats import CLUSTER
@@ -50,10 +51,15 @@ def read_facts(path: str | Path, readers: Iterable[Reader] = ALL_READERS) -> Fac
     """
     readers = tuple(readers)
     with opened(path) as stream:
-        reader = _detect_from_head(str(path), stream.read(HEAD_BYTES), readers)
+        head = stream.read(HEAD_BYTES)
+        reader = _detect_from_head(str(path), head, readers)
         if reader is not None and reader.stream is not None:
             stream.seek(0)
-            return reader.stream(stream, str(path))
+            if declares_encoding(head):
+                return reader.stream(stream, str(path))
+            converted = Transcoder(stream)
+            facts = reader.stream(cast("BinaryIO", converted), str(path))
+            return converted.checked(facts, str(path))
     return read_contents(FileContents(str(path), read_source(path)), readers)
 
 
@@ -63,7 +69,15 @@ def read_contents(contents: FileContents, readers: Iterable[Reader] = ALL_READER
     Raises:
         UnusableInput: the contents have an unknown format or no usable data.
     """
-    readers = tuple(readers)
+    raw = contents.raw
+    if declares_encoding(raw) or b"\0" in raw or raw.startswith(b"PK\3\4") or is_utf8(raw):
+        return _read_decodable(contents, tuple(readers))
+    converted = Transcoder()
+    facts = _read_decodable(FileContents(contents.path, converted.convert(raw)), tuple(readers))
+    return converted.checked(facts, contents.path)
+
+
+def _read_decodable(contents: FileContents, readers: tuple[Reader, ...]) -> Facts:
     reader = _detect_from_head(contents.path, contents.raw[:HEAD_BYTES], readers)
     reader = reader or _detect(contents, readers)
     if SCRIPT in readers and (script := _read_other_script(contents, reader)) is not None:
@@ -86,20 +100,23 @@ def read_contents(contents: FileContents, readers: Iterable[Reader] = ALL_READER
 def _read_other_script(contents: FileContents, detected: Reader | None) -> Facts | None:
     """Read a script that has no checkpoint command, or return None for any other file.
 
-    The readers of output also accept a script that only quotes a table or a command of theirs.
+    Other readers also accept a script that only quotes a table, a command or a field of theirs.
     """
-    if detected not in {None, CONSOLE, powershell.CSV, powershell.PRINTED}:
+    if detected not in {None, CLUSTER, CONSOLE, powershell.CSV, powershell.PRINTED}:
         return None
     language = script_language(contents) or (None if detected else language_by_name(contents))
     if language is None:
         return None
-    if len(contents.raw) > MAX_SCRIPT_BYTES:
-        reason = f"the script is larger than {MAX_SCRIPT_BYTES} bytes"
-        return Facts(unread=(Unread(None, "", reason),))
+    reader = CLUSTER_EXE if language == "batch" else SCRIPT
+    is_too_large = len(contents.raw) > MAX_SCRIPT_BYTES
     try:
-        facts = (CLUSTER_EXE if language == "batch" else SCRIPT).read(contents)
+        # The console reader needs no parser, and still finds the plain additions.
+        facts = (powershell.PRINTED if is_too_large else reader).read(contents)
     except NoUsableData as refusal:
         facts = Facts(unread=refusal.unread)
+    if is_too_large:
+        reason = f"the script is larger than {MAX_SCRIPT_BYTES} bytes"
+        facts = replace(facts, unread=(Unread(None, "", reason), *facts.unread))
     return with_overlooked_lines(facts, contents.text, contents.understood)
 
 

@@ -193,7 +193,8 @@ class Facts:
 
     `every_group` and `every_resource` are true if the respective list is complete. `whole` holds
     the checkpoint kinds that are listed completely for every resource. `assumed` holds a message
-    for each assumption that the reader had to make.
+    for each assumption that the reader had to make. `guessed_words` holds the bytes and the line of
+    each word that was read as Windows-1252.
     """
 
     cluster: str = ""
@@ -211,3 +212,4 @@ class Facts:
     assumed: tuple[str, ...] = ()
     registries: tuple[NodeRegistry, ...] = ()
     early_edits: tuple[EarlyEdit, ...] = ()
+    guessed_words: tuple[tuple[bytes, int], ...] = field(default=(), compare=False)

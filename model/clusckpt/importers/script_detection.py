@@ -68,6 +68,7 @@ _FRAGMENT = re.compile(
 _QUOTES_CODE = re.compile(
     r"""[$='"%]|(?:^|\s)[-/]\w|\w-\w+ |^(?:reg|rem|echo)\b|^::""", re.IGNORECASE
 )
+_DESIGN = re.compile(r"^(?:format|resources) *+:", re.MULTILINE)
 _MAX_LINE: Final = 500
 
 
@@ -89,7 +90,12 @@ def script_language(contents: FileContents) -> Language | None:
     lines = [line.strip()[:_MAX_LINE] for line in code.split("\n") if line.strip()]
     kinds = [_kind(line) for line in lines]
     is_code = 2 * kinds.count("") < len(kinds) and not set(kinds) <= {"", "fragment"}
-    if not is_code or is_structured(text) or _shows_output(contents.path, code, lines):
+    if (
+        not is_code
+        or is_structured(text)
+        or _DESIGN.search(code)
+        or _shows_output(contents.path, code, lines)
+    ):
         return None
     if named := language_by_name(contents):
         return named

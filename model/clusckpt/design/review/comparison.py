@@ -12,6 +12,7 @@ from pathlib import Path
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.review.document import document_of
 from clusckpt.design.review.inputs import read_design
+from clusckpt.design.review.missing_input import UNREAD_PARTS
 from clusckpt.design.review.report import Review, review_design
 from clusckpt.files.conversion import to_struct
 from clusckpt.files.documents import parse_document
@@ -170,6 +171,9 @@ def _undecided_reason(finding: Finding, document: ReviewDocument) -> str:
     for pair in document.undecided:
         if _folded(root.resource for root in pair.roots) <= _folded(finding.resources):
             return f"it is now undecided, because {pair.reason}"
+    unread = (entry.resources for entry in document.not_known if entry.missing == UNREAD_PARTS)
+    if any(_folded(names) & _folded(finding.resources) for names in unread):
+        return "part of the new files could not be read"
     return ""
 
 

@@ -6,6 +6,7 @@ File formats are detected from the contents. Unreadable parts are reported, neve
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -15,6 +16,7 @@ from clusckpt.design.collisions.links import with_links_resolved
 from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed, quoted
+from clusckpt.importers.code_pages import with_misread_names
 from clusckpt.importers.detection import read_facts
 from clusckpt.importers.facts import ALL_KINDS, ExportedKey, Facts, NodeRegistry, Unread
 from clusckpt.importers.hives.pending_restores import change_rows, predict_restores
@@ -24,6 +26,8 @@ from clusckpt_spec.formats.review import Overwritten, Restore
 
 WITHOUT_FILE = "the design"
 """The file name of an input with pseudonyms, which no file holds."""
+
+_LISTS: Final = ("registry_checkpoints", "crypto_checkpoints")
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,6 +63,20 @@ class ReviewInput:
         if any(part.decides for part in self.unreadable):
             open_parts["resources"] = None
         return replace(self.cluster, not_known=tuple(open_parts))
+
+    def with_open_lists(self) -> Cluster:
+        """Return `exported()`, in which no list that an unreadable part may extend is complete.
+
+        Only a damaged checkpoint of a known resource is limited to that resource.
+        """
+        names = {fold(part.resource) for part in self.unreadable if part.decides}
+        resources = tuple(
+            replace(resource, not_known=tuple(dict.fromkeys((*resource.not_known, *_LISTS))))
+            if not names.isdisjoint({"", fold(resource.name)})
+            else resource
+            for resource in self.cluster.resources
+        )
+        return replace(self.exported(), resources=resources)
 
 
 def read_design(paths: Iterable[str | Path]) -> ReviewInput:
@@ -109,6 +127,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     if not files:
         message = "no files to review; expected one or more files that describe one cluster"
         raise ValueError(message)
+    files = with_misread_names(files)
     _check_same_cluster(files)
     merging = DesignMerger(files)
     cluster = with_links_resolved(merging.design())

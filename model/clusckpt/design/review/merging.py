@@ -27,6 +27,7 @@ from clusckpt.importers.facts import (
     Unread,
 )
 from clusckpt.importers.powershell.columns import LIST_OWNERS
+from clusckpt.importers.powershell.outputs import text_before_key
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     UNKNOWN_GROUP,
@@ -45,15 +46,19 @@ WHOSE = (
 ListedKey = tuple[Folded, Folded]
 """A resource and one of its keys that is listed without a registry view (A12)."""
 
-_KEY_FRAGMENT = re.compile(r"(?<![\w:\\-])[\w:-]*+\\[\w\\-]*+")
-"""A part of a path, up to a space, a dot or a quote."""
+_KEY_FRAGMENT = re.compile(r"(?<![\w:\\-])([\w:-]*+\\[\w\\-]*+)(  )?")
+"""A part of a path, up to a space, a dot or a quote, and the end of its cell if that follows."""
+_TRUNCATED_CELL = re.compile(
+    r"(?:^|  |\|)((?:(?!  )[^|\\]){1,260}?)(?:\.{3}|\N{HORIZONTAL ELLIPSIS})"
+)
 
 
 @dataclass(frozen=True, slots=True)
 class Unreadable:
     """A part of a file that could not be read or used, with the reason.
 
-    `decides` is true if the part could affect the result of the review.
+    `decides` is true if the part could affect the result of the review. `resource` is set if the
+    part can only be a checkpoint of that resource.
     """
 
     path: str
@@ -61,6 +66,7 @@ class Unreadable:
     text: str
     reason: str
     decides: bool = field(default=True, compare=False)
+    resource: str = field(default="", compare=False)
 
 
 class DesignMerger:
@@ -89,7 +95,7 @@ class DesignMerger:
         if "name" in self.cluster.disputed:
             self.whole = NO_KINDS  # all that one cluster has says nothing of another
         self.unreadable[:0] = (
-            Unreadable(path, part.line, part.text, part.reason, part.decides)
+            Unreadable(path, part.line, part.text, part.reason, part.decides, _only_resource(part))
             for path, facts in files.items()
             for part in facts.unread
             if not self._is_covered_elsewhere(part)
@@ -168,22 +174,28 @@ class DesignMerger:
     def _is_covered_elsewhere(self, unread: Unread) -> bool:
         """Return whether other complete lists cover the checkpoints that could not be read.
 
-        A list does not cover a damaged line that contradicts it, by showing part of another key.
+        A list does not cover a damaged line that contradicts it, by showing part of another key or
+        of another resource name.
         """
         resource = self.resources.get(fold(unread.resource))
         whole = self.whole | (resource.whole if resource else NO_KINDS)
         if not unread.kinds or not unread.kinds <= whole:
             return False
-        listed = self._listed_text(resource) if resource else self._all_listed_text
-        fragments = (fold(without_hive(word)) for word in _KEY_FRAGMENT.findall(unread.text))
-        return all(fragment in listed for fragment in fragments)
-
-    def _listed_text(self, resource: PartialResource) -> str:
-        return fold("\n".join([*(entry.key for entry in resource.keys()), *resource.containers()]))  # noqa: SIM118 - not a dict
+        found = _KEY_FRAGMENT.findall(f"{unread.text}  ")
+        fragments = [fold(without_hive(word)) + "\n" * bool(end) for word, end in found]
+        names = [fold(resource.name)] if resource else self._listed_texts
+        return any(
+            all(fragment in self._listed_texts[name] for fragment in fragments)
+            and (resource or _could_be_row_of(unread.text, name))
+            for name in names
+        )
 
     @cached_property
-    def _all_listed_text(self) -> str:
-        return "\n".join(map(self._listed_text, self.resources.values()))
+    def _listed_texts(self) -> dict[Folded, str]:
+        return {
+            name: fold("\n".join([*(key.key for key in listed.keys()), *listed.containers(), ""]))  # noqa: SIM118 - not a dict
+            for name, listed in self.resources.items()
+        }
 
     def _has_every_resource(self, facts: Facts) -> bool:
         """Return whether a file claims to list all resources and no other file names more."""
@@ -331,6 +343,17 @@ class DesignMerger:
         for node in named:
             spelled.setdefault(fold(node), node)
         yield from spelled.values()
+
+
+def _only_resource(part: Unread) -> str:
+    return part.resource if part.kinds else ""
+
+
+def _could_be_row_of(text: str, name: Folded) -> bool:
+    """Return whether a damaged row shows a resource name, or the start of it before an ellipsis."""
+    starts = (fold(cell.strip()) for cell in _TRUNCATED_CELL.findall(text))
+    cells = (*re.split(r"  |\|", text), text_before_key(text))
+    return name in (fold(cell.strip()) for cell in cells) or any(map(name.startswith, starts))
 
 
 def _group(group: PartialGroup) -> Group:

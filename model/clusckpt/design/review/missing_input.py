@@ -16,7 +16,7 @@ import msgspec
 from clusckpt.core.names import SEPARATOR, Folded, fold, fold_path
 from clusckpt.core.registry import ALTERNATE
 from clusckpt.design.collisions import Analysis, Undecided, find_conflicts
-from clusckpt.design.collisions.conflicts import has_complete_lists
+from clusckpt.design.collisions.conflicts import has_complete_lists, incompletely_known
 from clusckpt.design.collisions.hosts import stranded_resources, with_current_owners
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.design.collisions.pairs import PROVIDER_LEFT_OUT
@@ -30,6 +30,7 @@ ASSUMPTION = (
     "The input does not show the registry view of some keys (A12). The review assumes the native "
     "view, which Add-ClusterCheckpoint uses."
 )
+UNREAD_PARTS: Final = "the effect of the input that could not be read"
 VIEW_NOT_KNOWN = (
     "the roots overlap if a key is in the 32-bit view, and the input does not show its view (A12)"
 )
@@ -137,6 +138,10 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
         )
         names = dict.fromkeys((*doubt.resources, *doubt.others))
         yield NotKnown(tuple(name for name in names if name in unaffected), missing, "")
+    if any(part.decides for part in given.unreadable):
+        affected = incompletely_known(given.with_open_lists())
+        if unproved := tuple(name for name in analysis.free if name in affected):
+            yield NotKnown(unproved, UNREAD_PARTS, "")
 
 
 def with_hints(given: ReviewInput, pairs: tuple[Undecided, ...]) -> tuple[Undecided, ...]:

@@ -11,6 +11,7 @@ from clusckpt.core.registry.views import CURRENT_CONTROL_SET
 from clusckpt.design.collisions.corrections import PossibleCollision
 from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_key
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput, design_of
+from clusckpt.design.review.merging import Unreadable
 from clusckpt.files.pseudonyms import Pseudonyms
 from clusckpt.importers.facts import EarlyEdit, NodeRegistry, Sighting
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
@@ -29,6 +30,7 @@ def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
     edits = tuple(hide.early_edit(edit) for each in given.facts for edit in each.early_edits)
     return replace(
         design_of({WITHOUT_FILE: replace(facts, sightings=sightings, early_edits=edits)}),
+        unreadable=tuple(dict.fromkeys(hide.unreadable(p) for p in given.unreadable if p.decides)),
         registries=tuple(map(hide.registry, given.registries)),
         restores=tuple(map(hide.restore, given.restores)),
         doubts=tuple(map(hide.doubt, given.doubts)),
@@ -59,6 +61,11 @@ class _Pseudonyms:
 
     def file(self, path: str) -> str:
         return self.files.setdefault(path, f"export {len(self.files) + 1}")
+
+    def unreadable(self, part: Unreadable) -> Unreadable:
+        resource = part.resource and self.stand_ins.of("resources", part.resource)
+        reason = f"part of the input{resource and f' about {resource}'} could not be read"
+        return Unreadable(WITHOUT_FILE, None, "", reason, resource=resource)
 
     def doubt(self, doubt: PossibleCollision) -> PossibleCollision:
         resources, others = (

@@ -1,8 +1,8 @@
 r"""Parse `.reg` files as written by `reg export` and regedit, in both format versions.
 
-Version 5 is UTF-16 and preserves exact bytes. REGEDIT4 uses an unspecified code page, so non-ASCII
-text is reported as unreadable. Lines that delete keys or values are also reported, because an
-export never has them.
+Version 5 is UTF-16 and preserves exact bytes. REGEDIT4 uses an unspecified code page, so text
+that was not converted to UTF-8 is unreadable. Lines that delete keys or values are also reported,
+because an export never has them.
 
 Source: KB310516, "How to add, modify, or delete registry subkeys and values by using a .reg file".
 It does not state that `\\` and `\"` are the only escapes in strings, or that REGEDIT4 writes string
@@ -117,7 +117,6 @@ MAX_LINES = 5_000_000
 MAX_UNREAD = 10_000
 """A file with more unreadable lines than this is rejected as not being an export."""
 
-_NOT_ASCII = re.compile("[^\0-\x7f]")
 _INVALID_UTF_8 = re.compile("[\udc80-\udcff]")
 """The surrogate escapes of bytes that are not valid UTF-8."""
 
@@ -165,7 +164,7 @@ def read_reg(raw: bytes, path: str) -> RegExport:
     header = _HEADER.match(text)
     if header is None:
         raise _input_error(path, 1, "missing .reg file header")
-    parser = _RegParser(header[1] == VERSION_4, _undecodable_pattern(raw, header[1]))
+    parser = _RegParser(header[1] == VERSION_4, None if raw.startswith(_UTF_16) else _INVALID_UTF_8)
     for line in _LINE.finditer(text, header.end()):
         parser.feed(line)
         if parser.line > MAX_LINES + 1:
@@ -182,13 +181,6 @@ def _decode(raw: bytes) -> str:
     if raw.startswith(_UTF_16):
         return raw.decode("utf-16", "surrogatepass")
     return raw.decode("utf-8-sig", "surrogateescape")
-
-
-def _undecodable_pattern(raw: bytes, version: str) -> re.Pattern[str] | None:
-    """Return a pattern for the characters that cannot be decoded reliably, if there are any."""
-    if version == VERSION_4:
-        return _NOT_ASCII
-    return None if raw.startswith(_UTF_16) else _INVALID_UTF_8
 
 
 def _input_error(path: str, line: int | None, problem: str) -> UnusableInput:

@@ -70,6 +70,10 @@ _TRIMMED = re.compile(
     r"^[ |]*+Resource[ |]++Name(?:[ |]++Type)?(?:[ |]++Key)?[ |\r]*+\n\s*+\S",
     re.MULTILINE | re.IGNORECASE,
 )
+_PROPERTIES = re.compile(
+    r"\| *+(?:select(?:-object)?|format-\w++|f[lt]) [\w ,*-]*+(?=\||$)", re.IGNORECASE
+)
+"""A pipeline stage that only names the properties to print."""
 _TITLE_LINES = 3
 """The maximum distance in lines from a title to its table."""
 _DOUBLE_SPACED = 2
@@ -288,7 +292,7 @@ class _ConsoleParser:
         output = self.outputs[-1]
         if output.command != self._command:
             output.commands, output.command = parse_commands(self._command), self._command
-        if is_understood(self._command):
+        if is_understood(self._command) or is_understood(_PROPERTIES.sub("", self._command)):
             self.skipped.difference_update(self._command_lines)
         self._command_lines.clear()
 

@@ -7,7 +7,9 @@ Microsoft.PowerShell.Utility reference, Export-Csv.
 """
 
 import csv
+import re
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from io import StringIO
 from itertools import islice
 from typing import NamedTuple
@@ -15,12 +17,13 @@ from typing import NamedTuple
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import escaped, quoted
 from clusckpt.importers.backstop import is_title
-from clusckpt.importers.facts import Facts, Unread
+from clusckpt.importers.facts import NO_KINDS, Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT
+from clusckpt.importers.powershell.checkpoints import is_checkpoint
 from clusckpt.importers.powershell.commands import is_understood, only_lists, parse_commands
 from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.objects import CmdletObject, LostValue, kind_of, missing_column
-from clusckpt.importers.powershell.outputs import CommandOutput
+from clusckpt.importers.powershell.outputs import CommandOutput, names_a_key
 from clusckpt.importers.reader import FileContents, Reader
 
 _DELIMITERS = (",", ";", "\t")
@@ -35,6 +38,13 @@ _MAX_HEADER_LENGTH = 10_000
 
 _KNOWN_COLUMNS = {"clusterobject", "name", "ownergroup", "ownernodes", "resource", "resourcetype"}
 """Every recognized header has at least one of these names (in lower case)."""
+_NOT_A_COLUMN = re.compile(
+    r"[|>\\`]|^(?:(?:select|sort|format)(?:-\w++)?|f[lt]) |^(?:online|offline|failed)$"
+)
+"""A sign of a data row, or of a command that lists properties, as `Select-Object` does."""
+_PRINTED_BELOW = re.compile(r"\s*+(?:\w++ ++:\s|\w.*+\n *+-{2,}+ ++--)")
+"""A printed list or table. The line above it is the end of a command."""
+_MIN_ROW_CELLS = 3
 
 
 class _Header(NamedTuple):
@@ -60,14 +70,31 @@ def _read(contents: FileContents) -> Facts:
     tables = _CsvTables(contents.text, header)
     for number, above in enumerate(contents.text[: header.start].split("\n"), 1):
         command = _command(above)
-        if above.startswith("#TYPE ") or (only_lists(command) if command else is_title(above)):
+        if not command and _could_be_row(above, header):
+            tables.report(number, above.strip(), "the row is above the header")
+        elif above.startswith("#TYPE ") or (only_lists(command) if command else is_title(above)):
             contents.understood.add(number)
     contents.understood.add(header.line)
     for line, cells in _rows(contents, header, tables):
         tables.feed(line, cells)
         if is_understood(_command(header.delimiter.join(cells))):
             contents.understood.add(line)
-    return build_facts(contents.path, tables.outputs, tables.unread)
+    facts = build_facts(contents.path, tables.outputs, tables.unread)
+    # Export-Csv truncates nothing, so no other list can show what a damaged row was meant to be.
+    objects = (obj for output in tables.outputs for obj in output.objects)
+    rows = {obj.line for obj in objects if kind_of(obj.properties) == "checkpoint"}
+    unread = [replace(part, kinds=NO_KINDS) if part.line in rows else part for part in facts.unread]
+    reported = {part.line for part in unread}
+    unread += (part for part in tables.skipped if part.line not in reported)
+    return replace(facts, unread=tuple(unread))
+
+
+def _could_be_row(line: str, header: _Header) -> bool:
+    """Return whether a line has a key, or more cells than a title has."""
+    cells = [cell for cell in line.split(header.delimiter) if cell.strip('" \r')]
+    is_full = len(cells) >= max(len(header.names) - 1, _MIN_ROW_CELLS)
+    is_quoted = line.count('"') == 2 * len(header.names) and len(cells) > 1
+    return is_quoted or (is_full and ", " not in line) or names_a_key(line)
 
 
 class _CsvTables:
@@ -79,6 +106,7 @@ class _CsvTables:
         ]
         self.outputs = [CommandOutput(commands=parse_commands(above[-1]) if above else None)]
         self.unread: list[Unread] = []
+        self.skipped: list[Unread] = []
         self._names = header.names
         self._delimiter = header.delimiter
         self._ascii = text.isascii()
@@ -86,16 +114,25 @@ class _CsvTables:
 
     def feed(self, line: int, cells: list[str]) -> None:
         """Process a row, which may be a command, a new header or data."""
-        if command := _command(self._delimiter.join(cells)):
+        has_key = any(map(is_checkpoint, cells[1:]))
+        command = _command(self._delimiter.join(cells))
+        if command and not (has_key and len(cells) == len(self._names) and "-" not in command):
             self.outputs.append(
                 CommandOutput(commands=parse_commands(command), command=command, line=line)
             )
         elif names := _header_names(cells):
-            self._names = names
-            if self.outputs[-1].objects:
+            # A new output would replace the lists of an export that this one was appended to.
+            output = self.outputs[-1]
+            if output.objects and output.commands is not None and names != self._names:
                 self.outputs.append(CommandOutput())
-        elif not cells[0].startswith("#TYPE "):
+            self._names = names
+        elif not cells[0].startswith("#TYPE ") or any(cells[1:]):
             self._add_row(line, cells)
+
+    def report(self, line: int, text: str, reason: str) -> None:
+        """Report a row that cannot be read, which leaves the current list incomplete."""
+        self.unread.append(Unread(line, text, reason))
+        self.outputs[-1].failed = True
 
     def _add_row(self, line: int, cells: list[str]) -> None:
         """Add a data row, allowing for the trailing empty cells that Excel drops or adds."""
@@ -105,11 +142,18 @@ class _CsvTables:
         if len(cells) == count:
             values = map(_ascii_cell, cells) if self._ascii else cells
             properties = dict(zip(self._names, values, strict=True))
-            self.outputs[-1].objects.append(CmdletObject(properties, line))
+            output = self.outputs[-1]
+            output.objects.append(CmdletObject(properties, line))
+            if output.commands is None and not kind_of(properties):
+                output.failed = True
+                reason = "the row is not a node, group, resource or checkpoint"
+                self.skipped.append(Unread(line, "  ".join(cells), reason, decides=False))
+            inner = (rest for cell in cells for rest in cell.split("\n")[1:])
+            if row := next((r for r in inner if self._delimiter in r and names_a_key(r)), ""):
+                self.report(line, row, "a quoted cell may contain the next rows")
         else:
             reason = f"the row has {len(cells)} cells but the header has {count}"
-            self.unread.append(Unread(line, "  ".join(cells), reason))
-            self.outputs[-1].failed = True
+            self.report(line, "  ".join(cells), reason)
 
 
 def _command(line: str) -> str:
@@ -148,8 +192,7 @@ def _rows(
                 raise UnusableInput(
                     contents.path, line, came, "the output of Export-Csv", advice
                 ) from error
-            tables.unread.append(Unread(line, lines[done].strip(), came))
-            tables.outputs[-1].failed = True
+            tables.report(line, lines[done].strip(), came)
             done += 1
 
 
@@ -161,7 +204,8 @@ def _find_header(text: str) -> _Header | None:
         if not end:
             return None
         for delimiter in _DELIMITERS:
-            if names := _header_names(text[start:end].split(delimiter)):
+            names = _header_names(text[start:end].split(delimiter))
+            if names and not _PRINTED_BELOW.match(text, end):
                 return _Header(names, number, start, end, delimiter)
     return None
 
@@ -169,7 +213,7 @@ def _find_header(text: str) -> _Header | None:
 def _header_names(cells: Iterable[str]) -> list[str]:
     """Return the lower-case property names in a header row, or [] if the row is not a header."""
     names = [cell.strip('" \r\n').lower() for cell in cells]
-    if _KNOWN_COLUMNS.isdisjoint(names):
+    if _KNOWN_COLUMNS.isdisjoint(names) or any(map(_NOT_A_COLUMN.search, names)):
         return []
     once = dict.fromkeys(names, "Up")
     return names if len(once) == len(names) and (kind_of(once) or missing_column(once)) else []

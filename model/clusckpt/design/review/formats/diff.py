@@ -18,10 +18,11 @@ from clusckpt.files.documents import is_json
 from clusckpt.files.json_text import json_tokens
 from clusckpt.files.locations import scalars
 from clusckpt.files.messages import escaped
-from clusckpt.files.source_text import encoding_of, read_source
+from clusckpt.files.source_text import read_source
 from clusckpt.files.syntax import Token
 from clusckpt.files.written_keys import read_key
 from clusckpt.files.yaml_text import yaml_tokens
+from clusckpt.importers.code_pages import is_utf8
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 from clusckpt_spec.formats.review import Repair, ReviewDocument
 
@@ -55,7 +56,7 @@ def diff(review: ReviewDocument, files: Sequence[str]) -> str:
     if not any(repair.names or repair.owners for repair in repairs):
         return ""
     raw = read_source(files[0])
-    if len(files) > 1 or CLUSTER_FORMAT.encode() not in raw or encoding_of(raw) != "utf-8-sig":
+    if len(files) > 1 or CLUSTER_FORMAT.encode() not in raw or not is_utf8(raw):
         return _conversion_help(files)
     before = raw.decode()
     mark = BYTE_ORDER_MARK if before.startswith(BYTE_ORDER_MARK) else ""
