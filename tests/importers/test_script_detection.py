@@ -15,6 +15,10 @@ POWERSHELL = [
     (DATA / "04-script-without-checkpoints.ps1").read_text(encoding="utf-8"),
     (DATA / "06-only-changes-owners.ps1").read_text(encoding="utf-8"),
     "Restart-Service Spooler",
+    "Log 'Starting'\nStart-Service a\nif (-not $?) { throw 'Failed' }\n",
+    "Publish-Module -Name a\n\x1a",
+    "function Install {\n  iisreset\n}\n",
+    "$possible_owners = 'N1'\nSet-ClusterOwnerNode Billing $possible_owners\n",
     "set-clusterownernode billing n1,n2",
     "FailoverClusters\\Move-ClusterResource Billing G1",
     "(Get-ClusterResource Billing).Name = 'Payroll'",
@@ -43,6 +47,8 @@ OTHER = [
     "import os\n\ndef main():\n    print(os.name)\n",
     "#!/bin/sh\nname=a\necho $name\n",
     "<?php\n$name = 'a';\necho $name;\n",
+    "#!/bin/sh\nset a=1\n",
+    "Get-ClusterGroup\nGet-ClusterResource\nBilling Online G2\n",
     "[section]\nname=a\n",
     "a,b\n1,2\n",
     "# Notes\n\n- one\n- two\n",
@@ -63,6 +69,7 @@ def test_script_is_recognized_by_its_contents(text: str, encoding: str) -> None:
 def test_extension_identifies_a_script_without_typical_statements(name: str) -> None:
     """The extension decides only if the contents match no format."""
     assert read_contents(FileContents(name, b"iisreset\n")).resources == ()
+    assert read_contents(FileContents(name, b"Get-ClusterCheckpoint\n")).resources == ()
 
 
 @pytest.mark.parametrize("text", OTHER)

@@ -87,6 +87,8 @@ def _read_decodable(contents: FileContents, readers: tuple[Reader, ...]) -> Fact
     try:
         facts = reader.read(contents)
     except NoUsableData as refusal:
+        if SCRIPT in readers and (script := _read_other_script(contents, None)) is not None:
+            return script
         if reader is not powershell.PRINTED or not names_checkpoint_subject(contents.text):
             raise
         # A damaged paste must not end the review of the other files.

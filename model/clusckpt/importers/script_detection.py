@@ -8,9 +8,11 @@ import re
 from pathlib import PurePath
 from typing import Final, Literal
 
+from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.console import CONSOLE
 from clusckpt.importers.pasted_text import PROMPT, is_structured, normalize_command
 from clusckpt.importers.powershell import CSV
+from clusckpt.importers.powershell.commands import parse_commands
 from clusckpt.importers.powershell.console_lines import BARE_COMMAND, ERROR
 from clusckpt.importers.powershell.console_text import has_table_or_list
 from clusckpt.importers.powershell.objects import is_header
@@ -41,12 +43,14 @@ _POWERSHELL = re.compile(
     rf"(?:.*[|{{(=;] *+|[\w.]++\\|)(?:{_VERBS})-(?-i:[A-Z]|[a-z]*+(?= ++[-$'\"(]|$)|cluster)\w*+"
     r"(?![\w-]*+[.:,=])|(?:\[[\w.\[\]]+\] *+)?\$[\w:{}]++(?:[.\[]\S*+)? *+(?:[-+]?=.*[^;]$|=$|\|)"
     r"|\$\S+\.\w++\(|#requires -|param *+\(|\[cmdletbinding\(|\[[\w.]++\]::"
+    r"|using (?:namespace|module) [\w.]++$"
+    r"|(?-i:[A-Z][a-z]++-[A-Z]\w++) ++[-$]\w|(?:function|configuration) \w++ *+\{?$|ipmo "
     r"|(?:if|foreach|while|switch) *+\(+ *+(?:-not )?\$\w.*(?: -[a-z]{2}| in )|function \w++-\w"
     r"|[&.] ++['\"$.(]|['\"]?[\w.:$]*+\\.*\.ps1\b",
     re.IGNORECASE,
 )
 _BATCH = re.compile(
-    r"@?(?:echo o(?:ff|n)$|(?:set|end)local\b|set (?:/[ap] )?\"?\w++=|goto :?\w++$|exit /b"
+    r"@?(?:echo o(?:ff|n)$|pause$|(?:set|end)local\b|set (?:/[ap] )?\"?\w++=|goto :?\w++$|exit /b"
     r"|if (?:/i )?(?:not )?(?:exist |errorlevel |defined |\"?%)|for (?:/\w .*)?%%"
     r"|call (?::|.*\.(?:bat|cmd)\b))|@?(?-i:rem|REM)\b|::|@echo\b",
     re.IGNORECASE,
@@ -60,7 +64,8 @@ _PROGRAM = re.compile(
 )
 """A command line that is valid in both languages."""
 _FRAGMENT = re.compile(
-    r"""[-$@{}()\[\]|'"]|:\w|.*(?:[{(|`^,=]$|\$\w|%\w++%| [-/][a-z]|\w ?= ?['"\d@])"""
+    r"""[-$@\x1a{}()\[\]|'"]|:\w|.*(?:[{(|`^,=]$|\$\w|%\w++%| [-/][a-z]|\w ?= ?['"\d@])"""
+    r"""|[\w-]++ ++['"].*['"]$|(?:if|elseif|while) *+\("""
     r"|(?:echo|exit|return|throw|try|else|break|pause|cls|cd|mkdir|md|del|title)\b",
     re.IGNORECASE,
 )
@@ -68,7 +73,9 @@ _FRAGMENT = re.compile(
 _QUOTES_CODE = re.compile(
     r"""[$='"%]|(?:^|\s)[-/]\w|\w-\w+ |^(?:reg|rem|echo)\b|^::""", re.IGNORECASE
 )
-_DESIGN = re.compile(r"^(?:format|resources) *+:", re.MULTILINE)
+_OTHER_FORMAT = re.compile(r"^(?:format|resources) *+:|\A#!(?!.*pwsh)", re.MULTILINE)
+"""A field of a design, or the first line of a script for another shell."""
+_WEAK: Final = ("", "fragment")
 _MAX_LINE: Final = 500
 
 
@@ -89,11 +96,14 @@ def script_language(contents: FileContents) -> Language | None:
     code = _NOT_CODE.sub("", text)
     lines = [line.strip()[:_MAX_LINE] for line in code.split("\n") if line.strip()]
     kinds = [_kind(line) for line in lines]
-    is_code = 2 * kinds.count("") < len(kinds) and not set(kinds) <= {"", "fragment"}
+    # After a command that only lists, other text is more likely its output, even if it is damaged.
+    statements = [line for line, kind in zip(lines, kinds, strict=True) if kind not in _WEAK]
+    is_listing = all(map(_lists, statements)) and ("" in kinds or mentions_checkpoint(code))
+    is_code = statements and 2 * kinds.count("") < len(kinds) and not is_listing
     if (
         not is_code
         or is_structured(text)
-        or _DESIGN.search(code)
+        or _OTHER_FORMAT.search(text)
         or _shows_output(contents.path, code, lines)
     ):
         return None
@@ -111,14 +121,12 @@ def _shows_output(path: str, code: str, lines: list[str]) -> bool:
     """Return whether a text is a console session, which shows what its commands did."""
     if has_table_or_list(code.replace("/listowners", "")) or any(map(_is_output, lines)):
         return True
-    if all(map(_lists_checkpoints, lines)):
-        return True  # the output is empty or missing
     rest = FileContents(path, f"rem\n{code}".encode("utf-8", "replace"))
     return CONSOLE.recognises(rest) or CSV.recognises(rest)
 
 
-def _lists_checkpoints(line: str) -> bool:
-    return bool(BARE_COMMAND.fullmatch(line) and re.search("(?i)get-clustercheck|/check", line))
+def _lists(line: str) -> bool:
+    return bool(BARE_COMMAND.fullmatch(line)) and not any(c.changes for c in parse_commands(line))
 
 
 def _is_output(line: str) -> bool:
