@@ -32,8 +32,8 @@ def test_answers_fill_every_placeholder(interview):
     assert "nor a key above it" in prompts
     assert changes(answer) == [
         (
-            "Remove-ClusterCheckpoint -ResourceName 'Net' -RegistryCheckpoint "
-            r"-CheckpointName 'Software\A' -Force"
+            "Get-ClusterCheckpoint -ResourceName 'Net' -RegistryCheckpoint | "
+            r"Where-Object Name -eq 'Software\A' | Remove-ClusterCheckpoint -Force"
         ),
         r"Set-ItemProperty -LiteralPath 'HKLM:\Software\A\B' -Name 'Port' -Value '1433'",
         r"Remove-ItemProperty -LiteralPath 'HKLM:\Software\A\B' -Name <NAME OF THE ADDED VALUE>",
@@ -57,7 +57,7 @@ def test_the_typed_key_is_looked_up_in_the_files(interview):
     answer, prompts = interview(BOUND, ["pw", LEDGER, "Ledgr", "ledger"], "--file", BIRCH)
 
     assert 'no resource "Ledgr"' in prompts
-    assert changes(answer)[0].startswith("Remove-ClusterCheckpoint -ResourceName 'Ledger'")
+    assert changes(answer)[0].startswith("Get-ClusterCheckpoint -ResourceName 'Ledger'")
 
 
 def test_empty_answers_mean_unknown(interview):

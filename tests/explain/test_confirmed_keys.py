@@ -52,12 +52,17 @@ def ask(options, key="", service="", files=()):
 def changes(answer):
     """Return the commands that are not known to be read-only."""
     commands = (command for step in answer["now"] for command in step["commands"])
-    return [command for command in commands if not READ_ONLY.match(command)]
+    return [
+        command for command in commands if "| Remove-" in command or not READ_ONLY.match(command)
+    ]
 
 
 def named(answer, parameter):
     """Return the arguments of a parameter that are not placeholders."""
-    return re.findall(rf"-{parameter} '(?:HKLM:\\)?([^']*)'", "\n".join(changes(answer)))
+    text = "\n".join(changes(answer)).replace(
+        "Checkpoint | Where-Object Name -eq", "Checkpoint -CheckpointName"
+    )
+    return re.findall(rf"-{parameter} '(?:HKLM:\\)?([^']*)'", text)
 
 
 def normalized(key):
@@ -211,7 +216,7 @@ def test_trace_repair_adds_no_checkpoint_with_a_warning(trace):
 def test_the_root_key_of_a_service_is_not_checkpointed_again():
     """The trace confirms the checkpoint, so the repair removes it and quotes the catalog."""
     answer = printed("--file", INCIDENTS / "rc01-service-root-key.jsonl")
-    cmdlets = [command.split()[0] for command in changes(answer)]
+    cmdlets = [command.split("| ")[-1].split()[0] for command in changes(answer)]
 
     assert cmdlets == ["Remove-ClusterCheckpoint", "Set-ItemProperty", "Start-ClusterResource"]
     assert "(service-root-key)" in str(answer["now"])

@@ -74,8 +74,8 @@ def test_commands_name_the_real_checkpoint(design, key, service, physical):
 
     assert lines[1:] == [
         (
-            f"Remove-ClusterCheckpoint -ResourceName '{holder}' -RegistryCheckpoint "
-            f"-CheckpointName '{KEY}' -Force"
+            f"Get-ClusterCheckpoint -ResourceName '{holder}' -RegistryCheckpoint | "
+            f"Where-Object Name -eq '{KEY}' | Remove-ClusterCheckpoint -Force"
         ),
         f"Set-ItemProperty -LiteralPath 'HKLM:\\{physical}' -Name 'Port' -Value '2'",
         f"Add-ClusterCheckpoint -ResourceName '{holder}' -RegistryCheckpoint '{root}'",

@@ -110,7 +110,10 @@ def prepare(  # noqa: PLR0913
     answers: Sequence[str] = (),
     arguments: Mapping[str, object] | None = None,
     wildcards: bool = True,
+    regex: bool = True,
     deserialized: bool = False,
+    majority: bool = False,
+    down: Sequence[str] = (),
 ) -> list[str]:
     """Set up a folder, and return the command that runs a script on the cluster's first node.
 
@@ -118,6 +121,9 @@ def prepare(  # noqa: PLR0913
     wildcard patterns. The reference does not specify this for every cmdlet, so a script has to work
     either way. With `deserialized`, the cmdlets return objects that cannot be piped to a cmdlet, as
     they do through the Windows PowerShell compatibility layer of PowerShell 7.
+
+    With `regex`, `Remove-ClusterCheckpoint -CheckpointName` takes a regular expression. With
+    `majority`, every cmdlet fails unless most nodes are up. `down` names nodes that start down.
     """
     program("pwsh")
     start = {
@@ -137,7 +143,10 @@ def prepare(  # noqa: PLR0913
         "answers": answers,
         "arguments": arguments or {},
         "wildcards": wildcards,
+        "regex": regex,
         "deserialized": deserialized,
+        "majority": majority,
+        "down": down,
     }
     module = folder / "FailoverClusters"
     module.mkdir()

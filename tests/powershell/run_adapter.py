@@ -184,6 +184,84 @@ def test_only_the_named_checkpoint_is_removed() -> None:
     assert left.asked == []
 
 
+NAMES = (
+    "*",
+    "?",
+    "[a]",
+    "a",
+    ".*",
+    "a|b",
+    "(",
+    "a/b",
+    ".",
+    "...",
+    "'",
+    '"',
+    "a ",
+    "$x",
+    "ss",
+    "\u00df",
+)
+NAMES += ("\u00e9", "e\u0301")
+
+
+@pytest.mark.parametrize("wildcards", [True, False])
+def test_checkpoint_names_are_literal(*, wildcards: bool) -> None:
+    """Each removal takes exactly one checkpoint, whatever its name would match."""
+    keys = [rf"{KEY}\{name}" for name in NAMES]
+    listed = ObserveParams(checkpoints=("R [1]",))
+    _, answers = talk(
+        *(ClusterResourceControl("R [1]", ADD, key) for key in keys),
+        *(step for key in keys for step in (ClusterResourceControl("R [1]", DELETE, key), listed)),
+        ClusterResourceControl("R [1]", DELETE, r"Software\.*|.*"),
+        listed,
+        wildcards=wildcards,
+    )
+    remaining = [answer["checkpoints"]["R [1]"] for answer in answers[len(keys) + 1 :: 2]]
+
+    assert remaining == [*([KEY, *keys[at + 1 :]] for at in range(len(keys))), [KEY]]
+    assert answers[-2] == {"returned": 2}
+
+
+def test_key_and_value_names_are_literal() -> None:
+    """Deleting a missing key or value deletes nothing that its name would match."""
+    kept = ("a", "ab", "ss", "\u00e9")
+    missing = [name for name in NAMES if name not in kept]
+    left, answers = talk(
+        *(RegSetValueEx("N1", key, name, 1) for name in kept for key in (KEY, rf"{KEY}\{name}")),
+        *(RegDeleteTree("N1", rf"{KEY}\{name}") for name in missing),
+        *(RegDeleteValue("N1", KEY, name) for name in (*missing, "a\u200b")),
+        ObserveParams(registry={"N1": {KEY: NAMES}}),
+    )
+
+    assert answers[2 * len(kept) : -1] == [{"returned": 2}] * (2 * len(missing) + 1)
+    assert answers[-1]["registry"]["N1"][KEY] == {n: 1 if n in kept else None for n in NAMES}
+    assert left.registry["N1"] == {
+        **REGISTRY["N1"],
+        KEY: dict.fromkeys(kept, 1),
+        **{rf"{KEY}\{name}": {name: 1} for name in kept},
+    }
+
+
+def test_no_name_reaches_outside_the_allowed_roots() -> None:
+    """A key that only resembles a root is refused."""
+    keys = [KEY + end for end in (" ", ".", "*", "/a", "/../Else", "\u200b")]
+    keys += [r"Software\*", r"Software\Acm?", r"Software\[A]cme", "Software/Acme", "Software"]
+    calls = [
+        call
+        for key in keys
+        for call in (
+            RegDeleteTree("N1", key),
+            RegSetValueEx("N1", key, "a", 1),
+            ClusterResourceControl("R [1]", ADD, key),
+        )
+    ]
+    left, answers = talk(*calls)
+
+    assert all("outside AllowedRoots" in answer["message"] for answer in answers)
+    assert left.registry["N1"] == REGISTRY["N1"]
+
+
 def test_key_container_is_removed_only_if_unambiguous() -> None:
     """Two containers of one provider have the same name, so neither is removed."""
     one, other, alone = r"1\P\One", r"1\P\Other", r"1\Q\Alone"

@@ -38,7 +38,7 @@ def untouched():
     return state(run("", CLUSTER, BEFORE, online=("Name",)))
 
 
-def send(*events, ending=(), **arguments):
+def send(*events, ending=(), majority=False, **arguments):
     """Reset twice, then make the calls."""
     requests = [
         ("reset", START),
@@ -54,6 +54,7 @@ def send(*events, ending=(), **arguments):
         online=("Name",),
         arguments={"AllowedRoots": [KEY], "AllowRoleFailover": True, **arguments},
         given=given.decode(),
+        majority=majority,
     )
 
 
@@ -78,6 +79,25 @@ def test_the_next_run_restores_what_a_killed_one_left():
     left = run(SCRIPT, CLUSTER, killed.registry, arguments={"AllowedRoots": [KEY]})
 
     assert left.registry == BEFORE
+
+
+def test_a_crash_that_loses_quorum_is_undone(untouched):
+    """No cluster cmdlet works until the service is enabled and started."""
+    left = send(*CRASH, majority=True)
+
+    assert '"returned":5925' in left.output
+    assert (left.errors, state(left)) == ("", untouched)
+
+
+def test_the_next_run_restores_quorum():
+    """It takes the names of the nodes from -Nodes."""
+    disabled = {SERVICE: {"Start": 4}, r"Software\ClusckptSaved": {"ClusSvc": "Manual"}}
+    registry = {**BEFORE, "N2": {**BEFORE["N2"], **disabled}}
+    arguments = {"AllowedRoots": [KEY], "Nodes": ["N1,N2"]}
+    left = run(SCRIPT, CLUSTER, registry, arguments=arguments, majority=True, down=("N2",))
+
+    assert (left.errors, left.nodes["N2"]) == ("", "Up")
+    assert left.registry["N2"][SERVICE] == {"Start": 3}
 
 
 def test_a_foreign_key_is_not_checkpointed():
@@ -124,6 +144,7 @@ def test_the_quick_suite_passes_and_leaves_no_change(untouched, tmp_path, monkey
     assert done.returncode == 0, [case for case in cases if case["verdict"] != "conforms"]
     assert {case["name"] for case in cases if case["verdict"] != "conforms"} == {
         "backup-files",
+        "blocked-restore",
         "32-bit-view",
         "key-container",
         "quorum-loss",

@@ -47,11 +47,14 @@ def test_rename_plan_copies_data_offline_and_restarts():
     assert texts(design(*PAIR, WEB)) == [
         "Stop-ClusterResource -Name 'B'",
         r"reg.exe copy 'HKLM\Software\X' 'HKLM\Software\X (B)' /s /f /reg:64",
-        r"# Configure the application of 'B' to use 'HKLM\Software\X (B)'.",
+        (
+            r"# Configure the application of 'B' to use 'HKLM\Software\X (B)'. Do this on every "
+            "node that can run it (N1, N2, N3, N4), or it writes to the wrong key after a failover."
+        ),
         r"Add-ClusterCheckpoint -ResourceName 'B' -RegistryCheckpoint 'Software\X (B)'",
         (
-            r"Remove-ClusterCheckpoint -ResourceName 'B' -RegistryCheckpoint -CheckpointName "
-            r"'Software\X' -Force"
+            "Get-ClusterCheckpoint -ResourceName 'B' -RegistryCheckpoint | "
+            r"Where-Object Name -eq 'Software\X' | Remove-ClusterCheckpoint -Force"
         ),
         "Start-ClusterResource -Name 'B'",
         "Start-ClusterResource -Name 'Web'",
@@ -96,7 +99,7 @@ def test_plan_uses_native_path_of_32bit_key():
 
     assert r"'HKLM\Software\Wow6432Node\X' 'HKLM\Software\Wow6432Node\X (B)'" in found[1]
     assert found[3].endswith(r"-RegistryCheckpoint 'Software\Wow6432Node\X (B)'")
-    assert r"-CheckpointName 'Software\X'" in found[4]
+    assert r"Name -eq 'Software\X'" in found[4]
 
 
 def test_plan_names_container_by_type_provider_and_key():
@@ -107,7 +110,9 @@ def test_plan_names_container_by_type_provider_and_key():
     assert found[2].startswith(
         "# Configure the application of 'B' to create and use the machine container 'K (B)'"
     )
-    assert found[3].endswith("-CryptoCheckpoint -CheckpointName 'P' -Force")
+    assert found[3].endswith(
+        "-CryptoCheckpoint | Where-Object Name -eq 'P' | Remove-ClusterCheckpoint -Force"
+    )
     assert found[4] == (
         "Add-ClusterCheckpoint -ResourceName 'B' -CryptoCheckpointName 'P' -CryptoCheckpointType 1 "
         "-CryptoCheckpointKey 'K (B)'"

@@ -40,6 +40,11 @@ class StandInKey {
         return @{}
     }
     [string[]] GetValueNames() { return [string[]] @($this.Values().Keys) }
+    [string[]] GetSubKeyNames() {
+        $start = $this.Path.Length + 1
+        $below = @(Get-StandInKeysUnder $this.Tree $this.Path | Where-Object { $_.Length -gt $start })
+        return [string[]] @($below | ForEach-Object { $_.Substring($start).Split('\')[0] } | Select-Object -Unique)
+    }
     [string] GetValueKind([string] $Name) { return $this.Values()[$Name].Kind }
     [object] GetValue([string] $Name, [object] $Default, [string] $Options) {
         return $this.Values()[$Name].Content
@@ -306,6 +311,13 @@ function Set-Service {
     $key = (Get-StandInTree)["System\CurrentControlSet\Services\$Name"]
     $start = @{ Automatic = 2; Manual = 3; Disabled = 4 }[$StartupType]
     if ($null -ne $key) { $key['Start'] = @{ Kind = 'DWord'; Content = $start } }
+}
+
+function Start-Service {
+    param([string] $Name)
+    $key = (Get-StandInTree)["System\CurrentControlSet\Services\$Name"]
+    if ($null -ne $key -and $key['Start'].Content -eq 4) { throw "$Name is disabled" }
+    (Get-StandInOnly $global:StandIn.Nodes $global:StandIn.Here).State = 'Up'
 }
 
 function Stop-Process {

@@ -97,16 +97,15 @@ def _cluster_command(action: Action) -> str:
 
 def _checkpoint_command(resource: str, code: str | int, name: str) -> str:
     add = _cmdlet("Add-ClusterCheckpoint", resource, "ResourceName")
-    remove = _cmdlet("Remove-ClusterCheckpoint", resource, "ResourceName")
     if code == ADD_REGISTRY:
         return f"{add} -RegistryCheckpoint {literal(name)}"
     if code == DELETE_REGISTRY:
-        return f"{remove} -RegistryCheckpoint -CheckpointName {_exact_pattern(name)} -Force"
+        return _removal(resource, "Registry", name)
     if code not in {ADD_CRYPTO, DELETE_CRYPTO}:
         return ""
     kind, provider, container = name.split(SEPARATOR, 2)
     if code == DELETE_CRYPTO:
-        return f"{remove} -CryptoCheckpoint -CheckpointName {_exact_pattern(provider)} -Force"
+        return _removal(resource, "Crypto", provider)
     named = f" -CryptoCheckpointName {literal(provider)}" if provider else ""
     number = kind if kind.isdecimal() else literal(kind)
     return f"{add}{named} -CryptoCheckpointType {number} -CryptoCheckpointKey {literal(container)}"
@@ -160,11 +159,7 @@ def _cmdlet(command: str, name: str, parameter: str = "Name") -> str:
     return f"Get-Cluster{kind} | Where-Object Name -eq {literal(name)} | {command}"
 
 
-def _exact_pattern(name: str) -> str:
-    """Return the wildcard pattern that matches only this name.
-
-    >>> print(_exact_pattern("SQL [1]"))
-    ([WildcardPattern]::Escape('SQL [1]'))
-    """
-    quoted = literal(name)
-    return f"([WildcardPattern]::Escape({quoted}))" if _WILDCARDS.search(name) else quoted
+def _removal(resource: str, kind: str, name: str) -> str:
+    """Select a checkpoint by its exact name, because -CheckpointName may be a pattern."""
+    listed = f"{_cmdlet('Get-ClusterCheckpoint', resource, 'ResourceName')} -{kind}Checkpoint"
+    return f"{listed} | Where-Object Name -eq {literal(name)} | Remove-ClusterCheckpoint -Force"

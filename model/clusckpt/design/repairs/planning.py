@@ -22,8 +22,9 @@ from clusckpt.design.collisions import CheckpointedRoot, Conflict
 from clusckpt.design.collisions.hosts import Hosts, hosts_of_groups, owners_of_groups
 from clusckpt.design.collisions.roots import Root, canonical_root, checkpoint_of
 from clusckpt.design.collisions.witness_setup import MARKER_VALUE, marker_of
-from clusckpt.design.plans import OwnerOf, PlanStep, literal, physical_key
+from clusckpt.design.plans import OwnerOf, PlanStep, physical_key
 from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
+from clusckpt.files.messages import escaped
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.register import RuleID
@@ -251,16 +252,20 @@ def _start(index: DesignIndex, resource: str) -> Iterator[ScopedStep]:
 
 def _new_data(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanStep]:
     """Yield the steps that create the key or container for the new checkpoint."""
-    resource, owner = literal(change.resource), OwnerOf(change.resource)
+    resource, owner = _quoted(change.resource), OwnerOf(change.resource)
+    listed = index.resources[fold(change.resource)]
+    owners = "possible_owners" not in listed.not_known and listed.possible_owners
+    nodes = ", ".join(map(escaped, owners or index.cluster.nodes))
+    everywhere = "on every node that can run it" + (f" ({nodes})" if nodes else "")
     if change.kind is CheckpointKind.CRYPTO:
-        container = literal(change.after.split(SEPARATOR, 2)[2])
+        container = _quoted(change.after.split(SEPARATOR, 2)[2])
         yield PlanStep(
             # The application encrypts its data again, so the new keys are as good as the old.
             events.CryptGenKey(owner, change.after, f"keys of {change.resource}"),
             "The container must exist and have exportable keys before it can be checkpointed.",
             RuleID.ADD_CRYPTO,
             f"Configure the application of {resource} to create and use the machine container "
-            f"{container}, with exportable keys.",
+            f"{container}, with exportable keys. Change the setting {everywhere}.",
         )
         return
     before, after = (
@@ -270,7 +275,7 @@ def _new_data(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanStep]:
     yield PlanStep(
         plans.CopyKey(owner, before, after),
         "Copy the data on the node that owns the group. The old key remains for the other "
-        "resources that share it.",
+        "resources that share it. Check the new key's permissions, which the copy may not keep.",
         RuleID.OFFLINE_OVERWRITTEN,
     )
     yield PlanStep(
@@ -278,7 +283,8 @@ def _new_data(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanStep]:
         "Do this before the resource starts: the cluster will stop capturing and restoring the "
         "old key for it.",
         RuleID.INSTANCES,
-        f"Configure the application of {resource} to use {_hklm(after)}.",
+        f"Configure the application of {resource} to use {_hklm(after)}. Do this {everywhere}, "
+        "or it writes to the wrong key after a failover.",
     )
 
 
@@ -302,7 +308,7 @@ def _new_checkpoint(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanSte
     providers = [fold(container.split(SEPARATOR, 2)[1]) for container in listed]
     provider = fold(change.before.split(SEPARATOR, 2)[1])
     manual = (
-        f"Remove the checkpoint {literal(change.before)} of {literal(name)} with the control code "
+        f"Remove the checkpoint {_quoted(change.before)} of {_quoted(name)} with the control code "
         "CLUSCTL_RESOURCE_DELETE_CRYPTO_CHECKPOINT: no cmdlet can select only this container."
     )
     removed = plans.remove_crypto_checkpoint(name, change.before)
@@ -323,13 +329,13 @@ def _manual_check(data: ResourceData, when: str) -> PlanStep:
             events.CryptGenKey(owner, data.after, marker_of(data.entry)),
             doubt,
             RuleID.INSTANCES,
-            f"Check that {literal(data.after)} holds the keys of {literal(resource)}.",
+            f"Check that {_quoted(data.after)} holds the keys of {_quoted(resource)}.",
         )
     return PlanStep(
         events.RegSetValueEx(owner, data.after, MARKER_VALUE, marker_of(data.entry)),
         f"{doubt} {when}",
         RuleID.INSTANCES,
-        f"Check that {_hklm(data.after)} holds the data of {literal(resource)}, and correct it if "
+        f"Check that {_hklm(data.after)} holds the data of {_quoted(resource)}, and correct it if "
         "not.",
     )
 
@@ -339,8 +345,13 @@ def _online_checks(doubtful: Iterable[ResourceData]) -> Iterator[ScopedStep]:
     return ((_scope_of(data), _manual_check(data, when)) for data in doubtful)
 
 
+def _quoted(name: str) -> str:
+    """Quote a name for a sentence. Unlike a PowerShell literal, it keeps its apostrophes."""
+    return f"'{escaped(name)}'"
+
+
 def _hklm(key: str) -> str:
-    return literal(f"HKLM{SEPARATOR}{key}")
+    return _quoted(f"HKLM{SEPARATOR}{key}")
 
 
 def placement(index: DesignIndex, conflicts: Iterable[Conflict]) -> dict[Folded, Folded]:
@@ -410,8 +421,8 @@ def _moves(
         manual = ""
         if not all(name in index.owners for name in (fold(group), *rivals[fold(group)])):
             manual = (
-                f"Unless it is already there, move {literal(group)} to one of "
-                f"{', '.join(map(literal, kept[group]))} that hosts no other group in this "
+                f"Unless it is already there, move {_quoted(group)} to one of "
+                f"{', '.join(map(_quoted, kept[group]))} that hosts no other group in this "
                 "finding."
             )
         move = None if stays else events.MoveClusterGroup(group, target)

@@ -108,7 +108,7 @@ def test_script_matches_the_cmdlet_reference() -> None:
     source = script(production())
 
     assert faults(source) == []
-    assert faults(source.replace("$pattern -Force", "$pattern")) != []
+    assert faults(source.replace("Checkpoint -Force", "Checkpoint")) != []
 
 
 def test_group_data_is_embedded_as_literal_text() -> None:
@@ -116,7 +116,15 @@ def test_group_data_is_embedded_as_literal_text() -> None:
     source = script(production())
 
     assert BILLING in source
-    assert source.endswith(" else { Invoke-Repair $Plans $Unrepaired }\n")
+    assert " else { Invoke-Repair $Plans $Unrepaired $Missing }\n" in source
+
+
+def test_header_asks_for_a_rehearsal() -> None:
+    """The undo script is a copy of this one, so it has the same header."""
+    header = script(production()).partition("#>")[0]
+
+    assert "only against a mock cluster" in header
+    assert "Rehearse it in a lab" in header
 
 
 def test_script_lists_downtime_and_manual_steps_first() -> None:

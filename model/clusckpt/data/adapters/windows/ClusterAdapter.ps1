@@ -4,8 +4,8 @@ Connects clusckpt conform to a Windows failover cluster (protocol clusckpt-adapt
 
 .DESCRIPTION
 NOT RUN BY THE AUTHORS ON A CLUSTER: this script is based on the documentation of the
-FailoverClusters module, PowerShell remoting and Microsoft.Win32.RegistryKey. Review it and try it
-on a disposable test cluster before you rely on it.
+FailoverClusters module, PowerShell remoting and Microsoft.Win32.RegistryKey. It has run only
+against a mock cluster. Review it, and rehearse it in a lab on a disposable cluster.
 
 The adapter reads JSON-RPC 2.0 requests from standard input, one per line, and writes responses to
 standard output. It changes only groups that it created (identified by their description) and
@@ -15,7 +15,7 @@ The adapter starts only nodes that it crashed, and never crashes one whose servi
 On shutdown or end of input, the adapter cleans up: it restarts the nodes that it crashed, removes
 its groups, deletes the AllowedRoots, and moves back the groups that failed over. If the adapter
 was killed, run it again with the same arguments and empty input. That performs every cleanup step
-except moving groups back.
+except moving groups back. If the cluster has lost quorum, that run needs -Nodes.
 
 Run the adapter with Windows PowerShell on a node that the tests will not crash, as in the example.
 Set the --timeout of clusckpt conform higher than PendingSeconds and CaptureSeconds.
@@ -67,8 +67,10 @@ Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 $ProgressPreference = 'SilentlyContinue'
 $WarningPreference = 'SilentlyContinue' # PowerShell writes warnings to standard output
+# Without quorum the cmdlets fail, and cleanup still needs the names of the nodes.
+$KnownNodes = @(try { Get-ClusterNode } catch { if ($Nodes) { ($Nodes -split ',') -ne '' } else { throw } })
 # PowerShell 7 can load FailoverClusters through its Windows PowerShell compatibility layer.
-if (@(Get-ClusterNode)[0].PSObject.TypeNames -like 'Deserialized.*') {
+if ($KnownNodes[0].PSObject.TypeNames -like 'Deserialized.*') {
     $quote = { "'" + ($args[0] -join ',' -replace '[''\u2018-\u201B]', '$0$0') + "'" }
     $options = foreach ($option in $PSBoundParameters.GetEnumerator()) {
         if ($option.Value -isnot [switch]) { "-$($option.Key) $(& $quote $option.Value)" }
@@ -80,6 +82,7 @@ if (@(Get-ClusterNode)[0].PSObject.TypeNames -like 'Deserialized.*') {
         "-InputFormat None -File $(& $quote $PSCommandPath) $options")
     exit 2
 }
+$KnownNodes = @($KnownNodes | ForEach-Object { "$_" })
 # Cleanup finds test groups by this description, including those of earlier runs. Do not change it.
 $OwnGroup = 'Created by the clusckpt adapter; it may be removed.'
 $Sessions = @{}
@@ -111,7 +114,9 @@ foreach ($node in @($Nodes -split ',' | Where-Object { $_ -ne '' })) {
 $RegistryWork = {
     param($Action, $Key, $View, $Name, $Value)
     $ErrorActionPreference = 'Stop'
-    if ($null -eq $global:ClusckptHandles) { $global:ClusckptHandles = @{} }
+    # -eq, -contains and @{} can treat different Unicode sequences as equal. The registry does not.
+    $ordinal = [StringComparer]::OrdinalIgnoreCase
+    if ($null -eq $global:ClusckptHandles) { $global:ClusckptHandles = [hashtable]::new($ordinal) }
     $views = @{ 'native' = 'Default'; '32' = 'Registry32'; '64' = 'Registry64' }
     $machine = [Microsoft.Win32.RegistryKey]::OpenBaseKey('LocalMachine', $views[$View])
     switch ($Action) {
@@ -134,7 +139,7 @@ $RegistryWork = {
         'deletevalue' {
             $opened = $machine.OpenSubKey($Key, $true)
             if ($null -eq $opened) { return 2 }
-            $found = $opened.GetValueNames() -contains $Name
+            $found = @($opened.GetValueNames() | Where-Object { $ordinal.Equals($_, $Name) }).Count -gt 0
             if ($found) { $opened.DeleteValue($Name) }
             $opened.Close()
             if ($found) { return 0 } else { return 2 }
@@ -156,7 +161,7 @@ $RegistryWork = {
             foreach ($handles in $global:ClusckptHandles.Values) {
                 foreach ($opened in $handles) { $opened.Close() }
             }
-            $global:ClusckptHandles = @{}
+            $global:ClusckptHandles.Clear()
         }
         'copy' {
             $null = reg.exe copy "HKLM\$Key" "HKLM\$Name" /s /f "/reg:$View"
@@ -170,8 +175,9 @@ $RegistryWork = {
             $opened = $machine.OpenSubKey($Key)
             if ($null -eq $opened) { return $false }
             $true
+            $present = [Collections.Generic.HashSet[string]]::new([string[]] $opened.GetValueNames(), $ordinal)
             foreach ($item in $Name) {
-                if ($opened.GetValueNames() -notcontains $item) { continue }
+                if (-not $present.Contains($item)) { continue }
                 [pscustomobject] @{
                     Name = $item
                     Kind = "$($opened.GetValueKind($item))"
@@ -349,17 +355,18 @@ function Split-Container([string] $Text) {
     $parts
 }
 
-# Remove-ClusterCheckpoint selects by kind and name. It may expand wildcards, and it names a key
-# container by its provider. Call it only if it cannot match another checkpoint.
+# -CheckpointName may be a regular expression, so the checkpoint is selected here and piped. A key
+# container is named by its provider, so it is removed only if no other has that provider.
 function Remove-Checkpoint($Resource, [hashtable] $Kind, [string] $Name, [string] $Key) {
-    $alike = @($Resource | Get-ClusterCheckpoint @Kind | Where-Object { $_.Name -eq $Name })
-    $others = @($alike | Where-Object { $Key -ne '' -and $_.Key -ne $Key })
-    if ($Name -eq '' -or [WildcardPattern]::ContainsWildcardCharacters($Name) -or
-        $alike.Count -gt 1 -or $others.Count -gt 0) {
+    $alike = @($Resource | Get-ClusterCheckpoint @Kind | Where-Object { $Name.Equals("$($_.Name)", 'OrdinalIgnoreCase') })
+    $others = @($alike | Where-Object { $Key -ne '' -and -not $Key.Equals("$($_.Key)", 'OrdinalIgnoreCase') })
+    if ($Name -eq '' -or $alike.Count -gt 1 -or $others.Count -gt 0) {
         Stop-Unsupported 'Remove-ClusterCheckpoint could remove another checkpoint'
     }
-    $null = $Resource | Remove-ClusterCheckpoint @Kind -CheckpointName $Name -Force
-    if ($alike.Count -eq 0) { Stop-Unsupported 'the cmdlet returns no status for a missing checkpoint' }
+    if ($alike.Count -eq 1) { $null = $alike[0] | Remove-ClusterCheckpoint -Force; return }
+    # Get the status for a missing checkpoint with a name that cannot match another.
+    $null = $Resource | Remove-ClusterCheckpoint @Kind -CheckpointName ([guid]::NewGuid().ToString()) -Force
+    Stop-Unsupported 'the cmdlet returns no status for a missing checkpoint'
 }
 
 function Invoke-CreateClusterResource($Parameters) {
@@ -413,14 +420,23 @@ function Invoke-NodeCrash($Parameters) {
     $null
 }
 
+function Test-Quorum { try { [bool] (Get-ClusterNode) } catch { $false } }
+
+# Returns whether the adapter had disabled the node's cluster service. Works without quorum.
+function Enable-Node([string] $Node) {
+    $type = Read-Value $Node $Journal 'ClusSvc'
+    if (-not $type) { return $false }
+    $null = Invoke-Command -Session (Get-NodeSession $Node) -ArgumentList $type, (Test-Quorum) -ScriptBlock {
+        param($Type, $HasQuorum)
+        Set-Service -Name ClusSvc -StartupType $Type
+        if (-not $HasQuorum) { Start-Service -Name ClusSvc }
+    }
+    $true
+}
+
 function Invoke-NodeJoin($Parameters) {
     Assert-NodeAvailable $Parameters.node
-    $type = Read-Value $Parameters.node $Journal 'ClusSvc'
-    if (-not $type) { return $null } # the node is up, and the adapter did not disable its service
-    Invoke-Command -Session (Get-NodeSession $Parameters.node) -ArgumentList $type -ScriptBlock {
-        param($Type)
-        Set-Service -Name ClusSvc -StartupType $Type
-    }
+    if (-not (Enable-Node $Parameters.node)) { return $null }
     # A node that crashes repeatedly is quarantined for hours.
     if (@(Get-UpNode) -notcontains $Parameters.node) {
         $null = Start-ClusterNode -Name $Parameters.node -ClearQuarantine -Wait $PendingSeconds
@@ -665,8 +681,13 @@ function Save-Node([string] $Node) {
 # If one cleanup step fails, the others still run.
 function Restore-Cluster {
     if ($KeepState) { return }
-    $names = @(Get-ClusterNode | ForEach-Object { $_.Name })
     $problems = @()
+    foreach ($node in $KnownNodes) {
+        try { $null = Enable-Node $node } catch { $problems += "the service of ${node}: $_" }
+    }
+    if (-not (Test-Quorum)) { Wait-While { -not (Test-Quorum) } }
+    if (-not (Test-Quorum)) { throw "not restored: no quorum. Start the nodes, then run the adapter again. $problems" }
+    $names = @(Get-ClusterNode | ForEach-Object { $_.Name })
     foreach ($node in $names) {
         try {
             if (Read-Value $node $Journal 'ClusSvc') { $null = Invoke-NodeJoin @{ node = $node } }
@@ -772,12 +793,12 @@ function Get-Observation($Parameters) {
 }
 
 function Get-ObservedTree([string] $Node, $Keys) {
-    $tree = @{}
+    $tree = [hashtable]::new([StringComparer]::OrdinalIgnoreCase)
     foreach ($key in @($Keys.PSObject.Properties)) {
         $there, $found = Invoke-RegistryWork $Node 'read' $key.Name 'native' @($key.Value)
         $tree[$key.Name] = $null
         if (-not $there) { continue }
-        $values = @{}
+        $values = [hashtable]::new([StringComparer]::OrdinalIgnoreCase)
         foreach ($name in $key.Value) { $values[$name] = $null }
         foreach ($item in $found) { $values[$item.Name] = ConvertFrom-RegistryValue $item }
         $tree[$key.Name] = $values

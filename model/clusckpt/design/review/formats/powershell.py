@@ -13,6 +13,7 @@ from typing import Final
 from clusckpt.design.plans import literal
 from clusckpt.design.review.formats.script_plans import Calls, Data, ScriptPlans
 from clusckpt.design.review.formats.summary import open_findings
+from clusckpt.design.review.report import NOT_DECIDED
 from clusckpt.files.messages import escaped
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Finding, ReviewDocument
@@ -25,6 +26,14 @@ INDENT: Final = " " * 4
 
 _TEMPLATE: Final = "repair.ps1"
 _UNSAFE: Final = "repair it manually, because a name has an unprintable character or a double quote"
+_MAIN: Final = """
+try {
+    if ($Back) { Invoke-Repair $Undo @() @() } else { Invoke-Repair $Plans $Unrepaired $Missing }
+} finally {
+    # After Ctrl-C, -File would exit with 0. Line is set at a prompt, which must stay open.
+    if ($Run.Status -and -not $MyInvocation.Line) { $Host.SetShouldExit($Run.Status) }
+}
+exit $Run.Status"""
 
 
 def powershell(review: ReviewDocument, cluster: Cluster) -> str:
@@ -44,7 +53,8 @@ def _lines(review: ReviewDocument, cluster: Cluster) -> Iterator[str]:
     findings = open_findings(review)
     for finding in findings:
         yield from _finding(finding)
-    if not findings:
+    missing = [*map(escaped, dict.fromkeys(_missing(review)))]
+    if not findings and not missing:
         yield "# There is nothing to repair."
         return
     script = ScriptPlans(findings, cluster)
@@ -58,10 +68,23 @@ def _lines(review: ReviewDocument, cluster: Cluster) -> Iterator[str]:
     yield from _array("Undo", (p for p in script.plans(undo=True) if p["Group"] not in unsafe))
     yield from _array("Aliases", script.aliases())
     yield from _array("Unrepaired", unrepaired)
+    yield from _array("Missing", missing)
+    yield _MAIN
+
+
+def _missing(review: ReviewDocument) -> Iterator[str]:
+    """Yield what the review would need in order to rule out other collisions."""
+    gaps = [(gap.missing, gap.command) for gap in review.not_known]
+    gaps += [(pair.reason, pair.command) for pair in review.undecided]
     yield from (
-        "",
-        "if ($Back) { Invoke-Repair $Undo @() } else { Invoke-Repair $Plans $Unrepaired }",
+        f"{what}. Collect it with: {command}" if command else what for what, command in gaps
     )
+    if review.status == NOT_DECIDED:
+        for part in review.unreadable:
+            yield f"{part.file}{f', line {part.line}' if part.line else ''}: {part.reason}"
+        yield from (
+            f"the effect of moving {move.group}" for move in review.failovers if move.unknown
+        )
 
 
 def _array(name: str, items: Iterable[Data]) -> Iterator[str]:
