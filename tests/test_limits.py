@@ -15,7 +15,8 @@ from clusckpt.explain import free_text, traces
 from clusckpt.files import json_text, source_text, syntax, toml_text, yaml_text
 from clusckpt.importers.hives import reg_text
 from clusckpt.importers.logs import collector
-from clusckpt.importers.powershell import clixml
+from clusckpt.importers.powershell import clixml, values, variables
+from clusckpt.importers.powershell.syntax import MAX_DEPTH
 from clusckpt.oracle import candidates, clock_skew
 from clusckpt.oracle.missing import backtracking, exhaustive
 from clusckpt.oracle.replay import MAX_VIOLATIONS
@@ -33,6 +34,10 @@ LIMITS = {
     "Characters in one line of TOML": toml_text.LINE_LIMIT,
     "Elements in a CLIXML file": clixml.ELEMENT_LIMIT,
     "Nesting depth of CLIXML": clixml.DEPTH_LIMIT,
+    "Levels in the syntax tree of a script (a block takes 3 to 20)": MAX_DEPTH,
+    "Items in an array of a script, or loop passes around one command": values.MAX_VALUES,
+    "Characters in one value of a script": values.MAX_LENGTH,
+    "Variable look-ups and loop passes in one script": variables.MAX_STEPS,
     "Lines in a `.reg` file": reg_text.MAX_LINES,
     "Relevant entries in one log": collector.MAX_KEPT,
     "Files of one cluster in a fleet": discovery.MAX_FILES,

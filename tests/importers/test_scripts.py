@@ -35,8 +35,8 @@ def status_of(folder, script):
     [
         ("install-and-uninstall.ps1", 1, "share a key: Ledger, Stock"),
         ("key-in-variable.ps1", 1, "share a key: Ledger, Stock"),
-        ("role-command.ps1", 3, r"Ledger and Orders at SOFTWARE\Birch\Ledger"),
-        ("guide-page.md", 3, r"GateRole and Ledger at SOFTWARE\Birch\Ledger"),
+        ("role-command.ps1", 1, "share a key: Ledger, Orders"),
+        ("guide-page.md", 1, "share a key: GateRole, Ledger"),
         ("edit-before-first-start.ps1", 0, "edits a checkpointed key before it starts"),
     ],
 )
@@ -196,7 +196,7 @@ def test_script_without_collision_passes(tmp_path, script):
         f"Set-Alias acc Add-ClusterCheckpoint\nacc Stock -Reg '{KEY}'",
         f'Invoke-Expression "{ADD_KEY} $key"',
         f"{ADD_KEY} {SAFE}\n$resource.AddRegistryCheckpoint($key)",
-        f"{ADD_KEY} {SAFE}\nSet-ClusterOwnerNode -Resource Stock -Owners N1",
+        f"{ADD_KEY} {SAFE}\nSet-ClusterOwnerNode -Resource Stock -Owners $nodes",
         "$a = 1\ncluster res Stock /addcheck:$key",
         "$key = 1\n" + '$key = "$key$key"\n' * 60 + f"{ADD_KEY} $key",
         f"{ADD_KEY} {'(' * 400}$key{')' * 400}",

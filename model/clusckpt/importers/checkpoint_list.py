@@ -1,13 +1,13 @@
 """The checkpoint list of one resource, built from a file that does not show registry views."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import crypto_fault
 from clusckpt.files.written_keys import read_key
-from clusckpt.importers.facts import NO_KINDS, Kinds, ResourceFacts
+from clusckpt.importers.facts import NO_KINDS, Action, Change, Kinds, ResourceFacts
 from clusckpt.importers.reader import reject_fault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
@@ -71,6 +71,25 @@ class CheckpointList:
             views_known=not keys,
             whole=self.whole,
         )
+
+
+def resources_after(changes: Iterable[Change]) -> tuple[ResourceFacts, ...]:
+    """Return the checkpoints that some changes may leave behind in a cluster that had none."""
+    lists: dict[Folded, CheckpointList] = {}
+    groups: dict[Folded, str] = {}
+    for change in changes:
+        name = fold(change.resource)
+        if change.action is Action.ADD_CHECKPOINT:
+            lists.setdefault(name, CheckpointList(change.resource)).add(change.checkpoint)
+            groups[name] = change.group or groups.get(name, "")
+        elif change.action is Action.REMOVE_CHECKPOINT and change.certain and name in lists:
+            lists[name].remove(change.checkpoint)
+    return tuple(replace(kept.facts(), group=groups[name] or None) for name, kept in lists.items())
+
+
+def is_same(first: Checkpoint, second: Checkpoint) -> bool:
+    """Return whether two checkpoints have the same name, whatever their views."""
+    return _identity(first) == _identity(second)
 
 
 def _identity(checkpoint: Checkpoint) -> tuple[type, Folded]:

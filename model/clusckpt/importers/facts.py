@@ -10,7 +10,7 @@ determines which entries refer to the same object.
 
 from dataclasses import dataclass, field
 from datetime import datetime
-from enum import StrEnum
+from enum import Enum, StrEnum, auto
 from typing import Final
 
 from clusckpt.core.names import Path
@@ -176,11 +176,50 @@ class Sighting:
 
 @dataclass(frozen=True, slots=True)
 class EarlyEdit:
-    """A key that a script edits before it starts a `resource` or a `group`; the other is empty."""
+    """A key that a script edits before it starts a `resource` or a `group`; the other is empty.
+
+    If the script deletes or recreates the key, `recreated` is true and both may be empty.
+    """
 
     key: str
     resource: str = ""
     group: str = ""
+    recreated: bool = False
+
+
+class Action(Enum):
+    """What a command of a script does. `CALL` and `DEFINE` concern a function or another script."""
+
+    ADD_CHECKPOINT = auto()
+    REMOVE_CHECKPOINT = auto()
+    ADD_RESOURCE = auto()
+    REMOVE_RESOURCE = auto()
+    ADD_ROLE = auto()
+    REMOVE_GROUP = auto()
+    SET_OWNERS = auto()
+    ADD_OWNERS = auto()
+    REMOVE_OWNERS = auto()
+    CALL = auto()
+    DEFINE = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Change:
+    """A change that a script makes to a `resource`, in the `text` of a `line`.
+
+    `certain` is true if every run makes it. `cluster` is the cluster that the command names, if
+    any. A checkpoint has a `group` only if it is added together with that role.
+    """
+
+    action: Action
+    resource: str
+    checkpoint: RegistryCheckpoint | str = ""
+    group: str = ""
+    nodes: tuple[str, ...] = ()
+    cluster: str = ""
+    certain: bool = False
+    line: int = 0
+    text: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -195,6 +234,8 @@ class Facts:
     the checkpoint kinds that are listed completely for every resource. `assumed` holds a message
     for each assumption that the reader had to make. `guessed_words` holds the bytes and the line of
     each word that was read as Windows-1252.
+
+    `changes` are those of a script, in order. If there are any, `resources` only summarizes them.
     """
 
     cluster: str = ""
@@ -212,4 +253,5 @@ class Facts:
     assumed: tuple[str, ...] = ()
     registries: tuple[NodeRegistry, ...] = ()
     early_edits: tuple[EarlyEdit, ...] = ()
+    changes: tuple[Change, ...] = field(default=(), compare=False)
     guessed_words: tuple[tuple[bytes, int], ...] = field(default=(), compare=False)

@@ -56,6 +56,16 @@ EDIT_BEFORE_START = AdviceText(
     advice="Edit the key before adding the checkpoint, or while the resource is online.",
     source='MsCS "Checkpointing"; KB174070',
 )
+KEY_RECREATED = AdviceText(
+    id="key-recreated",
+    title="A script deletes or recreates a checkpointed key",
+    reason=(
+        "New-Item -Force replaces an existing key. Windows does not monitor the new key until the "
+        "resource next comes online, so later writes are not captured (A45)."
+    ),
+    advice="Create the key before adding the checkpoint, and then change only its values.",
+    source="published experiment, knandu/control-plane-experiment",
+)
 
 ALERTS: Final[dict[str, str]] = {
     FAILED_RESTORE.id: "a restore failed",
@@ -63,6 +73,7 @@ ALERTS: Final[dict[str, str]] = {
     PENDING_OVERWRITE.id: "the next online overwrites settings",
     FAILOVER_CHANGE.id: "the next failover changes settings",
     EDIT_BEFORE_START.id: "a start overwrites an edit",
+    KEY_RECREATED.id: "a script recreates a checkpointed key",
     Gap.MISSING: "a checkpoint is missing",
     Gap.SIBLING: "a checkpoint is missing",
     "uncovered-key": "a checkpoint is missing",
@@ -88,6 +99,7 @@ def evidence_warnings(
         FAILED_SAVE: [_place(s) for s in sightings if s.kind is SightingKind.NOT_SAVED],
         PENDING_OVERWRITE: [*_pending_overwrites(given)],
         EDIT_BEFORE_START: [*_overwritten_edits(given)],
+        KEY_RECREATED: [*_recreated_roots(given)],
         FAILOVER_CHANGE: [
             f"{change.resource}: {change.key}{change.value and ', value '}{change.value}"
             for move in failovers
@@ -113,6 +125,15 @@ def _overwritten_edits(given: ReviewInput) -> Iterator[str]:
             ):
                 roots = (entry.key for entry in resource.registry_checkpoints)
                 yield from (f"{resource.name}: {key}" for key in roots if is_under(edit.key, key))
+
+
+def _recreated_roots(given: ReviewInput) -> Iterator[str]:
+    """Yield the checkpoints whose root a script deletes, alone or with a key above it."""
+    keys = dict.fromkeys(e.key for facts in given.facts for e in facts.early_edits if e.recreated)
+    for key in keys:
+        for resource in given.cluster.resources:
+            roots = (entry.key for entry in resource.registry_checkpoints)
+            yield from (f"{resource.name}: {root}" for root in roots if is_under(root, key))
 
 
 def _pending_overwrites(given: ReviewInput) -> Iterator[str]:

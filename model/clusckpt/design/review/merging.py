@@ -7,13 +7,14 @@ Possible owners that no file gives stay unknown, and so does any list that no fi
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import groupby
 
 from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
+from clusckpt.design.review.changes import ChangeApplier
 from clusckpt.design.review.partial_objects import PartialGroup, PartialObject, PartialResource
 from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.messages import quoted
@@ -91,7 +92,7 @@ class DesignMerger:
         # Add files that list the nodes first: they describe a whole cluster, so their spelling
         # wins.
         for path, facts in sorted(files.items(), key=lambda item: item[1].nodes is None):
-            self._add(path, facts)
+            self._add(path, replace(facts, resources=()) if facts.changes else facts)
         if "name" in self.cluster.disputed:
             self.whole = NO_KINDS  # all that one cluster has says nothing of another
         self.unreadable[:0] = (
@@ -107,8 +108,21 @@ class DesignMerger:
         for path, facts in files.items():
             for _, owners in groupby(facts.owner_lists, lambda item: item.table or item):
                 self._add_owners(path, tuple(owners), groups, every_group=every_group)
-
+        if any(facts.changes for facts in all_facts):
+            self._apply_changes(files)
         self.unreadable += self._unknown_owners()
+
+    def _apply_changes(self, files: Mapping[str, Facts]) -> None:
+        before, nodes = {*self.resources}, self.cluster.get_list("nodes") or ()
+        applier = ChangeApplier(self.resources, self.group_of, nodes, self.cluster.get_text("name"))
+        changes = {path: facts.changes for path, facts in files.items()}
+        self.unreadable += dict.fromkeys(
+            Unreadable(path, change.line, change.text, reason)
+            for path, change, reason in applier.apply(changes)
+        )
+        added = self.resources.keys() - before
+        self.every_resource &= all(self.resources[name].get_text("group") for name in added)
+        self.group_of = self._groups_of_resources()
 
     def _unknown_owners(self) -> Iterator[Unreadable]:
         """Report possible owners that are not nodes: they are misread or from another cluster."""

@@ -5,10 +5,11 @@ disagreement is recorded for the report.
 """
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.files.messages import listed, quoted
+from clusckpt.importers.checkpoint_list import Checkpoint, is_same
 from clusckpt.importers.facts import NO_KINDS, GroupFacts, Kinds, ResourceFacts
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
@@ -34,6 +35,10 @@ class PartialObject:
             )
             self.disputed.add(attribute)
             self.disputes.append(f"the {attribute} of {quoted(self.name)}: {difference}")
+
+    def overwrite(self, attribute: str, values: Iterable[str]) -> None:
+        """Replace a property, as a command of a script does."""
+        self._properties[attribute] = tuple(values)
 
     def get_list(self, attribute: str) -> tuple[str, ...] | None:
         """Return all values of a property, or None if no file gives it."""
@@ -85,6 +90,22 @@ class PartialResource(PartialObject):
         self.required_keys |= dict.fromkeys(facts.required_keys)
         if facts.registry_checkpoints or facts.crypto_checkpoints:
             self.listings.append(facts)
+
+    def has(self, checkpoint: Checkpoint) -> bool:
+        """Return whether a file lists a checkpoint."""
+        listed_entries: list[Checkpoint] = [*self.containers()]
+        listed_entries += (entry for facts in self.listings for entry in facts.registry_checkpoints)
+        return any(is_same(entry, checkpoint) for entry in listed_entries)
+
+    def remove(self, checkpoint: Checkpoint) -> None:
+        """Remove a checkpoint, unless its name is ambiguous because it is listed in two views."""
+        for index, facts in enumerate(self.listings):
+            keys = tuple(e for e in facts.registry_checkpoints if not is_same(e, checkpoint))
+            containers = tuple(e for e in facts.crypto_checkpoints if not is_same(e, checkpoint))
+            if len(facts.registry_checkpoints) - len(keys) <= 1:
+                self.listings[index] = replace(
+                    facts, registry_checkpoints=keys, crypto_checkpoints=containers
+                )
 
     def containers(self) -> tuple[str, ...]:
         """Return the distinct container names."""

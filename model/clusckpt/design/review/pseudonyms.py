@@ -89,6 +89,7 @@ class _Pseudonyms:
             self.stand_ins.key(edit.key),
             self.stand_ins.of("resources", edit.resource),
             self.stand_ins.of("groups", edit.group),
+            edit.recreated,
         )
 
     def restore(self, restore: Restore) -> Restore:

@@ -35,6 +35,7 @@ from clusckpt.importers.powershell.console_lines import (
     command_in_prose,
     ends_output,
 )
+from clusckpt.importers.powershell.effects import changing_commands, unapplied_commands
 from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.list_format import ListEntry, is_property
 from clusckpt.importers.powershell.objects import CmdletObject, is_header
@@ -77,6 +78,7 @@ _PROPERTIES = re.compile(
 _TITLE_LINES = 3
 """The maximum distance in lines from a title to its table."""
 _DOUBLE_SPACED = 2
+_CODE = re.compile(r"\s*+(?:[$(&]|\.[ \\]|\S*cluster(?:\.exe)? |\w++-\w++ )", re.IGNORECASE)
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
 
 
@@ -89,7 +91,19 @@ def has_table_or_list(text: str) -> bool:
 def _recognises(contents: FileContents) -> bool:
     text = _without_tabs(contents.text)
     return not is_structured(text) and bool(
-        has_table_or_list(text) or _TRIMMED.search(text) or _has_only_rows(text)
+        has_table_or_list(text)
+        or _TRIMMED.search(text)
+        or _has_only_rows(text)
+        or _shows_change(text)
+    )
+
+
+def _shows_change(text: str) -> bool:
+    prompts = filter(None, map(PROMPT.match, text.split("\n")))
+    return any(
+        any(changing_commands(prompt["command"]))
+        for prompt in prompts
+        if "check" not in prompt[0].lower()
     )
 
 
@@ -352,6 +366,8 @@ class _ConsoleParser:
             output.failed = True
         elif command := command_in_prose(line):
             self._begin_in_prose(number, line, command)
+        elif _CODE.match(line) and unapplied_commands(line):
+            self._begin_command(number, line, prompted=False)
         elif "  " in line.strip() and names_a_key(line):
             self._report(number, line, _NO_TABLE)
         elif names_a_key(line):

@@ -10,8 +10,9 @@ from typing import TYPE_CHECKING, Final
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, parse_checkpoint
+from clusckpt.importers.facts import Action, Change
 from clusckpt.importers.powershell.syntax import Script, name_of, piped_into, source_of
-from clusckpt.importers.powershell.values import Argument, Evaluator, Signature
+from clusckpt.importers.powershell.values import PLACEHOLDER, Argument, Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput, reject_if
 
@@ -21,17 +22,16 @@ if TYPE_CHECKING:
 ADD, REMOVE = "add-clustercheckpoint", "remove-clustercheckpoint"
 
 _CRYPTO = ("cryptocheckpointtype", "cryptocheckpointname", "cryptocheckpointkey")
-_ROLE = "name checkpointkey storage staticaddress ignorenetwork wait"
+ROLE_PARAMETERS: Final = "name checkpointkey storage staticaddress ignorenetwork wait"
 SIGNATURES: Final = {
     ADD: Signature(f"resourcename registrycheckpoint {' '.join(_CRYPTO)}"),
     REMOVE: Signature(
         "resourcename checkpointname", "registrycheckpoint cryptocheckpoint force confirm whatif"
     ),
-    "add-clustergenericservicerole": Signature(f"{_ROLE} servicename"),
-    "add-clustergenericapplicationrole": Signature(f"{_ROLE} commandline parameters"),
+    "add-clustergenericservicerole": Signature(f"{ROLE_PARAMETERS} servicename"),
+    "add-clustergenericapplicationrole": Signature(f"{ROLE_PARAMETERS} commandline parameters"),
 }
 EDIT_CMDLET: Final = re.compile("|".join(SIGNATURES), re.IGNORECASE)
-_PLACEHOLDER = re.compile(r"<[^<>]*+>|%\w++%")
 _MAY_NAME_KEY = re.compile(r"\s(?:-ch|@\w)", re.IGNORECASE)
 
 
@@ -50,6 +50,12 @@ class CheckpointEdit:
     group: str = ""
     skippable: bool = False
     unclear: str = ""
+
+    def change(self) -> Change:
+        """Return the edit as a change to a design."""
+        action = Action.ADD_CHECKPOINT if self.adds else Action.REMOVE_CHECKPOINT
+        checkpoint, certain = self.checkpoint or "", not self.skippable
+        return Change(action, self.resource, checkpoint, self.group, (), self.cluster, certain)
 
 
 def edits_of(script: Script, command: Node, evaluator: Evaluator) -> list[CheckpointEdit]:
@@ -86,12 +92,10 @@ def edits_in_line(line: str) -> list[CheckpointEdit]:
     return edits
 
 
-def _edits(command: Node, evaluator: Evaluator) -> Iterator[CheckpointEdit]:
-    cmdlet = name_of(command)
-    bound = evaluator.bind(command, SIGNATURES[cmdlet])
-    if evaluator.text(bound.get("whatif", "false")) == "true":
-        return
-    edit = CheckpointEdit(cmdlet != REMOVE)
+def target_of(
+    command: Node, bound: Mapping[str, Argument], evaluator: Evaluator
+) -> tuple[str, bool]:
+    """Return the cluster that a command names, and whether the command may do nothing there."""
     try:
         asks = any(evaluator.text(bound.get(n, "false")) != "false" for n in ("confirm", "whatif"))
         piped = piped_into(command)
@@ -100,9 +104,18 @@ def _edits(command: Node, evaluator: Evaluator) -> Iterator[CheckpointEdit]:
         # If the input is filtered, it may be empty, and then the command does nothing.
         selection = selected if isinstance(selected, Mapping) else {"inputobject": ""}
         cluster = evaluator.text(bound.get("cluster") or selection.get("cluster", ""))
-        edit = replace(edit, cluster=cluster, skippable=asks or "inputobject" in selection)
     except UnclearInput:
-        edit = replace(edit, skippable=True)
+        return "", True
+    return cluster, asks or "inputobject" in selection
+
+
+def _edits(command: Node, evaluator: Evaluator) -> Iterator[CheckpointEdit]:
+    cmdlet = name_of(command)
+    bound = evaluator.bind(command, SIGNATURES[cmdlet])
+    if evaluator.text(bound.get("whatif", "false")) == "true":
+        return
+    cluster, skippable = target_of(command, bound, evaluator)
+    edit = CheckpointEdit(cmdlet != REMOVE, cluster=cluster, skippable=skippable)
     if cmdlet in {ADD, REMOVE}:
         resource = evaluator.resource(command, bound, "resourcename")
         yield replace(edit, resource=resource, checkpoint=_checkpoint(cmdlet, bound, evaluator))
@@ -113,6 +126,8 @@ def _edits(command: Node, evaluator: Evaluator) -> Iterator[CheckpointEdit]:
         name, group = (name, name) if named_by == "name" else (f"{name} (new role)", "")
         for key in evaluator.texts(bound["checkpointkey"]):
             yield replace(edit, resource=name, checkpoint=_registry_checkpoint(key), group=group)
+        if not group:
+            yield replace(edit, unclear="the role has no name, so it may be added several times")
 
 
 def _checkpoint(cmdlet: str, bound: Mapping[str, Argument], evaluator: Evaluator) -> Checkpoint:
@@ -128,5 +143,5 @@ def _checkpoint(cmdlet: str, bound: Mapping[str, Argument], evaluator: Evaluator
 
 
 def _registry_checkpoint(key: str) -> Checkpoint:
-    reject_if(_PLACEHOLDER.search(key), f"the key has a placeholder: {quoted(key)}")
+    reject_if(PLACEHOLDER.search(key), f"the key has a placeholder: {quoted(key)}")
     return parse_checkpoint(key, CheckpointKind.REGISTRY)

@@ -25,6 +25,7 @@ from clusckpt.importers.powershell.cluster_identity import ClusterIdentity
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS
 from clusckpt.importers.powershell.commands import ParsedCommand
 from clusckpt.importers.powershell.edits import CheckpointEdit
+from clusckpt.importers.powershell.effects import NOT_MODELLED, unapplied_commands
 from clusckpt.importers.powershell.inventory import Inventory
 from clusckpt.importers.powershell.objects import (
     CMDLETS,
@@ -105,6 +106,7 @@ class _FactsBuilder:
         self._commands: tuple[ParsedCommand, ...] = ()
         self._changed = False
         self._uncertain_edits: dict[tuple[str, str], Unread] = {}
+        self._unapplied: dict[Unread, set[ObjectKind | None]] = {}
         self._backstop = Backstop()
 
     def add_output(self, output: CommandOutput) -> None:
@@ -128,6 +130,7 @@ class _FactsBuilder:
         lists = [*complete_lists(output, shown)]
         if lists and output.commands is None:
             self._assumed.append(describe_assumption(self._path, lists))
+        self._renew({command.kind for command, _ in lists if not command.names})
         for command, objects in lists:
             if command.kind == "checkpoint":
                 self._inventory.checkpoints.mark_complete(command, objects)
@@ -138,8 +141,23 @@ class _FactsBuilder:
             if command.kind == "node":
                 self._cluster.check_node_list(objects)
 
+    def _renew(self, kinds: set[ObjectKind | None]) -> None:
+        """Note that complete lists of some kinds follow the changes that were not applied."""
+        if kinds:
+            outdated = ((part, lists - kinds) for part, lists in self._unapplied.items())
+            self._unapplied = {part: lists for part, lists in outdated if lists}
+
     def _apply_changes(self, *, shown: bool) -> None:
-        """Apply the commands' edits. If `shown`, the output lists checkpoints."""
+        """Apply the commands' edits. If `shown`, the output lists checkpoints.
+
+        Any other change is reported, until the lists that it can affect are shown again.
+        """
+        if names := unapplied_commands(self._output.command):
+            self._changed = True
+            unread = Unread(self._output.line, self._output.command.strip(), NOT_MODELLED)
+            self._unapplied[unread] = {"owners"}
+            if not all("owner" in name for name in names):
+                self._unapplied[unread] |= {"resource", "checkpoint"}
         adds = [command.edit for command in self._commands if command.edit and command.edit.adds]
         printed = [c for c in self._commands if c.kind == "checkpoint" and c.changes and c.prints]
         shown &= len(printed) >= len(adds)
@@ -194,7 +212,7 @@ class _FactsBuilder:
 
     def unread(self) -> tuple[Unread, ...]:
         """Return the unreadable parts, other than those held by the backstop."""
-        return (*self._inventory.unread, *self._uncertain_edits.values())
+        return (*self._inventory.unread, *self._uncertain_edits.values(), *self._unapplied)
 
     def is_empty(self) -> bool:
         """Return whether no information about the cluster was found."""
@@ -204,6 +222,7 @@ class _FactsBuilder:
             self._inventory.resources,
             self._inventory.owner_lists,
             self._uncertain_edits,
+            self._unapplied,
         )
         return not any(contents) and not self._inventory.checkpoints.facts()
 

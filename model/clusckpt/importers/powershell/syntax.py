@@ -17,6 +17,8 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from tree_sitter import Language, Node
 
+MAX_DEPTH: Final = 400
+"""The levels of the syntax tree that are read. A block takes 3 to 20 levels."""
 DEFERRED: Final = frozenset(
     {"function_statement", "script_block_expression", "class_statement", "trap_statement"}
 )
@@ -47,7 +49,10 @@ def _language() -> Language:
 
 
 class Script:
-    """A parsed script. `nodes` holds its named syntax nodes in source order."""
+    """A parsed script. `nodes` holds its named syntax nodes in source order.
+
+    `too_deep` holds the nodes at `MAX_DEPTH`, whose contents are left out.
+    """
 
     def __init__(self, text: str) -> None:
         """Parse a text. Parts that are not valid PowerShell become ERROR nodes."""
@@ -57,7 +62,14 @@ class Script:
         self.source = f"{text}\n".encode("utf-8", "replace")
         masked = _UNQUOTED_LIST.sub(lambda m: m[1] + m[2].translate(_MASK), self.source)
         self.root = Parser(_language()).parse(masked).root_node
-        self.nodes = [*descendants(self.root)]
+        self.nodes: list[Node] = []
+        self.too_deep: list[Node] = []
+        pending = [(self.root, 1)]
+        while pending:
+            node, depth = pending.pop()
+            (self.nodes if depth < MAX_DEPTH else self.too_deep).append(node)
+            if depth < MAX_DEPTH:
+                pending += ((child, depth + 1) for child in reversed(node.named_children))
         self.commands = [node for node in self.nodes if node.type == "command"]
         self._line_ends = [match.end() for match in re.finditer(b"\n", self.source)]
 
@@ -81,7 +93,7 @@ class Script:
     @cached_property
     def _first_exit(self) -> int:
         """The offset from which the script may have ended, or 0 if its structure is uncertain."""
-        if self.root.has_error or _CHANGES_DEFAULTS.search(self.text):
+        if self.root.has_error or self.too_deep or _CHANGES_DEFAULTS.search(self.text):
             return 0
         return next((node.start_byte for node in self.nodes if _exits(node)), len(self.source))
 

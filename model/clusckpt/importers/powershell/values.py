@@ -32,8 +32,12 @@ Value: TypeAlias = "str | tuple[str, ...] | Mapping[str, Argument]"
 Argument: TypeAlias = "Sequence[Node] | str"
 """The nodes of an argument, which is evaluated only if it is needed, or else its value."""
 
-_MAX_LENGTH: Final = 10_000
-_MAX_STEPS: Final = 20_000
+MAX_LENGTH: Final = 10_000
+MAX_VALUES: Final = 1_000
+"""The limit on the items of an array, and on the passes through the loops around a command."""
+PLACEHOLDER: Final = re.compile(
+    r"<[^<>]*+>|([%!]|@@)\w++\1|\{\{|[#$]\{|\$\(|\{\w++\}|\[[^\]]*+\]|\b__\w+__\b|(?i:\byour_)"
+)
 _EXPANDED = re.compile(rf'`(?s:.)|""|\$\(({VARIABLE})(?:\.(\w+))?\)|({VARIABLE})|\$[({{?$^]')
 _BARE = re.compile(r"""[^\s'"(){}<>@;|&]++""")
 _CONSTANTS = {"$true": "true", "$false": "false"}
@@ -44,16 +48,15 @@ _COMMON_VALUES = (
 
 
 class Signature(NamedTuple):
-    """A cmdlet's parameters, separated by spaces. The first one may be given by position."""
+    """A cmdlet's parameters, separated by spaces. The first `positional` need no name."""
 
     with_value: str
     switches: str = ""
+    positional: int = 1
 
 
-_RETURNS_RESOURCE = {
-    "get-clusterresource": Signature("name"),
-    "add-clusterresource": Signature("name group resourcetype type", "separatemonitor"),
-}
+NEW_RESOURCE: Final = Signature("name group resourcetype type restype", "separatemonitor", 3)
+_RETURNS_RESOURCE = {"get-clusterresource": Signature("name"), "add-clusterresource": NEW_RESOURCE}
 
 
 @dataclass(slots=True)
@@ -75,10 +78,14 @@ class Evaluator:
                 continue
             try:
                 source = [node for node in loop.children if node.type == "pipeline"]
+                items = [(outer, outer.texts(source)) for outer in passes]
+                count = sum(len(texts) for _, texts in items)
+                reject_if(count > MAX_VALUES, "the loops have too many passes")
+                self.variables.count_steps(count)
                 passes = [
                     replace(outer, items={**outer.items, loop: item})
-                    for outer in passes
-                    for item in outer.texts(source)
+                    for outer, texts in items
+                    for item in texts
                 ] or passes
             except UnclearInput:
                 continue  # this matters only if the command uses the loop variable
@@ -89,8 +96,11 @@ class Evaluator:
         with_value = f"{signature.with_value} {_COMMON_VALUES}".split()
         switches = f"{signature.switches} verbose debug".split()
         bound: dict[str, Argument] = {}
-        for written, argument in self._arguments(command, with_value, switches):
-            name = _parameter(written, [*with_value, *switches]) if written else with_value[0]
+        arguments = [*self._arguments(command, with_value, switches)]
+        for written, argument in sorted(arguments, key=lambda item: not item[0]):
+            free = [name for name in with_value[: signature.positional] if name not in bound]
+            reject_if(not written and not free, "an argument has no parameter")
+            name = _parameter(written, [*with_value, *switches]) if written else free[0]
             reject_if(name in bound, "a parameter is given twice")
             bound[name] = argument
         return bound
@@ -135,6 +145,7 @@ class Evaluator:
         name = self.text(value.get("name", "") if isinstance(value, Mapping) else argument)
         reject_if(not name.strip(), "the command names no resource")
         reject_if(re.search("[*?<>\x00-\x1f]", name), f"{quoted(name)} is not one resource")
+        reject_if(PLACEHOLDER.search(name), f"the name has a placeholder: {quoted(name)}")
         return name
 
     def text(self, argument: Argument) -> str:
@@ -144,6 +155,7 @@ class Evaluator:
     def texts(self, argument: Argument) -> tuple[str, ...]:
         """Return the value of an argument that is a string or an array."""
         value = self.value(argument)
+        reject_if(isinstance(value, tuple) and len(value) > MAX_VALUES, "an array is too long")
         return value if isinstance(value, tuple) else (_single(value),)
 
     def value(self, argument: Argument) -> Value:
@@ -225,7 +237,6 @@ class Evaluator:
     def _variable(self, written: str, use: Node) -> Value:
         if written.lower() in _CONSTANTS:
             return _CONSTANTS[written.lower()]
-        reject_if(len(self.used) > _MAX_STEPS, "the command depends on too many variables")
         definition = self.variables.definition(written, use)
         self.used.append(definition)
         if definition.type == "foreach_statement":
@@ -251,7 +262,7 @@ _LEAVES = frozenset({"string_literal", "integer_literal", "variable", "command"}
 
 def _single(value: Value) -> str:
     item = value[0] if isinstance(value, tuple) and len(value) == 1 else value
-    if isinstance(item, str) and len(item) <= _MAX_LENGTH:
+    if isinstance(item, str) and len(item) <= MAX_LENGTH:
         return item
     reason = "an argument is not a single name"
     raise UnclearInput(reason)

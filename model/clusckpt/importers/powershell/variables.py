@@ -18,6 +18,7 @@ from clusckpt.importers.powershell.syntax import (
     Script,
     ancestors,
     descendants,
+    is_inside,
     name_of,
     parts_of,
     source_of,
@@ -28,6 +29,8 @@ if TYPE_CHECKING:
     from tree_sitter import Node
 
 VARIABLE: Final = r"\$(?:\{[^}\n]++\}|\w++(?::\w++)?+)"
+MAX_STEPS: Final = 20_000
+"""The limit on the variable look-ups and loop passes in one script."""
 _SCOPE = re.compile(r"\A(?:script|global|local|private|using):")
 _ASSIGNED = re.compile(rf"({VARIABLE})(?:\.\w++|\[[^\]\n]*+\])*+[ \t]*+[-+*/%?]{{0,2}}=")
 _ALIAS = re.compile(rf"({VARIABLE})[ \t]*+=[ \t]*+({VARIABLE})[ \t]*+(?=[;#}}\n])")
@@ -63,6 +66,7 @@ class Variables:
         self._script, self._fences = script, fences
         self._writes: dict[str, list[Node]] = defaultdict(list)
         self._unknown_writes: list[Node] = []
+        self._steps = 0
         # The parser can miss an assignment in code that it rejects, so the text is counted too.
         self._unparsed = Counter(map(variable_name, _ASSIGNED.findall(script.text)))
         for node in script.nodes:
@@ -79,6 +83,21 @@ class Variables:
             writes = self._writes[variable_name(original)]
             writes += set(changes).difference(writes)
 
+    def count_steps(self, steps: int) -> None:
+        """Count work, and raise `UnclearInput` once the script has used `MAX_STEPS`."""
+        self._steps += steps
+        reject_if(self._steps > MAX_STEPS, "the script has too many variables and loop passes")
+
+    def assigned(self, written: str) -> list[str]:
+        """Return the source of each value that a variable can get, or "" where it has none."""
+        name = variable_name(written)
+        return [""] * bool(self._unknown_writes) + [
+            source_of(parts_of(node)[-1]) if node.type == "assignment_expression" else ""
+            for node in self._writes[name]
+            if node.type in {"foreach_statement", "script_parameter"}
+            or (node.type == "assignment_expression" and _is_variable(node.children[0]))
+        ]
+
     def definition(self, written: str, use: Node) -> Node:
         """Return the plain assignment or the foreach loop that sets a variable for a use.
 
@@ -87,11 +106,19 @@ class Variables:
         """
         name = variable_name(written)
         reason = f"the value of {written} is not known"
+        self.count_steps(1 + len(self._writes[name]) // 100)
         enclosing = [*ancestors(use)]
         writes = sorted((*self._writes[name], *self._unknown_writes), key=lambda n: n.start_byte)
         earlier = [node for node in writes if _takes_effect(node) <= use.start_byte]
         reject_if(not earlier or self._unparsed[name] > 0, reason)
         last = earlier[-1]
+        # With a scope modifier, one name can refer to several variables.
+        scopes = {_scope(written), *(_scope(source_of(node)) for node in self._writes[name])}
+        is_single = len(writes) == 1 and not is_inside(last, DEFERRED)
+        reject_if(
+            len(scopes) > 1 and not (is_single and scopes == {"", "script"}),
+            f"the name {written} is used in two scopes",
+        )
         block = _block_of(last, name)
         reject_if(block not in enclosing, reason)
         between = enclosing[: [node == block for node in enclosing].index(True)]
@@ -109,6 +136,16 @@ class Variables:
         blocks = {bisect(self._fences, self._script.line_of(node)) for node in (last, use)}
         reject_if(earlier[1:] and len(blocks) > 1, reason)
         return last
+
+
+def _is_variable(target: Node) -> bool:
+    return re.search(rf"{VARIABLE}\s*+(?:,|\Z)", source_of(target)) is not None
+
+
+def _scope(code: str) -> str:
+    """Return the scope modifier of the first variable in some code."""
+    match = re.match(r"[^$@]*+[$@]\{?(script|global|local|private):", code, re.IGNORECASE)
+    return match[1].lower() if match else ""
 
 
 def _takes_effect(write: Node) -> int:

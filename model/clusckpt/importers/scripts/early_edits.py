@@ -1,4 +1,4 @@
-"""Find the registry edits that a script makes before it starts a resource or group.
+"""Find the registry edits that a script makes before a start, and the keys that it recreates.
 
 A start restores the stored copy of each checkpointed key, which undoes such an edit. The review
 decides whether the key is checkpointed, because the checkpoint may be in another file.
@@ -13,9 +13,8 @@ from typing import TYPE_CHECKING
 
 from clusckpt.core.names import fold, fold_path, lies_under, parse_path
 from clusckpt.files.written_keys import read_key
-from clusckpt.importers.facts import EarlyEdit
-from clusckpt.importers.powershell.edits import CheckpointEdit
-from clusckpt.importers.powershell.syntax import Script, name_of, words_of
+from clusckpt.importers.facts import Action, Change, EarlyEdit
+from clusckpt.importers.powershell.syntax import Script, ancestors, name_of, source_of, words_of
 from clusckpt.importers.powershell.values import Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput
@@ -24,27 +23,39 @@ from clusckpt_spec.formats.cluster import RegistryCheckpoint
 if TYPE_CHECKING:
     from tree_sitter import Node
 
-_WRITES = re.compile(r"(?:set|new|remove|clear|rename)-item(?:property)?|sp|ni|rp|reg")
+_WRITES = re.compile(r"(?:set|new|remove|clear|rename)-item(?:property)?|sp|ni|rp|ri|reg")
+_RECREATES = re.compile(
+    r"(?:new-item|ni)\s.*-fo|(?:remove-item|ri)\s|reg(?:\.exe)?\s+delete\s(?!.*\s/v)",
+    re.IGNORECASE | re.DOTALL,
+)
+_IF_ABSENT = re.compile(r"if\s*+\(\s*+(?:!|-not)[\s(]*+test-path", re.IGNORECASE)
 _STARTS_OR_STOPS = re.compile(r"(start|stop)-cluster(resource|group)")
 _SIGNATURE = Signature("name wait", "ignorelocked choosebestnode")
 
 
 def early_edits(
-    script: Script, variables: Variables, edits: Mapping[Node, Sequence[CheckpointEdit]]
+    script: Script, variables: Variables, edits: Mapping[Node, Sequence[Change]]
 ) -> Iterator[EarlyEdit]:
     """Yield each key that is edited before a start, unless the edit reaches the stored copy.
 
     It does if the checkpoint is added afterwards, or if the resource is still to be stopped.
+    Then yield each key that is deleted or recreated, unless its checkpoint is added afterwards.
     """
     written: list[tuple[int, str]] = []
+    recreated: list[str] = []
     since: dict[tuple[str, str], int] = {}
     for command in script.commands:
         name, evaluator = name_of(command), Evaluator(variables)
         if _WRITES.fullmatch(name):
-            written += ((command.start_byte, key) for key in _written_keys(command, evaluator))
+            keys = [*_written_keys(command, evaluator)]
+            written += ((command.start_byte, key) for key in keys)
+            recreated += keys if keys and _recreates(command) else ()
         for edit in edits.get(command, ()):
-            if edit.adds and isinstance(edit.checkpoint, RegistryCheckpoint):
+            if edit.action is Action.ADD_CHECKPOINT and isinstance(
+                edit.checkpoint, RegistryCheckpoint
+            ):
                 written = [item for item in written if not is_under(item[1], edit.checkpoint.key)]
+                recreated = [key for key in recreated if not is_under(edit.checkpoint.key, key)]
         if not (action := _STARTS_OR_STOPS.fullmatch(name)):
             continue
         with suppress(UnclearInput, RecursionError):
@@ -57,6 +68,12 @@ def early_edits(
             since[subject] = command.start_byte
             if action[1] == "stop":  # the script does not show which resource is in which group
                 since["group" if resource else "resource", ""] = command.start_byte
+    yield from (EarlyEdit(key, recreated=True) for key in recreated)
+
+
+def _recreates(command: Node) -> bool:
+    conditions = (source_of(node) for node in ancestors(command) if node.type == "if_statement")
+    return bool(_RECREATES.match(source_of(command))) and not any(map(_IF_ABSENT.match, conditions))
 
 
 def is_under(key: str, root: str) -> bool:
