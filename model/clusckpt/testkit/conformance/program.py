@@ -9,11 +9,13 @@ from typing import Final
 import msgspec
 
 from clusckpt.core.names import SEPARATOR
+from clusckpt.files.trace_checks import header_faults
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.events import (
     AnyEvent,
+    ClusterResourceControl,
     MoveClusterGroup,
     NodeCrash,
     RegCreateKeyEx,
@@ -100,6 +102,7 @@ def _shrink(program: Program, still_fails: Callable[[Program], bool]) -> Program
     shorter = Program(_with_registry_items(start, written), events)
     plainer = chain(
         _without_detours(shorter),
+        _with_root_at_the_start(shorter),
         _with_plain_names(shorter),
         _with_plain_values(shorter),
         _with_simpler_start(shorter),
@@ -168,6 +171,24 @@ def _without_detours(program: Program) -> Iterator[Program]:
 def _with_nodes_exchanged(event: AnyEvent, first: str, second: str) -> AnyEvent:
     other = {first: second, second: first}.get(getattr(event, "node", ""))
     return event if other is None else msgspec.structs.replace(event, node=other)
+
+
+def _with_root_at_the_start(program: Program) -> Iterator[Program]:
+    """Yield a variant of a program that begins with a root in place of a call that adds it."""
+    start, first, rest = program.start, next(iter(program.events), None), program.events[1:]
+    if isinstance(first, ClusterResourceControl) and first.code == _ADD and first.input and rest:
+        roots = [
+            (resource.name, root)
+            for resource in start.cluster.resources
+            for root in resource.registry_checkpoints
+        ]
+        added = first.resource, RegistryCheckpoint(first.input)
+        smaller = Program(_with_roots(start, [*roots, added]), rest)
+        if next(header_faults(smaller.header), None) is None:
+            yield smaller
+
+
+_ADD: Final = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
 
 
 def _with_plain_names(program: Program) -> Iterator[Program]:
