@@ -399,3 +399,23 @@ def test_script_past_a_limit_is_not_known(tmp_path, script):
 
     assert status_of(tmp_path, script) == 3
     assert time.process_time() - start < 20
+
+
+@pytest.mark.parametrize(
+    ("selection", "is_repaired"),
+    [
+        (r"-RegistryCheckpoint | Where-Object Name -eq 'Software\Acme'", True),
+        (r"-RegistryCheckpoint | Where-Object Name -ne 'Software\Acme'", False),
+        (r"-RegistryCheckpoint | Where-Object Type -eq 'Software\Acme'", False),
+        (r"-RegistryCheckpoint | Where-Object Name -eq 'Software\Other'", False),
+        (r"-CryptoCheckpoint | Where-Object Name -eq 'Software\Acme'", False),
+        (r"-CheckpointName x | Where-Object Name -eq 'Software\Acme'", False),
+    ],
+)
+def test_removal_as_a_repair_prints_it(tmp_path, selection, is_repaired):
+    """Only a selection by the exact name is applied."""
+    script = tmp_path / "repair.ps1"
+    listing = "Get-ClusterCheckpoint -ResourceName 'Billing'"
+    script.write_text(f"{listing} {selection} | Remove-ClusterCheckpoint -Force\n", "utf-8")
+
+    assert (review(SCRIPTS / "design-colliding.yaml", script)[0] == 0) is is_repaired

@@ -11,7 +11,7 @@ from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, parse_checkpoint
 from clusckpt.importers.facts import Action, Change
-from clusckpt.importers.powershell.syntax import Script, name_of, piped_into, source_of
+from clusckpt.importers.powershell.syntax import Script, name_of, piped_into, source_of, words_of
 from clusckpt.importers.powershell.values import PLACEHOLDER, Argument, Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput, reject_if
@@ -114,6 +114,8 @@ def _edits(command: Node, evaluator: Evaluator) -> Iterator[CheckpointEdit]:
     bound = evaluator.bind(command, SIGNATURES[cmdlet])
     if evaluator.text(bound.get("whatif", "false")) == "true":
         return
+    if selected := cmdlet == REMOVE and {*bound} <= {"force"} and _selected(command, evaluator):
+        command, bound = selected
     cluster, skippable = target_of(command, bound, evaluator)
     edit = CheckpointEdit(cmdlet != REMOVE, cluster=cluster, skippable=skippable)
     if cmdlet in {ADD, REMOVE}:
@@ -128,6 +130,22 @@ def _edits(command: Node, evaluator: Evaluator) -> Iterator[CheckpointEdit]:
             yield replace(edit, resource=name, checkpoint=_registry_checkpoint(key), group=group)
         if not group:
             yield replace(edit, unclear="the role has no name, so it may be added several times")
+
+
+def _selected(removal: Node, evaluator: Evaluator) -> tuple[Node, dict[str, Argument]] | None:
+    """Return the first command and the arguments of the pipeline that our own repairs print.
+
+    That is `Get-ClusterCheckpoint ... | Where-Object Name -eq KEY | Remove-ClusterCheckpoint`.
+    """
+    where = piped_into(removal)
+    listing = piped_into(where) if where and name_of(where) == "where-object" else None
+    if not where or not listing or name_of(listing) != "get-clustercheckpoint":
+        return None
+    words = words_of(where)
+    if ["".join(map(source_of, word)).lower() for word in words[:-1]] != ["name", "-eq"]:
+        return None
+    bound = evaluator.bind(listing, Signature("resourcename", "registrycheckpoint"))
+    return listing, bound | {"checkpointname": words[-1]}
 
 
 def _checkpoint(cmdlet: str, bound: Mapping[str, Argument], evaluator: Evaluator) -> Checkpoint:
