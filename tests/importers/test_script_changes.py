@@ -419,3 +419,14 @@ def test_removal_as_a_repair_prints_it(tmp_path, selection, is_repaired):
     script.write_text(f"{listing} {selection} | Remove-ClusterCheckpoint -Force\n", "utf-8")
 
     assert (review(SCRIPTS / "design-colliding.yaml", script)[0] == 0) is is_repaired
+
+
+@pytest.mark.parametrize(
+    "code", ["Get-Content steps.txt | powershell -", "reg delete HKLM\\Cluster /f"]
+)
+def test_unparsed_pipeline_and_whole_database_are_not_known(tmp_path, code):
+    """The first runs code from a file. In the second, the key is not the program cluster.exe."""
+    script = tmp_path / "setup.ps1"
+    script.write_text(f"{code}\n", "utf-8")
+
+    assert review(SCRIPTS / "design-apart.yaml", script)[0] == 3

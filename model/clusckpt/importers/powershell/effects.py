@@ -144,7 +144,8 @@ _CLUSTER_EXE = re.compile(r"""(?<![\w$-])cluster(?:\.exe)?["']?\s([^|&;\n]*+)"""
 _WORD = re.compile(r"""(?:"[^"]*+"|'[^']*+'|[^\s/])++|/(?:"[^"]*+"|[^\s/])*+""")
 _SWITCH = re.compile(r"/(?!cluster:)|-[a-z]++:")
 _NOUNS = {"res": "resource", "resource": "resource", "group": "group", "node": "node"}
-_DATABASE = re.compile(r"""(?:hklm|hkey_local_machine):?\\+(?:0\.)?cluster(?![\w .-])""")
+_DATABASE_KEY = re.compile(r"(?:hklm|hkey_local_machine):?\\+(?:0\.)?cluster")
+_DATABASE = re.compile(rf"{_DATABASE_KEY.pattern}(?![\w.-]| \w)")
 _READS = re.compile(r"\s*+(?:\S++ ?= ?)?+\(?(?:reg(?:\.exe)? (?:query|export|save)|get-|test-|dir)")
 _WRITES = re.compile(r"\b(?:set|new|remove|copy|rename)-|\breg\S*+ (?:add|delete)")
 _RUNS_CODE = re.compile(
@@ -208,7 +209,7 @@ def changing_commands(text: str) -> Iterator[str]:
     for name in _CMDLET.findall(text):
         if name.partition("-")[0] in _VERBS and CMDLETS.get(name) is not Effect.HARMLESS:
             yield name
-    for arguments in _CLUSTER_EXE.findall(text):
+    for arguments in _CLUSTER_EXE.findall(_DATABASE_KEY.sub("", text)):
         yield from changing_switches(arguments)
     if _DATABASE.search(text) and (_WRITES.search(text) or not _READS.match(text)):
         yield "the cluster database"

@@ -68,6 +68,8 @@ def other_code(
             name = name_of(node)
             if name not in functions and not _is_classified(node, name):
                 yield node, name
+        elif _is_unparsed_stage(node) and not is_harmless(name := source_of(node).lower()):
+            yield node, name
         elif (receiver := _changed_object(node)) and not _is_plain(receiver, variables):
             yield node, ""
 
@@ -84,6 +86,12 @@ def unparsed_code(script: Script) -> Iterator[int]:
         line = "".join(lines[number - 1 : number]).strip()
         if not line.startswith("#") and not is_sentence(line) and runs_other_code(line):
             yield number
+
+
+def _is_unparsed_stage(node: Node) -> bool:
+    """Return whether a node names a later stage of a pipeline that has a syntax error."""
+    is_loose = node.type == "command_name" and node.parent is not None and node.parent.is_error
+    return is_loose and node.prev_sibling is not None and source_of(node.prev_sibling) == "|"
 
 
 def _changed_object(node: Node) -> str:
