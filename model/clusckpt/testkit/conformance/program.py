@@ -87,11 +87,7 @@ def _shrink(program: Program, still_fails: Callable[[Program], bool]) -> Program
         program.events, lambda fewer: bool(fewer) and still_fails(Program(first, fewer))
     )
     roots = minimal_subsequence(
-        tuple(
-            (resource.name, root)
-            for resource in first.cluster.resources
-            for root in resource.registry_checkpoints
-        ),
+        _roots(first),
         lambda fewer: still_fails(Program(_with_roots(first, fewer), events)),
     )
     start = _with_roots(first, roots)
@@ -109,6 +105,14 @@ def _shrink(program: Program, still_fails: Callable[[Program], bool]) -> Program
     )
     simpler = next((candidate for candidate in plainer if still_fails(candidate)), None)
     return shorter if simpler is None else _shrink(simpler, still_fails)
+
+
+def _roots(start: ResetParams) -> tuple[tuple[str, RegistryCheckpoint], ...]:
+    return tuple(
+        (resource.name, root)
+        for resource in start.cluster.resources
+        for root in resource.registry_checkpoints
+    )
 
 
 def _with_roots(start: ResetParams, roots: Sequence[tuple[str, RegistryCheckpoint]]) -> ResetParams:
@@ -177,13 +181,8 @@ def _with_root_at_the_start(program: Program) -> Iterator[Program]:
     """Yield a variant of a program that begins with a root in place of a call that adds it."""
     start, first, rest = program.start, next(iter(program.events), None), program.events[1:]
     if isinstance(first, ClusterResourceControl) and first.code == _ADD and first.input and rest:
-        roots = [
-            (resource.name, root)
-            for resource in start.cluster.resources
-            for root in resource.registry_checkpoints
-        ]
         added = first.resource, RegistryCheckpoint(first.input)
-        smaller = Program(_with_roots(start, [*roots, added]), rest)
+        smaller = Program(_with_roots(start, [*_roots(start), added]), rest)
         if next(header_faults(smaller.header), None) is None:
             yield smaller
 

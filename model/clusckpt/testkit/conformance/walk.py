@@ -369,7 +369,7 @@ class Walk:
         change = (yield from self._prepared()) if one_in(2, self._choices.hurry) else []
         yield from removal if one_in(2, self._choices.handover) else ()
         yield from self._made(change)
-        yield from removal
+        yield from removal  # exhausted, if it came before the edit
         yield WAIT if change else ()
         yield from self._exit()
 

@@ -236,7 +236,7 @@ class Editor:
             if not earlier:
                 yield from self.prepare()
             first = earlier[0] if earlier else self._number(1)
-            yield [self._set(self._number())]
+            yield from self.write_number()
             yield WAIT
             yield [self._set(first)]
         else:
