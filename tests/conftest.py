@@ -39,7 +39,7 @@ with suppress(ImportError, AttributeError):
 
 collect_ignore = [
     "data/queries",  # they are query files, and some import their neighbours
-    "data/other_project",  # it has tests of its own, which tests/test_other_project.py runs
+    "data/other_project",  # tests/releases/test_other_project.py runs its tests
     "hives/hivex_program.py",  # it runs under Debian's own Python, which has hivex
 ]
 

@@ -37,7 +37,7 @@ from clusckpt_spec.formats.events import OnlineClusterResource, RegSetValueEx
 from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.readings import Product, UnknownReading, departures, reading
 
-RELEASED = Path(__file__).parent / "data" / "released"
+RELEASED = Path(__file__).parents[1] / "data" / "released"
 RELEASES = (RELEASED, RELEASED / "0.2.0", RELEASED / "0.3.0", RELEASED / "0.4.0")
 NAMES = [
     line

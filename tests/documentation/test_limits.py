@@ -23,7 +23,7 @@ from clusckpt.oracle.replay import MAX_VIOLATIONS
 from clusckpt.testkit.systems import rpc
 from clusckpt_proofs.queries import bounded
 
-PAGE = Path(__file__).resolve().parent.parent / "docs" / "reference" / "limits.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "limits.md"
 LIMITS = {
     "Size of a file that is read at once, in MiB": source_text.FILE_LIMIT // 2**20,
     "Characters in one line of a trace": source_text.LINE_LIMIT,

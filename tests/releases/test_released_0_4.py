@@ -22,7 +22,7 @@ from clusckpt_proofs.queries import QueryVerdict, load_queries
 from clusckpt_spec.formats.trace import ConformSettings
 from clusckpt_spec.formats.values import RawValue
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.test_released import (  # noqa: F401 - `folder` is a fixture
+from tests.releases.test_released import (  # noqa: F401 - `folder` is a fixture
     RELEASED,
     by_fingerprint,
     documents,
@@ -30,7 +30,7 @@ from tests.test_released import (  # noqa: F401 - `folder` is a fixture
     has_all,
     run,
 )
-from tests.test_released_0_3 import STATUSES, in_folder, resume_quick_run
+from tests.releases.test_released_0_3 import STATUSES, in_folder, resume_quick_run
 
 pytest_plugins = ["pytester"]
 

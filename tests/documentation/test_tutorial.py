@@ -10,7 +10,7 @@ import pytest
 
 from tests.commands import run
 
-REPOSITORY = Path(__file__).resolve().parent.parent
+REPOSITORY = Path(__file__).resolve().parents[2]
 TUTORIAL = (REPOSITORY / "docs" / "tutorial.md").read_text(encoding="utf-8")
 STEPS = re.findall(
     r"^```console\n\$ clusckpt (.*)\n((?:[^`].*\n)*)```\n\nThe exit status is (\d)",

@@ -28,7 +28,7 @@ from tests.documents import page
 
 pytest_plugins = ["pytester"]
 
-REPOSITORY = Path(__file__).resolve().parent.parent
+REPOSITORY = Path(__file__).resolve().parents[2]
 COMMANDS = REPOSITORY / "docs" / "reference" / "commands.md"
 FOLDERS = ("docs", "spec/clusckpt_spec", "model", "proofs", "tests")
 DOCUMENTS = sorted(

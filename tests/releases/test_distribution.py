@@ -15,7 +15,7 @@ from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 from packaging.version import Version
 
-REPOSITORY = Path(__file__).resolve().parent.parent
+REPOSITORY = Path(__file__).resolve().parents[2]
 PINNED = re.compile(r"^(?P<name>[a-z0-9-]+)==(?P<version>[^ \n]+)", re.MULTILINE)
 
 

@@ -10,7 +10,7 @@ from packaging.requirements import Requirement
 
 from tests.thorough import THOROUGH
 
-REPOSITORY = Path(__file__).resolve().parent.parent
+REPOSITORY = Path(__file__).resolve().parents[2]
 PACKAGES = (
     REPOSITORY / "spec" / "clusckpt_spec",
     REPOSITORY / "model" / "clusckpt",

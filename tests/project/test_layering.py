@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-REPOSITORY = Path(__file__).resolve().parent.parent
+REPOSITORY = Path(__file__).resolve().parents[2]
 
 
 @dataclass(frozen=True, slots=True)
@@ -212,7 +212,10 @@ def wrong_layers(module: Module) -> list[str]:
     if module.layer is None:
         return []
     if module.layer not in package.layers:
-        advice = f"add it to {package.layers_name} in tests/test_layering.py, after all it imports"
+        advice = (
+            f"add it to {package.layers_name} in tests/project/test_layering.py, "
+            "after all it imports"
+        )
         return [f"{module.name}: layer {module.layer!r} is in no table; {advice}"]
     allowed = set(package.layers[: package.layers.index(module.layer) + 1])
     allowed -= FORBIDDEN.get(module.layer, set())
@@ -357,7 +360,7 @@ def test_unknown_layer_is_flagged() -> None:
     """A made-up sub-package that no table names is flagged with the place to add it."""
     fault = (
         "clusckpt_proofs.novelty.news: layer 'novelty' is in no table; add it to PROOFS_LAYERS "
-        "in tests/test_layering.py, after all it imports"
+        "in tests/project/test_layering.py, after all it imports"
     )
 
     assert wrong_layers(Module("clusckpt_proofs.novelty.news", "")) == [fault]

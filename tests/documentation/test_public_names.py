@@ -15,7 +15,7 @@ import clusckpt_spec.formats
 
 pytest_plugins = ["pytester"]
 
-REPOSITORY = Path(__file__).resolve().parent.parent
+REPOSITORY = Path(__file__).resolve().parents[2]
 PAGE = (REPOSITORY / "docs" / "reference" / "library.md").read_text(encoding="utf-8")
 HEADING = re.compile(r"^##+ `([\w.]+)`$", re.MULTILINE)
 ROW = re.compile(

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-PROJECT = Path(__file__).parent / "data" / "other_project"
+PROJECT = Path(__file__).parents[1] / "data" / "other_project"
 RESTORES = "self.settings[self.owner] = others | self.saved"
 
 

@@ -22,7 +22,7 @@ from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import Bounds, QueryVerdict, State, load_queries
 from clusckpt_spec.formats.events import Event, RegSetValueEx
 from tests.programs import perl
-from tests.test_released import RELEASED, documents, folder, has_all, run  # noqa: F401 - a fixture
+from tests.releases.test_released import RELEASED, documents, folder, has_all, run  # noqa: F401 - a fixture
 
 FILES = RELEASED / "0.3.0"
 Replicator = runpy.run_path(str(FILES / "replicator.py"))["Replicator"]
