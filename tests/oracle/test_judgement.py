@@ -26,10 +26,10 @@ def test_verdict_depends_on_how_many_readings_allow_the_trace(
 
 
 def test_judge_stops_once_every_reading_rejects_the_trace() -> None:
-    """With `goes_on=False`, the remaining lines are not consumed."""
+    """With `keep_going=False`, the remaining lines are not consumed."""
     trace = bundled_trace("rc11-login-mode-flips")
     lines = iter((*trace.lines, *trace.lines))
-    judge(trace.header, lines, WINDOWS_READINGS, goes_on=False)
+    judge(trace.header, lines, WINDOWS_READINGS, keep_going=False)
 
     assert len(list(lines)) == len(trace.lines)
 

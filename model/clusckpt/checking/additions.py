@@ -65,14 +65,14 @@ def with_other_readings(checked: CheckedTrace) -> CheckedTrace:
     others = [other for other in WINDOWS_READINGS if other.name not in judgement.reports]
     if checked.slice is not None:
         short = checked.slice.trace
-        allowing = judge_as_saved(short.header, short.lines, others, goes_on=False).consistent
+        allowing = judge_as_saved(short.header, short.lines, others, keep_going=False).consistent
         others = [reading for reading in others if reading.name in allowing]
         is_long = next(islice(checked.lines, MAX_SMALL_TRACE, None), None) is not None
         if allowing and (is_long or count_checkpoints(checked.header) > MAX_SMALL_TRACE):
             names = ", ".join(allowing)
             note = f"{names} would allow these lines, but observed Windows behaviour differs"
             return replace(checked, advice=(note, *checked.advice))
-    reports = judge_as_saved(checked.header, checked.lines, others, goes_on=False).reports
+    reports = judge_as_saved(checked.header, checked.lines, others, keep_going=False).reports
     return replace(checked, judgement=replace(judgement, reports={**reports, **judgement.reports}))
 
 
@@ -81,7 +81,7 @@ def loses_recreated_key(file: TraceFile, checked: CheckedTrace) -> bool:
     if WINDOWS_OBSERVED.name not in checked.judgement.consistent or not _may_delete_root(file):
         return False
     followed = [with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")]
-    judgement = judge_as_saved(checked.header, checked.lines, followed, followed, goes_on=False)
+    judgement = judge_as_saved(checked.header, checked.lines, followed, followed, keep_going=False)
     return judgement.kind is JudgementKind.VIOLATES
 
 

@@ -80,12 +80,12 @@ def _trace_report(checked: CheckedTrace, *, with_recovery: bool) -> doc.TraceRep
         assumptions=checked.assumptions,
         silences=silences or UNSET,
         all_choices_tried=judgement.all_tried,
-        rests_on=_rests_on(checked.grounds),
+        rests_on=_rests_on(checked.basis),
         advice=checked.advice,
         lost_setting=incident.observed.steps if incident and incident.observed else (),
         recovery=recovery,
         slice=_slice(checked.slice),
-        evidence=_evidence(checked.weighed),
+        evidence=_evidence(checked.evidence),
         strict=checked.options.strict,
         errors=(*checked.errors, *errors),
     )
@@ -162,8 +162,8 @@ def _slice(minimized: Slice | None) -> doc.SliceRecord | None:
     return doc.SliceRecord(minimized.is_shortest, lines)
 
 
-def _evidence(weighed: TraceEvidence | None) -> doc.EvidenceRecord | None:
-    if weighed is None:
+def _evidence(found: TraceEvidence | None) -> doc.EvidenceRecord | None:
+    if found is None:
         return None
     choices = tuple(
         doc.ChoiceEvidence(
@@ -172,7 +172,7 @@ def _evidence(weighed: TraceEvidence | None) -> doc.EvidenceRecord | None:
             tuple(sorted(item.supported)),
             tuple(sorted(item.refuted)),
         )
-        for item in weighed.evidence
+        for item in found.evidence
     )
-    outcome: Final = "inferred" if weighed.inferred else "reported"
-    return doc.EvidenceRecord(weighed.next_to, outcome, choices)
+    outcome: Final = "inferred" if found.inferred else "reported"
+    return doc.EvidenceRecord(found.next_to, outcome, choices)

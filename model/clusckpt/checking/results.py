@@ -42,10 +42,10 @@ class CheckedTrace:
         lines: the other lines; they can be iterated more than once.
         judgement: the overall result and the report for each reading.
         options: the options with which it was checked.
-        weighed: the evidence about ambiguities, if it was requested.
+        evidence: the evidence about ambiguities, if it was requested.
         slice: the lines that reproduce the first violation in the deciding report, if any.
         advice: data that was lost although no rule was violated, and how to prevent that.
-        grounds: the rules that a conforming trace tested, if known.
+        basis: the rules that a conforming trace tested, if known.
         assumptions: what a passing trace needs but does not show.
         incident: the last setting that the trace loses, if any.
         errors: the parts of the report that are missing because of an internal error.
@@ -56,10 +56,10 @@ class CheckedTrace:
     lines: Iterable[TraceLine]
     judgement: Judgement
     options: CheckOptions = field(default_factory=CheckOptions)
-    weighed: TraceEvidence | None = None
+    evidence: TraceEvidence | None = None
     slice: Slice | None = None
     advice: tuple[str, ...] = ()
-    grounds: VerdictBasis | None = None
+    basis: VerdictBasis | None = None
     assumptions: tuple[AssumptionRecord, ...] = ()
     incident: Incident | None = None
     errors: tuple[str, ...] = ()

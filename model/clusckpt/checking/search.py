@@ -176,13 +176,15 @@ class _Search:
         return Decision(with_stated_delay(header, lines), judgement, ordinary, watchers)
 
     def _ordinary(self, run: OrdinaryRun, watchers: Watchers | None = None) -> Report:
-        goes_on = self.options.strict
+        keep_going = self.options.strict
         with self.source.budget(ORDINARY_SHARE):
-            report = run.report(goes_on=goes_on, watch=watchers.renewed if watchers else tuple)
+            report = run.report(
+                keep_going=keep_going, watch=watchers.renewed if watchers else tuple
+            )
             if watchers and report.kind is VerdictKind.UNDECIDED and not is_out_of_work():
                 # Looking at the states applies deferred writes early, which can cost precision.
                 watchers.basis = watchers.losses = None
-                report = run.report(goes_on=goes_on)
+                report = run.report(keep_going=keep_going)
         return report
 
     def _final(
@@ -195,13 +197,13 @@ class _Search:
         header, lines = self.header, with_stated_delay(self.header, run.lines)
         is_watched = watchers is not None and is_exact(header)
         with self.source.budget():
-            follower = follower_for(header, run.rules, goes_on=True)
+            follower = follower_for(header, run.rules, keep_going=True)
             if watchers and is_watched:
                 report = follow_watched(follower, lines, watchers.renewed())
             else:
                 report = follower.follow_all(lines)
             if is_watched and report.kind is VerdictKind.UNDECIDED and not is_out_of_work():
-                follower, is_watched = follower_for(header, run.rules, goes_on=True), False
+                follower, is_watched = follower_for(header, run.rules, keep_going=True), False
                 report = follower.follow_all(lines)
         report = self._recounted(report, lines)
         if is_strict and not report.violation:

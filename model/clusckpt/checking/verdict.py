@@ -87,7 +87,7 @@ class _Additions:
         )
         if options.evidence:
             with self._part("collect the evidence", requested=True):
-                checked = replace(checked, weighed=additions.collect_evidence(checked))
+                checked = replace(checked, evidence=additions.collect_evidence(checked))
         if checked.judgement.kind is JudgementKind.CONFORMS:
             with self._part("list the tested rules"):
                 checked = _with_basis(checked, done.watchers.basis if done.watchers else None)
@@ -146,9 +146,9 @@ class _Additions:
 
 def _with_basis(checked: CheckedTrace, watcher: BasisWatcher | None) -> CheckedTrace:
     if watcher is not None:
-        return replace(checked, grounds=watcher.basis(checked.lines))
+        return replace(checked, basis=watcher.basis(checked.lines))
     basis = verdict_basis(exact_header(checked.header), checked.run, checked.rules)
-    return replace(checked, grounds=basis)
+    return replace(checked, basis=basis)
 
 
 def _with_open_choices(checked: CheckedTrace) -> CheckedTrace:

@@ -101,7 +101,7 @@ def incident_in_trace(
     rules, first = rulebook_for(header, WINDOWS_OBSERVED), list(islice(lines, limit + 1))
     report = None
     if not is_exact(header):
-        report = follower_for(header, rules, goes_on=True).follow_all(first)
+        report = follower_for(header, rules, keep_going=True).follow_all(first)
     return incident_in_run(header, first, rules, report, limit)
 
 
@@ -118,7 +118,9 @@ def incident_in_run(
     )
     watcher = LossWatcher(header, rules, limit, assumed)
     watched = takewhile(lambda _: not watcher.is_done, run)
-    found = follow_watched(follower_for(header, rules, goes_on=True), watched, [watcher]).violation
+    found = follow_watched(
+        follower_for(header, rules, keep_going=True), watched, [watcher]
+    ).violation
     if report is not None and found is not None:
         reported = {(violation.line, violation.rule) for violation in report.violations}
         if (found.line, found.rule) not in reported:

@@ -18,15 +18,15 @@ class FollowerFactory(Protocol):
     """Creates the follower of the full search, or that of the ordinary run."""
 
     def __call__(
-        self, header: Header, rules: Rulebook, *, goes_on: bool = False
+        self, header: Header, rules: Rulebook, *, keep_going: bool = False
     ) -> ProductFollower:
         """Return a follower at the start of a trace."""
 
 
-def follower_for(header: Header, rules: Rulebook, *, goes_on: bool = False) -> FactoredFollower:
+def follower_for(header: Header, rules: Rulebook, *, keep_going: bool = False) -> FactoredFollower:
     """Return a follower that knows whether the header guarantees that no resource is pending."""
     settled = header.conform is not None and header.conform.settled
-    return FactoredFollower(header, rules, goes_on=goes_on, settled=settled)
+    return FactoredFollower(header, rules, keep_going=keep_going, settled=settled)
 
 
 class Position:

@@ -129,7 +129,7 @@ def judge(
     readings: Sequence[Reading],
     deciding: Sequence[Reading] = WINDOWS_READINGS,
     *,
-    goes_on: bool = True,
+    keep_going: bool = True,
 ) -> Judgement:
     """Check a trace under several readings at once.
 
@@ -138,9 +138,9 @@ def judge(
         lines: the events with their statuses and observations; each is read once.
         readings: the readings to check the trace under.
         deciding: the readings that determine the combined verdict.
-        goes_on: whether to continue after the first violation.
+        keep_going: whether to continue after the first violation.
     """
-    reports = reports_by_reading(header, lines, map(rulebook, readings), goes_on=goes_on)
+    reports = reports_by_reading(header, lines, map(rulebook, readings), keep_going=keep_going)
     return Judgement(
         reports, tuple(reading.name for reading in deciding if reading.name in reports)
     )

@@ -57,14 +57,16 @@ RunSearch = Callable[[States], tuple[States, list[Step]] | None]
 class BaseFollower(ABC, Generic[States]):
     """Checks a trace line by line under one reading, with any representation of the state set.
 
-    By default, the first violation ends the check. With `goes_on`, the follower accepts the
+    By default, the first violation ends the check. With `keep_going`, the follower accepts the
     violating line as a fact and checks the later lines from there.
     """
 
-    def __init__(self, header: Header, rules: Rulebook, states: States, *, goes_on: bool) -> None:
+    def __init__(
+        self, header: Header, rules: Rulebook, states: States, *, keep_going: bool
+    ) -> None:
         """Start with the cluster of the header."""
         self._header, self._rules, self._states = header, rules, states
-        self._max_violations = MAX_VIOLATIONS if goes_on else 1
+        self._max_violations = MAX_VIOLATIONS if keep_going else 1
         self._explained = 0
         self._violations: list[Violation] = []
         self._log = IncompleteLog(header, rules)
@@ -249,7 +251,7 @@ class BaseFollower(ABC, Generic[States]):
     def _restarted(self, header: Header) -> Self:
         """Return a follower of the same kind at the start of a trace."""
         create = cast("Callable[..., Self]", type(self))
-        return create(header, self._rules, goes_on=self._max_violations > 1)
+        return create(header, self._rules, keep_going=self._max_violations > 1)
 
     def _attempt(self, operation: Callable[[States], _T], _lines: Sequence[TraceLine], /) -> _T:
         """Run an operation that applies some lines to the current states."""
@@ -284,10 +286,10 @@ class BaseFollower(ABC, Generic[States]):
 class Follower(BaseFollower[ExplicitStates]):
     """The reference follower. It lists every state, so its cost is exponential in the roots."""
 
-    def __init__(self, header: Header, rules: Rulebook, *, goes_on: bool = False) -> None:
+    def __init__(self, header: Header, rules: Rulebook, *, keep_going: bool = False) -> None:
         """Start with the cluster of the header."""
         states = ExplicitStates([Candidate(initial_state(header), NO_PROVENANCE)], rules)
-        super().__init__(header, rules, states, goes_on=goes_on)
+        super().__init__(header, rules, states, keep_going=keep_going)
 
     @property
     def candidates(self) -> list[Candidate]:

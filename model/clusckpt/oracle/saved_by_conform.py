@@ -37,14 +37,14 @@ def judge_as_saved(
     readings: Sequence[Reading],
     deciding: Sequence[Reading] = WINDOWS_READINGS,
     *,
-    goes_on: bool = True,
+    keep_going: bool = True,
 ) -> Judgement:
     """Like `judge`, but apply the header's `conform` field. The lines are read once per reading."""
     if header.conform is None:
-        return judge(header, lines, readings, deciding, goes_on=goes_on)
+        return judge(header, lines, readings, deciding, keep_going=keep_going)
     reports = {
         reading.name: follower_for(
-            header, rulebook_for(header, reading), goes_on=goes_on
+            header, rulebook_for(header, reading), keep_going=keep_going
         ).follow_all(lines)
         for reading in readings
     }

@@ -26,7 +26,7 @@ def reports_by_reading(
     lines: Iterable[TraceLine],
     rulebooks: Iterable[Rulebook],
     *,
-    goes_on: bool = False,
+    keep_going: bool = False,
 ) -> dict[str, Report]:
     """Return the report under each reading, by name. Each line is read once and not kept.
 
@@ -34,10 +34,11 @@ def reports_by_reading(
         header: the cluster at the start.
         lines: the events with their statuses and observations, read only as far as needed.
         rulebooks: the rulebooks of the readings to check the trace under.
-        goes_on: whether to continue after the first violation.
+        keep_going: whether to continue after the first violation.
     """
     followers = {
-        rules.reading.name: FactoredFollower(header, rules, goes_on=goes_on) for rules in rulebooks
+        rules.reading.name: FactoredFollower(header, rules, keep_going=keep_going)
+        for rules in rulebooks
     }
     if len(followers) == 1:
         return {name: follower.follow_all(lines) for name, follower in followers.items()}

@@ -74,7 +74,7 @@ def replay_lines(
     >>> [line.violation is None for line in lines]
     [True, False]
     """
-    follower = create(header, rules, goes_on=True)
+    follower = create(header, rules, keep_going=True)
     possible, is_sample = _possible_states(follower)
     for line in lines:
         if _has_ended(follower):

@@ -45,7 +45,7 @@ def verdict(header, lines, **options):
 def test_a_realistic_trace_violates_at_its_last_line(name):
     """Each has too many states to list."""
     trace = trace_file(TRACES / f"{name}.jsonl")
-    report = verdict(trace.header, trace.lines, goes_on=True)
+    report = verdict(trace.header, trace.lines, keep_going=True)
 
     assert [violation.line for violation in report.violations] == [[*trace.lines][-1].number]
 

@@ -75,7 +75,7 @@ def random_rules(random, name):
 def compare(header, lines, rules):
     """Assert equal verdicts, and equal states after the lines that the reference accepts."""
     reference = Follower(header, rules).follow_all(lines)
-    found = FactoredFollower(header, rules, goes_on=True).follow_all(lines)
+    found = FactoredFollower(header, rules, keep_going=True).follow_all(lines)
     accepted = lines[: reference.explained]
     plain, factored = Follower(header, rules), FactoredFollower(header, rules, thorough=True)
 

@@ -105,7 +105,7 @@ class Rulebook:
 
     @property
     def may_follow_anew(self) -> bool:
-        """Whether capturing a recreated root is optional (A45)."""
+        """The released name of `reading.may_monitor_recreated_root` (A45)."""
         return self.reading.may_monitor_recreated_root
 
     @property

@@ -125,7 +125,7 @@ def capturable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
     resource = state.resources[name]
     watched = _is_monitored(rules, resource)
     names = (resource.dirty | resource.doubtful) if watched else frozenset()
-    if rules.may_follow_anew:
+    if rules.reading.may_monitor_recreated_root:
         names |= resource.severed
     if resource.state is ResourceState.ONLINE_PENDING:
         names &= resource.restored
@@ -174,7 +174,9 @@ def _possible_snapshots(
     resource = state.resources[name]
     changed = (resource.dirty | resource.doubtful).difference(resource.snapshots)
     for entry in capturable(rules, state, name) if changed and rules.delays_captures else ():
-        tree = monitored_copy(state, name, entry, allow_recreated=rules.may_follow_anew)
+        tree = monitored_copy(
+            state, name, entry, allow_recreated=rules.reading.may_monitor_recreated_root
+        )
         if entry.name in changed and tree is not None and is_exportable(tree):
             yield entry, tree
 
@@ -245,7 +247,7 @@ def _mandatory_captures(
     """Yield the checkpoints that must be captured now. A recreated root may be exempt (A45)."""
     for name, resource in sorted(state.resources.items()):
         if _must_capture(rules, resource):
-            optional = resource.severed if rules.may_follow_anew else frozenset()
+            optional = resource.severed if rules.reading.may_monitor_recreated_root else frozenset()
             for checkpoint in capturable(rules, state, name):
                 if checkpoint.name in resource.dirty - optional:
                     yield name, checkpoint
@@ -263,7 +265,7 @@ def _delayed_capture(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint
 ) -> Transition:
     """Try a delayed capture. Log a failure if the root is missing or the quorum is not writable."""
-    state, allow_recreated = transition.state, rules.may_follow_anew
+    state, allow_recreated = transition.state, rules.reading.may_monitor_recreated_root
     exists = monitored_copy(state, name, checkpoint, allow_recreated=allow_recreated) is not None
     if exists and state.quorum is Quorum.ONLINE:
         transition = transition.to(state, move=Move("capture", (name, checkpoint.name)))

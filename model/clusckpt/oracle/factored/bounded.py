@@ -50,12 +50,12 @@ class FactoredFollower(ProductFollower):
         header: Header,
         rules: Rulebook,
         *,
-        goes_on: bool = False,
+        keep_going: bool = False,
         settled: bool = False,
         thorough: bool = False,
     ) -> None:
         """Start with the cluster of a header. `settled`: no resource is pending after a line."""
-        super().__init__(header, rules, goes_on=goes_on, settled=settled)
+        super().__init__(header, rules, keep_going=keep_going, settled=settled)
         # A view reads lines in file order, and assumes that none is missing.
         self._has_bounds = not header.missing and header.skew is None
         self._is_thorough = thorough or not self._has_bounds
@@ -141,7 +141,11 @@ class FactoredFollower(ProductFollower):
         """Return a follower that has checked the lines so far with all states."""
         states = self._states
         other = type(self)(
-            self._header, self._rules, goes_on=states.repairs, settled=states.settled, thorough=True
+            self._header,
+            self._rules,
+            keep_going=states.repairs,
+            settled=states.settled,
+            thorough=True,
         )
         for line in self._earlier_lines():
             other.follow(line)

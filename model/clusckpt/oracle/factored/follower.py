@@ -31,11 +31,11 @@ class ProductFollower(BaseFollower[FactoredStates]):
     """Follows factored states. It is undecided at a line that only a sample rejects."""
 
     def __init__(
-        self, header: Header, rules: Rulebook, *, goes_on: bool = False, settled: bool = False
+        self, header: Header, rules: Rulebook, *, keep_going: bool = False, settled: bool = False
     ) -> None:
         """Start with the cluster of a header. `settled`: no resource is pending after a line."""
-        states = initial_states(initial_state(header), rules, repairs=goes_on, settled=settled)
-        super().__init__(header, states.components[0].model.rules, states, goes_on=goes_on)
+        states = initial_states(initial_state(header), rules, repairs=keep_going, settled=settled)
+        super().__init__(header, states.components[0].model.rules, states, keep_going=keep_going)
         self._lost_at: dict[int, TraceLine | None] = {}
         """For each component that is not exact, the line at which it had too many states."""
         self._has_cut_controls = self._skips_snapshots = False

@@ -63,7 +63,7 @@ class TraceFacts:
             not reading.captures_immediately
             or reading.may_capture_pending_changes
             or reading.restore_may_trigger_capture
-            or rules.may_follow_anew
+            or rules.reading.may_monitor_recreated_root
             or rules.of_product
             or rules.captures_any_time
             or self._can_change("copies", "quorum", besides=(events.RestoreClusterDatabase,))

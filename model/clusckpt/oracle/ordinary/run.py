@@ -65,7 +65,7 @@ class OrdinaryFollower(ProductFollower):
         header: Header,
         rules: Rulebook,
         *,
-        goes_on: bool = False,
+        keep_going: bool = False,
         unfinished: Mapping[int, Unfinished] | None = None,
         exceptions: Exceptions = NO_EXCEPTIONS,
     ) -> None:
@@ -73,7 +73,7 @@ class OrdinaryFollower(ProductFollower):
 
         `unfinished` comes from `unfinished_work`. Without it the follower is quick, and less exact.
         """
-        super().__init__(exact_header(header), rules, goes_on=goes_on)
+        super().__init__(exact_header(header), rules, keep_going=keep_going)
         self._unfinished, self._slow, self._index = unfinished or {}, exceptions.slow, 0
         start = self._unfinished.get(-1, Unfinished())
         self._pace = Pace(
@@ -197,12 +197,16 @@ class OrdinaryRun:
         return _longest_delay(exact_header(self.header))
 
     def report(
-        self, *, goes_on: bool = False, watch: Callable[[], Sequence[Watcher]] = tuple
+        self, *, keep_going: bool = False, watch: Callable[[], Sequence[Watcher]] = tuple
     ) -> Report:
         """Return the verdict. `watch` returns new watchers for each pass that may give it."""
         lines = _Counted(self.lines)
         create = partial(
-            OrdinaryFollower, self.header, self.rules, goes_on=goes_on, exceptions=self.exceptions
+            OrdinaryFollower,
+            self.header,
+            self.rules,
+            keep_going=keep_going,
+            exceptions=self.exceptions,
         )
         follower = create().without_snapshots()
         report = follow_watched(follower, lines, watch())

@@ -37,7 +37,7 @@ def saved_trace(finding: Finding, result: Result) -> Trace:
         for choices in _subsets(result.own_choices[name])
     ]
     for header in headers[:-1]:
-        report = judge_as_saved(header, trace.lines, readings, goes_on=False).reports[name]
+        report = judge_as_saved(header, trace.lines, readings, keep_going=False).reports[name]
         if (found := report.violation) and found == violation:
             return Trace(header, trace.lines)
     return Trace(headers[-1], trace.lines)

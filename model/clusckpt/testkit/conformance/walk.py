@@ -260,12 +260,12 @@ class Walk:
 
     def _change(self, change: Sequence[_Burst], node: str = "", *, lasts: bool = True) -> Bursts:
         yield from self._made(change, node, lasts=lasts)
-        if lasts and one_in(3, self._choices.hurry * 8 % 256) and _has_deletion(change):
+        if lasts and one_in(3, self._choices.timing * 8 % 256) and _has_deletion(change):
             # The first write recreates what was deleted, and the second must be noticed there.
             for _ in range(2):
                 editor = self._editor(self._root, self._choices, one_value=True)
                 yield from self._made([WAIT, *editor.write_number()], node)
-        if change and not one_in(5, self._choices.hurry):
+        if change and not one_in(5, self._choices.timing):
             yield WAIT
 
     def _hand_over(self) -> Bursts:
@@ -344,11 +344,11 @@ class Walk:
         change = yield from self._prepared()
         yield from stop()
         yield from self._change(change, lasts=self._resource in self._cluster.online)
-        yield from self._exit() if one_in(2, self._choices.hurry * 2 % 256) else self._start()
+        yield from self._exit() if one_in(2, self._choices.timing * 2 % 256) else self._start()
 
     def while_removed(self) -> Bursts:
         """Remove the checkpoint and edit. Add it again now, or leave that to a later step."""
-        detail = self._choices.hurry * 4 % 256
+        detail = self._choices.timing * 4 % 256
         yield from self._start()
         change = yield from self._prepared()
         yield from self._stop() if one_in(2, detail) else ()
@@ -366,7 +366,7 @@ class Walk:
         partner = self._partner()
         removal = self._focused(partner, partial(Walk._list, verb="DELETE")) if partner else ()
         yield from self._ready()
-        change = (yield from self._prepared()) if one_in(2, self._choices.hurry) else []
+        change = (yield from self._prepared()) if one_in(2, self._choices.timing) else []
         yield from removal if one_in(2, self._choices.handover) else ()
         yield from self._made(change)
         yield from removal  # exhausted, if it came before the edit

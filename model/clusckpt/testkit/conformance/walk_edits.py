@@ -46,7 +46,7 @@ class Choices(NamedTuple):
     situation: int
     edit: int
     exit: int
-    hurry: int
+    timing: int
     key: int
     name: int
     value: int
