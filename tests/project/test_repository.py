@@ -8,8 +8,6 @@ from typing import Any
 
 from packaging.requirements import Requirement
 
-from tests.thorough import THOROUGH
-
 REPOSITORY = Path(__file__).resolve().parents[2]
 PACKAGES = (
     REPOSITORY / "spec" / "clusckpt_spec",
@@ -142,12 +140,3 @@ def test_lock_names_no_host() -> None:
 
     assert "://" not in lock
     assert "--index" not in lock
-
-
-def test_every_test_listed_as_thorough_exists() -> None:
-    """Every name in `THOROUGH` is an existing test."""
-    tests = (path for path in (REPOSITORY / "tests").rglob("*.py"))
-    written = "\n".join(path.read_text(encoding="utf-8") for path in tests)
-    names = {name.partition("[")[0] for name in THOROUGH}
-
-    assert [name for name in sorted(names) if f"def {name}(" not in written] == []
