@@ -100,13 +100,13 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
     ),
     Incident(
         id="RC09",
-        title="Root deleted by the application",
+        title="Saves fail with ERROR_KEY_DELETED",
         source="KB897666; KB914148",
         rules=(RuleID.ROOT_DELETED, RuleID.CAPTURE_ONLINE),
         story=(
-            "While the resource is online, the application deletes the key "
-            r"System\CurrentControlSet\Services\MSExchangeDSAccess\Instance0, which is the root "
-            "of one of its checkpoints."
+            "An online resource has a checkpoint with root "
+            r"System\CurrentControlSet\Services\MSExchangeDSAccess\Instance0. That the application "
+            "deletes this key is inferred from status 1018; the articles name no deleted key."
         ),
         prediction=(
             "Every capture fails and the last good copy is kept. The key is recreated from that "
@@ -114,8 +114,8 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
         ),
         observed=(
             "A save fails with status 1018 every three seconds, event 1080 is logged, and the "
-            "resource stays online. The source does not report what happens when it next comes "
-            "online."
+            "resource stays online. The source names no deleted key, so that cause is inferred. It "
+            "does not report what happens when the resource next comes online."
         ),
         evidence=((AmbiguityID.A1, "eventual"),),
     ),
@@ -173,7 +173,7 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
     Incident(
         id="RC17",
         title="Key management key shared by SQL Server instances",
-        source="SQL Server documentation, key management with Azure Key Vault",
+        source="SQL Server documentation, set-up of extensible key management with Azure Key Vault",
         rules=(RuleID.INSTANCES, RuleID.CAPTURE_ONLINE),
         story=(
             'Resources "SQL Server (A)" and "SQL Server (B)" both have '
@@ -184,7 +184,10 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
             "The restore for B replaces the contents that A uses on N1, while A is online; a later "
             "capture for A can then store them as its own."
         ),
-        observed="No outcome is reported: the case is inferred, and no public report was found.",
+        observed=(
+            "No outcome is reported. The guide gives one command for one instance; the second "
+            "instance is inferred, and no public report was found."
+        ),
         evidence=((AmbiguityID.A23, "allowed"),),
     ),
     Incident(

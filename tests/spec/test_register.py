@@ -202,8 +202,8 @@ def test_inferred_rule_states_its_inference() -> None:
 
 
 def test_every_grade_is_used() -> None:
-    """Each of the five grades of evidence occurs, so none is there for show."""
-    assert {record.grade for record in RECORDS} == set(Grade)
+    """Every grade occurs except `observed`: no rule rests on a field report alone."""
+    assert {record.grade for record in RECORDS} == set(Grade) - {Grade.OBSERVED}
 
 
 @pytest.mark.parametrize("record", CONTROL_CODE_RULES, ids=lambda record: record.id)

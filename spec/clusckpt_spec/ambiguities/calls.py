@@ -23,6 +23,7 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "Only one delete code exists; [MS-CMRP] 3.1.4.3.1.22 says that the checkpoint MUST "
             "have been added with the plain add code of 3.1.4.3.1.21."
         ),
+        sources=("ms-cmrp-3-1-4-3-1-22", "ms-cmrp-3-1-4-3-1-21"),
         scope=Scope.INTERFACE,
         choices=(
             Choice("all-three-kinds", "Yes: only the path matters."),
@@ -44,6 +45,7 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "3.1.4.3.1.23 refers to all existing registry checkpoints. The output does not "
             "include the view."
         ),
+        sources=("mscs-get-registry", "ms-cmrp-3-1-4-3-1-23"),
         scope=Scope.INTERFACE,
         choices=(
             Choice("union-of-kinds", "Yes: all three kinds are listed, without their view."),
@@ -58,6 +60,7 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "No order is documented; RemoveItem of the automation collections takes an index, "
             "which implies a stable order within one collection."
         ),
+        sources=("mscs-automation",),
         scope=Scope.INTERFACE,
         choices=(
             Choice("unordered", "Any order: a list is compared as a set."),
@@ -72,6 +75,7 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "[MS-CMRP] 3.1.4.3.1.23: zero or more paths as a MULTI_SZ. The encoding of an empty "
             "list is not specified."
         ),
+        sources=("ms-cmrp-3-1-4-3-1-23",),
         scope=Scope.INTERFACE,
         choices=(
             Choice("any-empty-form", "No bytes, one terminator or two."),
@@ -88,6 +92,7 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "The reference pages for both list codes say that ERROR_SUCCESS may be returned "
             "instead of ERROR_MORE_DATA."
         ),
+        sources=("mscs-get-registry", "mscs-get-crypto"),
         scope=Scope.INTERFACE,
         choices=(
             Choice("either", "ERROR_SUCCESS (0) or ERROR_MORE_DATA (234)."),
@@ -103,6 +108,7 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "The reference pages for both list codes describe an additional terminator appended "
             "to the last string; [MS-CMRP] says MULTI_SZ."
         ),
+        sources=("mscs-get-registry", "mscs-get-crypto", "ms-cmrp"),
         scope=Scope.INTERFACE,
         choices=(
             Choice("double-terminator", "The last string is followed by two null terminators."),
@@ -117,6 +123,7 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "Older versions of [MS-CMRP] 3.1.4.2.74 require All access if and only if the modify "
             "bit is set. Newer versions say only if."
         ),
+        sources=("ms-cmrp-3-1-4-2-74",),
         scope=Scope.INTERFACE,
         choices=(
             Choice("all-to-modify", "All access to add and delete, read access to list."),
@@ -128,6 +135,7 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A38,
         question="Does a server in the read-only state accept the add and delete codes?",
         evidence="[MS-CMRP] says only that a server in the read/write state MUST accept them.",
+        sources=("ms-cmrp",),
         scope=Scope.INTERFACE,
         choices=(
             Choice("may-refuse", "It may accept or reject them."),
@@ -142,6 +150,7 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "Not documented. The page for the crypto add code lists two errors for containers "
             "that cannot be exported. That no checkpoint is added in those cases is inferred."
         ),
+        sources=("mscs-add-crypto",),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("list-unchanged", "No: the list and the stored copies are unchanged."),
@@ -157,6 +166,12 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "The BackupClusterDatabase and RestoreClusterDatabase pages say that both were "
             "removed in that version and return ERROR_CALL_NOT_IMPLEMENTED. The product notes 159 "
             "to 164 of [MS-CMRP] could not be obtained."
+        ),
+        sources=(
+            "mscs-whats-new",
+            "api-backup-cluster-database",
+            "api-restore-cluster-database",
+            "ms-cmrp-product-notes",
         ),
         scope=Scope.INTERFACE,
         choices=(
@@ -185,6 +200,7 @@ CRYPTO_AMBIGUITIES: tuple[Ambiguity, ...] = (
         evidence=(
             "The reference pages for the crypto control codes list no return code for either case."
         ),
+        sources=("mscs-add-crypto", "mscs-delete-crypto"),
         scope=Scope.INTERFACE,
         choices=(
             Choice("system-error", "An unspecified system error code."),
@@ -202,6 +218,7 @@ CRYPTO_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "The reference pages for the add and list codes allow the name to be omitted in input "
             "and output, and do not say whether the two forms compare equal."
         ),
+        sources=("mscs-add-crypto", "mscs-get-crypto"),
         scope=Scope.INTERFACE,
         choices=(
             Choice("distinct", "No: the strings are compared as given."),
@@ -216,6 +233,7 @@ CRYPTO_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A21,
         question="Can a container name contain a backslash?",
         evidence="The backslash separates the three parts, and no way to escape it is documented.",
+        sources=("mscs-add-crypto",),
         scope=Scope.INTERFACE,
         choices=(
             Choice("refused", "No: the call fails."),
@@ -232,6 +250,7 @@ CRYPTO_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "[MS-CMRP] 3.1.4.3.1.24 says only MAY, where the registry codes also say SHOULD. MsCS "
             '"Checkpointing" mentions only registry trees.'
         ),
+        sources=("ms-cmrp-3-1-4-3-1-24", "mscs-checkpointing"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice(

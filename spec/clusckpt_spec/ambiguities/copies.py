@@ -21,6 +21,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             'says "ensures"; [MS-CMRP] 3.1.4.3.1.21 says MAY detect and SHOULD monitor; the log '
             'in KB897666 shows captures "due to timer".'
         ),
+        sources=("mscs-checkpointing", "kb174070", "ms-cmrp-3-1-4-3-1-21", "kb897666"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice(
@@ -46,9 +47,11 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A2,
         question="Does an orderly offline save the resource's checkpoints?",
         evidence=(
-            "KB174070 says so; so does a report on sqlserver-help.com (2015). MsCS "
-            '"Checkpointing" and [MS-CMRP] do not mention it.'
+            "Only KB174070 says so. A post on sqlserver-help.com (2015) says that values are saved "
+            'into the registry at offline, not into the checkpoint. MsCS "Checkpointing" and '
+            "[MS-CMRP] do not mention it."
         ),
+        sources=("kb174070", "blog-sqlserver-help", "mscs-checkpointing", "ms-cmrp"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("not-saved", "Going offline captures nothing."),
@@ -65,6 +68,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             'MsCS "Checkpointing" covers only the online and offline states; no document mentions '
             "OnlinePending or OfflinePending."
         ),
+        sources=("mscs-checkpointing",),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("overwritten", "It is treated as a change made while offline."),
@@ -82,6 +86,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             '"Checkpointing" is silent. A call may also be sent to a node that does not host the '
             "resource."
         ),
+        sources=("kb174070", "ms-cmrp-3-1-4-3-1-21", "mscs-checkpointing"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("at-add", "When the checkpoint is added, in any resource state."),
@@ -105,6 +110,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             '"Checkpointing" (overwritten at online), and explains why KB912397 and '
             "sqldbadiaries.com (2010) remove a checkpoint and add it again."
         ),
+        sources=("kb174070", "mscs-checkpointing", "kb912397", "blog-sqldbadiaries"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice(
@@ -126,6 +132,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "page says that it does not detect changes made by RegRestoreKey. That the Cluster "
             "service uses these two functions is inferred."
         ),
+        sources=("mscs-checkpointing", "api-reg-notify-change-key-value"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice(
@@ -147,6 +154,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             'Not documented. Taken literally, MsCS "Checkpointing" and KB174070 require every '
             "change while online to be captured, regardless of earlier failures."
         ),
+        sources=("mscs-checkpointing", "kb174070"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("captured-over", "The next capture replaces the good stored copy."),
@@ -161,6 +169,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             'MsCS "Checkpointing" covers only the online and offline states; a Microsoft blog '
             "(suhde, 2009) reports that edits made in the failed state are overwritten."
         ),
+        sources=("mscs-checkpointing", "blog-suhde"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice(
@@ -181,6 +190,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "The reference page for the delete code requires no particular resource state and "
             "mentions only the checkpoint list."
         ),
+        sources=("mscs-delete-registry",),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("dropped", "Capture stops and the stored copy is deleted immediately."),
@@ -206,6 +216,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "[MS-CMRP] 3.1.4.3.1.21, 3.1.4.3.1.28 and 3.1.4.3.1.29 have both in one paragraph: MAY "
             "detect changes, SHOULD monitor changes."
         ),
+        sources=("ms-cmrp-3-1-4-3-1-21", "ms-cmrp-3-1-4-3-1-28", "ms-cmrp-3-1-4-3-1-29"),
         scope=Scope.WORDING,
         choices=(
             Choice("should-dominates", "SHOULD applies, and MAY adds nothing."),
@@ -223,12 +234,14 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             'Taken literally, MsCS "Checkpointing", KB174070 and [MS-CMRP] capture every change '
             "to the tree. A published experiment (knandu/control-plane-experiment, "
             'docs/day-05.6.md, "Checkpoint semantics (probe)") found that writes to the new key '
-            "were not captured, either after several seconds or by an orderly move. If the root "
-            "is not recreated, KB897666 shows saves that fail repeatedly. Both results are "
-            "consistent with a service that monitors an open key handle rather than a path. It is "
-            "inferred that deleting an ancestor of the root has the same effect, and that a "
-            "restore for another resource does not."
+            "were not captured, either after several seconds or by an orderly move. KB897666 "
+            "shows saves that fail repeatedly with status 1018, from which it is inferred that a "
+            "root was deleted and not recreated. Both results are consistent with a service "
+            "that monitors an open key handle rather than a path. It is inferred that deleting an "
+            "ancestor of the root has the same effect, and that a restore for another resource "
+            "does not."
         ),
+        sources=("mscs-checkpointing", "kb174070", "ms-cmrp", "knandu-experiment", "kb897666"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("followed", "Yes: changes to the new key are captured like any other."),
@@ -252,6 +265,7 @@ RESTORE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A22,
         question="Can the roots of one resource be nested, and in which order are they restored?",
         evidence="Not documented. The documented duplicate check covers only the specified key.",
+        sources=("mscs-add-registry",),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("allowed-any-order", "Yes, and they are restored in any order."),
@@ -267,9 +281,11 @@ RESTORE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         question="Can two resources checkpoint the same key?",
         evidence=(
             'MsCS "Checkpointing" warns of instances on different nodes and prohibits nothing; '
-            "[MS-CMRP] 3.1.1.1.1.1 compares paths within a given resource. Microsoft's own "
-            "guidance for SQL Server key management adds one key to every instance."
+            "[MS-CMRP] 3.1.1.1.1.1 compares paths within a given resource. Microsoft's "
+            "guide to SQL Server key management adds a machine-wide key to one instance. That a "
+            "second instance can add the same key is inferred."
         ),
+        sources=("mscs-checkpointing", "ms-cmrp-3-1-1-1-1-1", "sql-key-management"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice(
@@ -291,6 +307,7 @@ RESTORE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             '"may not function correctly". KB188674: event 1024 "can be ignored"; KB316772 and '
             "KB310327 report the event but no failure to come online."
         ),
+        sources=("ms-cmrp-3-1-4-3-1-21", "system-events", "kb188674", "kb316772", "kb310327"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("fatal", "The resource fails to come online."),
@@ -305,6 +322,7 @@ RESTORE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A26,
         question="If one restore fails, are the resource's other checkpoints still restored?",
         evidence="Not documented; the text of event 1024 names one key.",
+        sources=("system-events",),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("independent", "Each restore succeeds or fails independently."),
@@ -323,6 +341,7 @@ RESTORE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "come online. The Cluster Server Recovery Utility exists to recreate lost checkpoint "
             "files. Both are weak evidence."
         ),
+        sources=("kb278464", "recovery-utility"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("online-without-overwrite", "Yes, and the local tree is unchanged."),
@@ -339,6 +358,7 @@ RESTORE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             'MsCS "Checkpointing": "before the resource is brought online". No document mentions '
             "a resource that stays offline."
         ),
+        sources=("mscs-checkpointing",),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("not-until-online", "Nothing is restored until the resource next comes online."),
@@ -354,6 +374,7 @@ RESTORE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             '"Checkpointing" restores on the new node before online; sqldbadiaries.com (2010) '
             "found stale data on the other nodes."
         ),
+        sources=("kb174070", "kb278464", "mscs-checkpointing", "blog-sqldbadiaries"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice(

@@ -20,6 +20,7 @@ PATH_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "The reference page for the add code lists no specific return code for this case. The "
             "crypto add code lists NTE_BAD_KEYSET."
         ),
+        sources=("mscs-add-registry", "mscs-add-crypto"),
         scope=Scope.INTERFACE,
         choices=(
             Choice("fails", "An unspecified system error code."),
@@ -37,6 +38,7 @@ PATH_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "but give no return code. A Microsoft engineer shows cluster.exe with a leading "
             "backslash (itasupport, 2010)."
         ),
+        sources=("mscs-add-registry", "wmi-resource", "blog-itasupport"),
         scope=Scope.INTERFACE,
         choices=(
             Choice("fails", "The call fails with an unspecified error."),
@@ -67,6 +69,7 @@ PATH_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "resource names; a Microsoft script for VMM compares checkpoint names "
             "case-insensitively. The checkpoint documentation is silent."
         ),
+        sources=("win32-registry-structure", "mscs", "vmm-cleanup-script"),
         scope=Scope.INTERFACE,
         choices=(
             Choice(
@@ -84,6 +87,7 @@ PATH_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "[MS-CMRP] 3.1.1.1.1.1 rejects the alternate path if the native one is listed, says "
             "nothing of the other order, and concludes that the namespace is common to both."
         ),
+        sources=("ms-cmrp-3-1-1-1-1-1",),
         scope=Scope.INTERFACE,
         choices=(
             Choice("common-namespace", "No, in either order: ERROR_ALREADY_EXISTS (183)."),
@@ -100,6 +104,7 @@ PATH_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "[MS-CMRP] 3.1.4.3.1.21 and 3.1.4.3.1.28 both say the default registry of the server; "
             "the MsCS page for the plain add code does not mention a 32-bit caller."
         ),
+        sources=("ms-cmrp-3-1-4-3-1-21", "ms-cmrp-3-1-4-3-1-28", "mscs-add-registry"),
         scope=Scope.INTERFACE,
         choices=(
             Choice(
@@ -116,6 +121,7 @@ PATH_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "[MS-CMRP] 3.1.4.3.1.29: without an alternate registry the path refers to the default "
             "registry. The MsCS page is silent."
         ),
+        sources=("ms-cmrp-3-1-4-3-1-29", "mscs-add-registry-32bit"),
         scope=Scope.INTERFACE,
         choices=(
             Choice("same-as-plain", "The same as the plain add code."),
@@ -136,6 +142,7 @@ STORAGE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "Recovery Utility help that the checkpoint file is deleted. Neither mentions registry "
             "keys."
         ),
+        sources=("mscs-checkpointing", "recovery-utility"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("registry-untouched", "No: every node keeps its keys."),
@@ -151,6 +158,7 @@ STORAGE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "resource log file. The Cluster Server Recovery Utility help and the "
             "BackupClusterDatabase page mention checkpoint files."
         ),
+        sources=("mscs-checkpointing", "recovery-utility", "api-backup-cluster-database"),
         scope=Scope.STORAGE,
         choices=(
             Choice("abstract-store", "On the quorum, in an unspecified format."),
@@ -167,6 +175,7 @@ STORAGE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "Server Recovery Utility help: .CPT for both. A Microsoft blog (askcore, 2007): .CPR "
             "for all."
         ),
+        sources=("api-backup-cluster-database", "recovery-utility", "blog-askcore"),
         scope=Scope.STORAGE,
         choices=(
             Choice("cpt-and-cpr", "CPT for registry and CPR for crypto."),
@@ -182,6 +191,7 @@ STORAGE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "The summary of BackupClusterDatabase says all registry checkpoints, but its file "
             'table also lists crypto files; MsCS "Checkpointing" says checkpoints.'
         ),
+        sources=("api-backup-cluster-database", "mscs-checkpointing"),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("both-kinds", "Yes: registry and crypto checkpoints."),

@@ -80,7 +80,8 @@ class Ambiguity:
     """A question on which the documents disagree or are silent.
 
     `question` is one sentence, `evidence` cites the sources for each side, and `stance` is the
-    default treatment that the sources suggest.
+    default treatment that the sources suggest. `sources` has the ID in `sources.toml` of each
+    document that `evidence` refers to.
     """
 
     id: AmbiguityID
@@ -89,3 +90,4 @@ class Ambiguity:
     scope: Scope
     choices: tuple[Choice, ...]
     stance: str
+    sources: tuple[str, ...] = ()

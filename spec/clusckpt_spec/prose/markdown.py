@@ -11,6 +11,7 @@ from typing import Any, Final
 import jinja2
 
 from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.sources import split_at_names
 
 _TEMPLATES: Final = Path(__file__).resolve().parent / "templates"
 _PUNCTUATION: Final = r"[!-/:-@\[-`{-~]"
@@ -39,6 +40,18 @@ def linked(text: str) -> str:
     return _AMBIGUITY.sub(lambda match: f"[{match[0]}](#{anchor(match[0])})", text)
 
 
+def cited(text: str) -> str:
+    """Escape a text, and turn each name of a source into a link to its entry in the bibliography.
+
+    >>> cited("KB174070 says so.")
+    '[KB174070](#kb174070) says so.'
+    """
+    return "".join(
+        f"[{escaped(part)}](#{source.id})" if source else escaped(part)
+        for part, source in split_at_names(text)
+    )
+
+
 def anchor(heading: str) -> str:
     """Return the anchor that GitHub gives a heading.
 
@@ -58,5 +71,5 @@ def render_template(template: str, **content: Any) -> str:  # noqa: ANN401 - wha
         lstrip_blocks=True,
         keep_trailing_newline=True,
     )
-    environment.filters |= {"anchor": anchor, "escaped": escaped, "linked": linked}
+    environment.filters |= {"anchor": anchor, "cited": cited, "escaped": escaped, "linked": linked}
     return environment.get_template(template).render(**content)

@@ -35,9 +35,10 @@ from clusckpt_spec.prose.notation import (
     predicate_rows,
 )
 from clusckpt_spec.prose.predicates import PRIME
-from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
+from clusckpt_spec.readings import MSCS_PAGE, READING_SOURCES, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RULES, Grade, Origin, Rule, RuleID
 from clusckpt_spec.register.checkpointing_page import PAGE_SOURCE
+from clusckpt_spec.sources import Source, cited, sources, sources_with_ids
 from clusckpt_spec.system import seven_rules, survival
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.departures import COUNTEREXAMPLES, departure
@@ -97,7 +98,7 @@ _SYSTEMS: Final = MappingProxyType(
 )
 """The heading of each specification, by its name."""
 
-_PAGE_NAME, _, _PAGE_PLACE = PAGE_SOURCE.partition(" (")
+_PAGE_NAME: Final = PAGE_SOURCE.partition(" (")[0]
 _LINK: Final = re.compile(r"\]\(#([^)]*)\)")
 _HEADING: Final = re.compile(r"^#+ (.*)$", re.MULTILINE)
 _CODE: Final = re.compile(r"^```.*?^```$", re.MULTILINE | re.DOTALL)
@@ -152,7 +153,8 @@ def files() -> Mapping[str, str]:
         "readings": list(READINGS.values()),
         "grades": GRADES,
         "decisive": list(map(str, decisive_ambiguities())),
-        "page_place": _PAGE_PLACE.removesuffix(")"),
+        "sources": sources(),
+        "reading_sources": READING_SOURCES,
     }
     pages = {
         OVERVIEW: _render("README.md.j2", **content, **_overview(systems)),
@@ -176,6 +178,7 @@ def files() -> Mapping[str, str]:
             out_of_alphabet=OUT_OF_ALPHABET,
             incidents=list(INCIDENTS.values()),
         ),
+        "reference/bibliography.md": _render("bibliography.md.j2", **content, citing=_citing()),
     }
     return {**_resolve_links(pages), "lifecycle.svg": picture()}
 
@@ -324,6 +327,20 @@ def _row(entry: Declaration) -> SymbolRow:
 def _source(rule: Rule) -> str:
     """Return a rule's source, without the location of the page, which is given once."""
     return rule.source.replace(PAGE_SOURCE, _PAGE_NAME)
+
+
+def _citing() -> Mapping[Source, list[tuple[str, str]]]:
+    """Return the records that cite each source, as the text and the heading of a link."""
+    records = [
+        *((rule.id, rule.id, cited(rule.source)) for rule in RULES.values()),
+        *((item.id, item.id, sources_with_ids(item.sources)) for item in AMBIGUITIES.values()),
+        *((item.id, "Field incidents", cited(item.source)) for item in INCIDENTS.values()),
+        *((name, "Ambiguities", sources_with_ids(ids)) for name, ids in READING_SOURCES.items()),
+    ]
+    return {
+        source: [(text, heading) for text, heading, used in records if source in used]
+        for source in sources().values()
+    }
 
 
 def _readings_choosing(ambiguity: AmbiguityID, choice: str) -> list[str]:

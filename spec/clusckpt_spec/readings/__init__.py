@@ -45,6 +45,41 @@ READINGS: Final[Mapping[str, Reading]] = MappingProxyType(
 )
 """Every built-in reading, by name."""
 
+READING_SOURCES: Final[Mapping[str, tuple[str, ...]]] = MappingProxyType(
+    {
+        MSCS_PAGE.name: ("mscs-checkpointing",),
+        KB174070.name: ("kb174070", "mscs-checkpointing"),
+        MS_CMRP.name: (
+            "ms-cmrp",
+            "ms-cmrp-3-1-1-1-1-1",
+            "ms-cmrp-3-1-4-3-1-21",
+            "ms-cmrp-3-1-4-3-1-22",
+            "ms-cmrp-3-1-4-3-1-23",
+            "ms-cmrp-3-1-4-3-1-24",
+            "ms-cmrp-3-1-4-3-1-29",
+        ),
+        WINDOWS_OBSERVED.name: (
+            "kb174070",
+            "kb188674",
+            "kb278464",
+            "kb310327",
+            "kb316772",
+            "kb897666",
+            "system-events",
+            "sql-key-management",
+            "vmm-cleanup-script",
+            "blog-askcore",
+            "blog-itasupport",
+            "blog-sqldbadiaries",
+            "blog-suhde",
+            "knandu-experiment",
+        ),
+        VCS_REGREP.name: ("veritas-regrep",),
+        LIVE_PAIR.name: ("neverfail", "vcenter-heartbeat", "replistor"),
+    }
+)
+"""For each built-in reading, the IDs in `sources.toml` of the documents that its reasons cite."""
+
 _MAX_QUOTED_LENGTH: Final = 60
 """The number of characters of an unknown name to quote, since it may be untrusted input."""
 

@@ -221,11 +221,14 @@ _DECIDED_BY_OBSERVATION: Decisions = {
     ),
     AmbiguityID.A2: (
         "saved",
-        "KB174070 says so, and sqlserver-help.com (2015) reports it for SQL Server.",
+        "KB174070 says so. No field report confirms or contradicts it.",
     ),
     AmbiguityID.A4: (
         "at-add",
-        "sqldbadiaries.com (2010): removing and adding a checkpoint again forces a fresh copy.",
+        (
+            "KB174070 says so. sqldbadiaries.com (2010) removes a checkpoint and adds it again to "
+            "force a fresh copy, but reports no result."
+        ),
     ),
     AmbiguityID.A5: (
         "local-tree-captured",
@@ -237,7 +240,10 @@ _DECIDED_BY_OBSERVATION: Decisions = {
     ),
     AmbiguityID.A23: (
         "allowed",
-        "Microsoft's guidance for SQL Server key management adds one key to every instance.",
+        (
+            "Microsoft's guide to SQL Server key management adds a machine-wide key to one "
+            "instance. That a second instance can add it too is inferred."
+        ),
     ),
     AmbiguityID.A25: (
         "logged-and-survived",

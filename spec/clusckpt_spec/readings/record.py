@@ -3,8 +3,7 @@
 The defaults of `Product` describe Microsoft Cluster Service (MSCS), and it has only fields that a
 vendor documents. No published text was found on whether a vendor refuses one key on two resources
 (A23 for MSCS), how nested roots behave, when a changed key list takes effect, or the default of
-RestoreLocally. PolyServe MxDB restores a node's original keys after failback, but no built-in
-reading needs that.
+RestoreLocally.
 """
 
 from collections.abc import Callable, Mapping

@@ -78,12 +78,13 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         origin=Origin.CONTEXT,
         title="Root deleted while online",
         sentence=(
-            'The published cluster.log shows a capture of the deleted root "due to timer" every '
-            "three seconds. Each ends with status 1018 (ERROR_KEY_DELETED), and event 1080 is "
-            "logged. That the last good copy is kept is inferred."
+            'The published cluster.log shows a capture of one root "due to timer" every three '
+            "seconds. Each ends with status 1018 (ERROR_KEY_DELETED), and event 1080 is logged. "
+            "The articles name no deleted key: that the root was deleted is inferred from the "
+            "status. That the last good copy is kept is inferred too."
         ),
         source="KB897666; KB914148",
-        grade=Grade.OBSERVED,
+        grade=Grade.INFERRED,
         meaning=(
             "If a root is deleted while its resource is online, every capture attempt fails. The "
             "resource stays online, and the last good copy is kept."

@@ -53,7 +53,7 @@ def test_fixed_keys_and_their_subkeys_are_not_renamed(fixed: FixedKey) -> None:
 
 
 def test_bundled_key_provider_key_is_not_renamed() -> None:
-    """The key that Microsoft's guide has every instance checkpoint keeps its name."""
+    """The key that Microsoft's guide has an instance checkpoint keeps its name."""
     path = resources.files("clusckpt").joinpath("data", "clusters", "sql-key-management.yaml")
 
     assert new_names(load_cluster(str(path))) == []

@@ -16,7 +16,7 @@ from clusckpt_spec.ambiguities import AMBIGUITIES, Ambiguity
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.prose import __main__ as command
 from clusckpt_spec.prose.clauses import SPECIFICATIONS, clauses_for, every_clause
-from clusckpt_spec.prose.markdown import anchor, escaped, linked
+from clusckpt_spec.prose.markdown import anchor, cited, escaped, linked
 from clusckpt_spec.prose.pages import (
     FORMULAS,
     GRADES,
@@ -259,8 +259,9 @@ def test_ambiguity_is_complete(one: Ambiguity) -> None:
 def test_incidents_are_complete() -> None:
     """Every field incident is listed with its source and what was observed."""
     table = section("reference/ambiguities.md", "Field incidents")
+    table = table.replace("](bibliography.md#", "](#")
     rows = [
-        f"| {one.id} | {escaped(one.title)} | {escaped(one.source)} | {escaped(one.observed)} |"
+        f"| {one.id} | {escaped(one.title)} | {cited(one.source)} | {escaped(one.observed)} |"
         for one in INCIDENTS.values()
     ]
 

@@ -1,7 +1,7 @@
 # Two SQL Server instances with an extensible key management provider (incident RC17). Microsoft's
-# guide for SQL Server with Azure Key Vault has each instance checkpoint the machine-wide key
-# "SOFTWARE\Microsoft\SQL Server Cryptographic Provider"; the other keys are those that SQL Server
-# setup checkpoints for each instance under the instance's own name.
+# guide for SQL Server with Azure Key Vault has one instance checkpoint the machine-wide key
+# "SOFTWARE\Microsoft\SQL Server Cryptographic Provider"; here both do. The other keys are those
+# that SQL Server setup checkpoints for each instance under the instance's own name.
 format: clusckpt-cluster/1
 name: SQL Server with key management
 nodes: [N1, N2]

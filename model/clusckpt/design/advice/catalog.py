@@ -49,9 +49,7 @@ EDITED_WHILE_OFFLINE = Advice(
         "Take the resource offline on its node and remove the checkpoint, run the tool, add the "
         "checkpoint again, and bring the resource online."
     ),
-    source=(
-        "KB278464; KB188674; KB912397; field report, Tivoli Storage Manager on a server cluster"
-    ),
+    source="KB278464; KB188674; KB912397; Tivoli Storage Manager field report",
     example=example_design(r"SYSTEM\CurrentControlSet\Services\MSExchangeIS\ParametersPrivate"),
     roots=(
         r"SYSTEM\\CURRENTCONTROLSET\\SERVICES\\MSEXCHANGE(?:DS|IS|MTA)(?:\\PARAMETERS.*)?|"
@@ -76,10 +74,9 @@ INSTALLED_PROGRAMS = Advice(
         "take its resource offline and remove those checkpoints too, or its keys will be restored."
     ),
     source=(
-        "Microsoft's Azure Site Recovery cleanup script, which removes checkpoints before it "
-        "deletes their keys; "
-        'Windows Installer "Uninstall Registry Key"; '
-        "field report, Windows Admin Center with high availability"
+        'Azure Site Recovery "Cleanup script on a VMM server" (removes checkpoints before it '
+        'deletes their keys); Windows Installer "Uninstall Registry Key"; Windows Admin Center '
+        "configuration script (names the Uninstall key, but reports no failure)"
     ),
     example=example_design(r"SOFTWARE\Microsoft\Windows\CurrentVersion\Uninstall\Acme"),
     roots=(
@@ -150,7 +147,7 @@ MACHINE_WIDE_KEY = Advice(
         "Keep the contents the same for all instances, or use possible owners to keep the "
         "instances on different nodes."
     ),
-    source=f'{KEY_PROVIDERS.source}; MsCS "Checkpointing"',
+    source=f'{KEY_PROVIDERS.source} (for one instance); MsCS "Checkpointing"',
     example=example_design(
         KEY_PROVIDERS.key,
         type="SQL Server",
@@ -162,7 +159,7 @@ MACHINE_WIDE_KEY = Advice(
 
 
 # The root holds performance counter numbers, which are valid on one node only. They are in a
-# service's Performance subkey, which Microsoft's fix for Exchange excludes (KB290651).
+# service's Performance subkey.
 NODE_SPECIFIC_KEY = Advice(
     id="node-specific-key",
     title="The key holds performance counter numbers, which differ from node to node",
@@ -173,7 +170,7 @@ NODE_SPECIFIC_KEY = Advice(
     advice="Do not checkpoint this key. Checkpoint the keys that hold the settings, such as "
     "Parameters.",
     source=(
-        'KB290651; Performance Counters "Adding Counter Names and Descriptions to the Registry"'
+        'KB237541; Performance Counters "Adding Counter Names and Descriptions to the Registry"'
     ),
     example=example_design(r"SYSTEM\CurrentControlSet\Services\MSExchangeIS\Performance"),
     roots=(
@@ -213,8 +210,8 @@ READ_ON_OTHER_NODES = Advice(
     ),
     advice="Run such programs on the node that owns the resource.",
     source=(
-        "field report, Windows Admin Center with high availability; sqldbadiaries.com, 25 October "
-        "2010"
+        "Windows Admin Center installer script (checkpoints this key, but reports no failure); "
+        "sqldbadiaries.com, 25 October 2010"
     ),
     example=example_design(r"SOFTWARE\Microsoft\ServerManagementGateway"),
     roots=r"SOFTWARE\\MICROSOFT\\SERVERMANAGEMENTGATEWAY(?:\\.*)?",
@@ -247,12 +244,15 @@ SHARED_BRANCH = Advice(
     id="shared-branch",
     title="The root is a registry branch that all programs use",
     reason=(
-        "A key cannot be restored while any process has one of its subkeys open, which is always "
-        "the case here. The cluster logs event 1024, and the resource runs with the node's local "
-        "settings."
+        "A key cannot be restored while any process has one of its subkeys open. The cluster then "
+        "logs event 1024, and the resource runs with the node's local settings. That this happens "
+        "to a shared branch is inferred."
     ),
     advice="Checkpoint only keys that belong to the resource's application.",
-    source="KB310327; KB316772; RegRestoreKey page (sdk-api, winreg)",
+    source=(
+        "RegRestoreKey page (sdk-api, winreg); KB310327, KB316772 (both about an application's "
+        "own keys)"
+    ),
     example=example_design(r"SOFTWARE\Microsoft"),
     roots=(
         r"SOFTWARE(?:\\WOW6432NODE)?"

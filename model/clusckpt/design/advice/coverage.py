@@ -64,7 +64,7 @@ SIBLING_KEY_MISSING = Advice(
         "Compare the lists with Get-ClusterCheckpoint. If the difference is not intended, export "
         "the key on every node and find the correct copy before you add the checkpoint."
     ),
-    source="mssqltips 3440; KB912397",
+    source="mssqltips 3440 (a missing Replication key, from which the comparison is inferred)",
     example=_instances(A=(r"15.A\MSSQLServer", r"15.A\Replication"), B=(r"15.B\MSSQLServer",)),
 )
 
@@ -79,6 +79,6 @@ MIXED_VERSIONS = Advice(
         "Check which version runs, and that its keys are all checkpointed. Export the other "
         "version's keys before you remove their checkpoints."
     ),
-    source='MsCS "Checkpointing"; KB912397',
+    source='MsCS "Checkpointing" (inferred from its rules, without a published case)',
     example=_instances(A=(r"11.A\MSSQLServer", r"15.A\MSSQLServer")),
 )

@@ -53,7 +53,8 @@ class Advice(AdviceText):
     r"""A practice that a published report or document advises against.
 
     `id` is permanent. `reason` says what goes wrong, `advice` what to do instead, and `source`
-    where that is published. `example` is a design that triggers the advice.
+    where that is published, as citations of `clusckpt_spec.sources`. `example` is a design that
+    triggers the advice.
 
     `roots` is a regular expression that must match a whole canonical root in upper case, such as
     `SYSTEM\\CURRENTCONTROLSET\\SERVICES\\[^\\]++`. It runs on up to a million checkpoints, so it

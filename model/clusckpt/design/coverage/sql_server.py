@@ -2,8 +2,8 @@ r"""The registry keys of SQL Server failover cluster instances.
 
 An instance keeps its settings in `MSSQL<version>.<instance ID>\MSSQLServer`, which is checkpointed
 (KB912397) by any resource of its group (KB958734). No full list of default checkpoints is
-published, so the other keys come from a comparison with sibling instances. Availability groups
-have another resource type and need no checkpoint.
+published, so the other keys are inferred from sibling instances; neither article describes that
+comparison. Availability groups have another resource type and need no checkpoint.
 """
 
 import re

@@ -57,7 +57,7 @@ class FixedKey:
 
 KEY_PROVIDERS: Final = FixedKey(
     r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider",
-    "every instance of SQL Server on a node",
+    "SQL Server",
     "SQL Server documentation, set-up of extensible key management with Azure Key Vault",
 )
 INSTANCES: Final = FixedKey(
@@ -72,13 +72,9 @@ FIXED_KEYS: Final = (
     FixedKey(
         r"SOFTWARE\Microsoft\ServerManagementGateway",
         "Windows Admin Center",
-        "field report, Windows Admin Center with high availability",
+        "Windows Admin Center installer script",
     ),
-    FixedKey(
-        r"SOFTWARE\IBM\ADSM",
-        "Tivoli Storage Manager",
-        "field report, Tivoli Storage Manager on a server cluster",
-    ),
+    FixedKey(r"SOFTWARE\IBM\ADSM", "Tivoli Storage Manager", "Tivoli Storage Manager field report"),
     FixedKey(
         r"SYSTEM\CurrentControlSet",
         "Windows or the service itself",

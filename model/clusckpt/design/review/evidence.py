@@ -64,8 +64,18 @@ KEY_RECREATED = AdviceText(
         "resource next comes online, so later writes are not captured (A45)."
     ),
     advice="Create the key before adding the checkpoint, and then change only its values.",
-    source="published experiment, knandu/control-plane-experiment",
+    source="knandu/control-plane-experiment, docs/day-05.6.md",
 )
+
+EVIDENCE_ADVICE: Final = (
+    FAILED_RESTORE,
+    FAILED_SAVE,
+    PENDING_OVERWRITE,
+    EDIT_BEFORE_START,
+    KEY_RECREATED,
+    FAILOVER_CHANGE,
+)
+"""The warnings of this module, in report order. A review reports only those listed here."""
 
 ALERTS: Final[dict[str, str]] = {
     FAILED_RESTORE.id: "a restore failed",
@@ -106,8 +116,8 @@ def evidence_warnings(
             for change in move.changes
         ],
     }
-    for advice, found in places.items():
-        if found:
+    for advice in EVIDENCE_ADVICE:
+        if found := places[advice]:
             yield advice, tuple(dict.fromkeys(found))
 
 
