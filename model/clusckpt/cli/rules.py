@@ -1,58 +1,77 @@
 """`clusckpt rules`: list the rules, their test coverage, and the advice from field reports."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from string import ascii_lowercase
-from typing import Annotated, Any
+from typing import Annotated, Any, Final
 
 import msgspec
 import typer
-from rich.console import Console, Group, RenderableType
+from rich.console import Console, Group
 from rich.markup import escape
 
 from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.cli.output import open_output, write_json
 from clusckpt.design.advice import ALL_ADVICE, Advice, places_of_advice
+from clusckpt.design.advice.definitions import AdviceText
+from clusckpt.design.review.evidence import EVIDENCE_ADVICE
 from clusckpt.design.review.text_layout import indented, plain
 from clusckpt.files.messages import quoted
 from clusckpt.testkit.rule_table import Cell, Column, link_errors, links, table
+from clusckpt_spec.ambiguities import AMBIGUITIES, Ambiguity, AmbiguityID
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.prose import clauses_text
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES, Rule, RuleID, rule
 from clusckpt_spec.register.record import PENDING, LinkKind
+from clusckpt_spec.sources import AddressStatus, Source, cited, sources_with_ids
+
+REVIEW_ADVICE: Final[tuple[AdviceText, ...]] = (*ALL_ADVICE, *EVIDENCE_ADVICE)
+"""Every warning and note that a review can report."""
+
+_STATUS_REMARKS: Final = {
+    AddressStatus.SEEN: "",
+    AddressStatus.PATTERN: " (built from a pattern)",
+    AddressStatus.NEAREST: " (nearest known address)",
+}
 
 
-def select_advice(identifier: str | None) -> tuple[Advice, ...]:
+def print_addresses(console: Console, sources: Iterable[Source]) -> None:
+    """Print the main addresses of each source, unwrapped so that they can be copied."""
+    for source in sources:
+        for address in source.addresses:
+            if not address.label:
+                line = f"  {source.id}: {address.url}{_STATUS_REMARKS[address.status]}"
+                console.print(plain(line + (source.note and f" - {source.note}")), soft_wrap=True)
+
+
+def select_advice(identifier: str | None) -> tuple[AdviceText, ...]:
     """Return the advice with this ID, or all advice for None.
 
     Raises:
         typer.BadParameter: The ID is unknown. The message lists the valid IDs.
     """
-    chosen = tuple(advice for advice in ALL_ADVICE if identifier in {None, advice.id})
+    chosen = tuple(advice for advice in REVIEW_ADVICE if identifier in {None, advice.id})
     if not chosen:
-        allowed = ", ".join(advice.id for advice in ALL_ADVICE)
+        allowed = ", ".join(advice.id for advice in REVIEW_ADVICE)
         message = f"unknown advice ID {quoted(identifier or '')}; expected one of: {allowed}"
         raise typer.BadParameter(message, param_hint="ID")
     return chosen
 
 
-def print_advice(console: Console, chosen: Iterable[Advice]) -> None:
+def print_advice(console: Console, chosen: Iterable[AdviceText]) -> None:
     """Print each piece of advice with its example and its source."""
-    console.print(
-        Group(*(part for advice in chosen for part in _render_advice(advice))), soft_wrap=False
-    )
+    for advice in chosen:
+        example = "; ".join(_example_locations(advice)) or "none, because no design shows this"
+        text = f"{advice.reason} {advice.advice}"
+        lines = text, f"example: {example}", f"source: {advice.source}"
+        title = plain(f"{advice.id} ({advice.level}): {advice.title}", "bold")
+        console.print(Group(title, *(indented(plain(line)) for line in lines)), soft_wrap=False)
+        print_addresses(console, cited(advice.source))
+        console.print()
 
 
-def _render_advice(advice: Advice) -> Iterator[RenderableType]:
-    yield plain(f"{advice.id} ({advice.level}): {advice.title}", "bold")
-    yield indented(plain(f"{advice.reason} {advice.advice}"))
-    yield indented(plain(f"example: {'; '.join(_example_locations(advice))}"))
-    yield indented(plain(f"source: {advice.source}"))
-    yield ""
-
-
-def advice_json(chosen: Iterable[Advice]) -> list[dict[str, Any]]:
-    """Return advice as JSON objects. Each example is a design that `clusckpt review` reads."""
+def advice_json(chosen: Iterable[AdviceText]) -> list[dict[str, Any]]:
+    """Return advice as JSON objects. Any example is a design that `clusckpt review` reads."""
     return [
         {
             "id": advice.id,
@@ -61,15 +80,18 @@ def advice_json(chosen: Iterable[Advice]) -> list[dict[str, Any]]:
             "reason": advice.reason,
             "advice": advice.advice,
             "source": advice.source,
-            "example": msgspec.to_builtins(advice.example),
+            "sources": msgspec.to_builtins(cited(advice.source)),
+            "example": msgspec.to_builtins(advice.example) if isinstance(advice, Advice) else None,
             "places": _example_locations(advice),
         }
         for advice in chosen
     ]
 
 
-def _example_locations(advice: Advice) -> list[str]:
-    """Return the places in the advice's example design that trigger it."""
+def _example_locations(advice: AdviceText) -> list[str]:
+    """Return the places in the advice's example design that trigger it, if it has one."""
+    if not isinstance(advice, Advice):
+        return []
     return [str(place) for place in places_of_advice(advice.example, [advice])[advice.id]]
 
 
@@ -136,7 +158,8 @@ Identifier = Annotated[
     str | None,
     typer.Argument(
         metavar="[ID]",
-        help="Show only this rule, such as CKPT-CAPTURE-ONLINE. With --advice, an advice ID.",
+        help="Show only this rule, such as CKPT-CAPTURE-ONLINE, or ambiguity, such as A23. With "
+        "--advice, an advice ID.",
         show_default=False,
     ),
 ]
@@ -183,6 +206,10 @@ def rules(
             else:
                 print_advice(console, advice)
         return
+    if identifier and identifier in AMBIGUITIES and not as_table:
+        with open_output(output) as console:
+            print_ambiguity(console, AMBIGUITIES[AmbiguityID(identifier)], form)
+        return
     orphans = list(link_errors())
     chosen = list(RULES.values()) if identifier is None else [rule(identifier)]
     with open_output(output) as console:
@@ -217,8 +244,9 @@ def print_rule(console: Console, entry: Rule, *, full: bool = False) -> None:
     """Print a rule with its source, then count its proofs and tests or, if `full`, list them."""
     console.print(f"[bold]{entry.id}[/bold]  {entry.title}  ({entry.grade})")
     console.print(f"“{escape(entry.sentence)}”")
-    console.print(f"source: {escape(entry.source)}\n")
-    console.print(escape(entry.meaning) + "\n")
+    console.print(f"source: {escape(entry.source)}")
+    print_addresses(console, cited(entry.source))
+    console.print(f"\n{escape(entry.meaning)}\n")
     if full:
         _print_links(console, entry)
         return
@@ -248,6 +276,7 @@ def rule_json(entry: Rule) -> dict[str, Any]:
         "title": entry.title,
         "sentence": entry.sentence,
         "source": entry.source,
+        "sources": msgspec.to_builtins(cited(entry.source)),
         "grade": entry.grade.value,
         "meaning": entry.meaning,
         "ambiguities": [ambiguity.value for ambiguity in entry.ambiguities],
@@ -255,6 +284,31 @@ def rule_json(entry: Rule) -> dict[str, Any]:
         "pending": {
             kind.value: PENDING[entry.id, kind] for kind in LinkKind if (entry.id, kind) in PENDING
         },
+    }
+
+
+def print_ambiguity(console: Console, entry: Ambiguity, form: Format) -> None:
+    """Print an ambiguity with its evidence, and each choice with the readings that make it."""
+    if form is Format.JSON:
+        write_json(console, [ambiguity_json(entry)])
+        return
+    console.print(f"[bold]{entry.id}[/bold]  {escape(entry.question)}  ({entry.scope})")
+    console.print(f"evidence: {escape(entry.evidence)}")
+    print_addresses(console, sources_with_ids(entry.sources))
+    console.print()
+    for choice in entry.choices:
+        names = [name for name, reading in READINGS.items() if reading[entry.id] == choice.name]
+        console.print(
+            f"{choice.name} ({', '.join(names) or 'no reading'}): {escape(choice.meaning)}"
+        )
+
+
+def ambiguity_json(entry: Ambiguity) -> dict[str, Any]:
+    """Return an ambiguity as a JSON object."""
+    return {
+        **msgspec.to_builtins(entry),
+        "sources": msgspec.to_builtins(sources_with_ids(entry.sources)),
+        "readings": {name: reading[entry.id] for name, reading in READINGS.items()},
     }
 
 
