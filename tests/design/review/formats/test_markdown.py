@@ -16,7 +16,7 @@ WHOLE = r"""# Checkpoint review of `SQL Server with key management`
 - ▲ `SQL Server (A)`, `SQL Server (B)` share `SOFTWARE\Microsoft\SQL Server Cryptographic Provider`: can lose data after one node fails.
   Rule CKPT-INSTANCES, fingerprint `5decdab214d7`.
   Witness: `at step 5, restoring SOFTWARE\Microsoft\SQL Server Cryptographic Provider for SQL Server (B) on N1 overwrote the data of SQL Server (A), which was online there; step 5 also captured the wrong data into the stored copy of SQL Server (A). LeftBy is an example value to which each resource writes its own name`
-  No repair: `SOFTWARE\Microsoft\SQL Server Cryptographic Provider of SQL Server (B) cannot be renamed: every instance of SQL Server on a node expects this name (SQL Server documentation, set-up of extensible key management with Azure Key Vault); no restriction of possible owners separates the resources and leaves each group 2 nodes`
+  No repair: `SOFTWARE\Microsoft\SQL Server Cryptographic Provider of SQL Server (B) cannot be renamed: SQL Server expects this name (SQL Server documentation, set-up of extensible key management with Azure Key Vault); the resources cannot be kept on separate nodes while each group keeps at least 2 possible owners for failover`
   - `Possible owners: give SQL Server (A) and SQL Server (B) separate nodes, so that no node can host two of them. A group with fewer than 2 possible owners cannot fail over.`
   - `Anti-affinity: give SQL Server (A) and SQL Server (B) a common name in AntiAffinityClassNames, so that the cluster prefers different nodes for them. This is not a guarantee: two of them can still share a node after a manual move, or when no other node is available.`
   - `Identical contents: if all copies are the same, it does not matter which is restored. Apply every change to each resource while it is online; a resource that misses a change restores the old contents.`
@@ -24,7 +24,7 @@ WHOLE = r"""# Checkpoint review of `SQL Server with key management`
 
 ## Warnings and notes
 
-- **An instance checkpoints a key that all instances on a node share**: `SQL Server (A): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`, `SQL Server (B): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`. An instance that comes online replaces this key for every other instance on the node, even those that do not checkpoint it. With a single instance this is harmless, and Microsoft's key management guide requires this checkpoint. Keep the contents the same for all instances, or use possible owners to keep the instances on different nodes. (SQL Server documentation, set-up of extensible key management with Azure Key Vault; MsCS "Checkpointing")
+- **An instance checkpoints a key that all instances on a node share**: `SQL Server (A): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`, `SQL Server (B): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`. An instance that comes online replaces this key for every other instance on the node, even those that do not checkpoint it. With a single instance this is harmless, and Microsoft's key management guide requires this checkpoint. Keep the contents the same for all instances, or use possible owners to keep the instances on different nodes. (SQL Server documentation, set-up of extensible key management with Azure Key Vault (for one instance); MsCS "Checkpointing")
 
 ## No key collision
 
