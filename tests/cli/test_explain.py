@@ -106,7 +106,14 @@ def test_trace_is_explained_without_a_description() -> None:
     result = ran("--file", trace)
 
     assert result.exit_code == 0
-    assert "It is about Start" in result.stdout
+    assert "The affected setting is Start." in result.stdout
+
+
+def test_a_key_is_not_called_a_setting() -> None:
+    """Without a setting, the answer names the key and says that it is one."""
+    found = json.loads(ran("it is gone", "--key", r"Software\Acme", "--format", "json").stdout)
+
+    assert found["understood"][0] == r"The affected key is Software\Acme."
 
 
 def test_json_has_the_verdict_and_commands() -> None:
@@ -122,7 +129,7 @@ def test_markup_and_control_characters_in_input_are_escaped() -> None:
     """Nothing that a user types is markup, or reaches the terminal as a control character."""
     result = ran("The value is gone after a failover", "--setting", "\x1b[31m[red]Port[/red]")
 
-    assert "It is about \\u001b[31m[red]Port[/red]." in result.stdout
+    assert "The affected setting is \\u001b[31m[red]Port[/red]." in result.stdout
 
 
 @pytest.mark.parametrize(

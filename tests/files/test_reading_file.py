@@ -165,7 +165,7 @@ SEE = "see docs/reference/formats.md for the format"
             'A46 = "optional"',
             (
                 'FILE:6: got unknown ambiguity "A46" at choices.A46; allowed: A1 to A45; next: '
-                "see spec/README.md for the list of ambiguities"
+                "to see an ambiguity and its choices, run: clusckpt rules A1"
             ),
         ),
         (
@@ -328,7 +328,7 @@ SEE = "see docs/reference/formats.md for the format"
                 'FILE:5: got conflicting choice "may-mix" inherited from "vcs-regrep" for A40 at '
                 'choices.A40; allowed: "atomic", because A1 is "immediate": an immediate capture '
                 "is always atomic; next: select compatible choices and give a reason for each; "
-                "see A40 in spec/README.md"
+                "to see the choices, run: clusckpt rules A40"
             ),
         ),
     ],

@@ -119,7 +119,8 @@ def _prove(console: Console) -> bool:
         "     What a resource wrote under its root while online is there whenever it is online "
         "again, on any node. The exceptions are a collision, a nested root, a removal, a database "
         "restore and a lost copy.",
-        "   This is for the rules as published. spec/README.md shows where field reports differ.",
+        "   This is for the rules as published. To see where field reports differ, run: "
+        "clusckpt prove --reading windows-observed --summary",
     )
     is_proved = all(verdict.truth is Truth.PROVED for verdict in (*formulas, theorem))
     return is_proved and prove.exit_status(verdicts) == 0

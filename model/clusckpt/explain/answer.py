@@ -304,7 +304,7 @@ def _good_value(setting: Setting, states: Collection[ClusterState]) -> str:
 
 def _understood(incident: Incident, facts: Facts) -> Iterator[str]:
     if subject := incident.names.setting or incident.names.key:
-        yield f"It is about {subject}."
+        yield f"The affected {'setting' if incident.names.setting else 'key'} is {subject}."
     for field, value in facts.known().items():
         is_assumed = incident.observed is not None and field in incident.observed.assumed
         if not is_assumed and (question := QUESTIONS.get(field)):

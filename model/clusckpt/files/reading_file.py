@@ -41,8 +41,8 @@ def contradiction_faults(file: ReadingFile, reading: Reading) -> Iterator[Locate
         origin = "" if ambiguity in file.choices else f" inherited from {quoted(file.base)}"
         problem = f"conflicting choice {quoted(reading[ambiguity])}{origin} for {ambiguity}"
         advice = (
-            f"select compatible choices and give a reason for each; see {ambiguity} in "
-            "spec/README.md"
+            "select compatible choices and give a reason for each; to see the choices, run: "
+            f"clusckpt rules {ambiguity}"
         )
         yield ("choices", ambiguity.value), Fault(problem, allowed, advice)
 
@@ -73,7 +73,7 @@ def _choice_faults(file: ReadingFile) -> Iterator[LocatedFault]:
         location = ("choices", name)
         if name not in AMBIGUITIES:
             problem = f"unknown ambiguity {quoted(name)}"
-            advice = "see spec/README.md for the list of ambiguities"
+            advice = "to see an ambiguity and its choices, run: clusckpt rules A1"
             yield location, Fault(problem, _AMBIGUITIES, advice)
             continue
         ambiguity = AMBIGUITIES[AmbiguityID(name)]

@@ -191,13 +191,14 @@ def _text(document: ConformanceReport, *, coverage: bool = False) -> tuple[str, 
         "",
         *_not_tested_lines(document),
         *_warning_lines(document),
-        _summary(document) + ("" if coverage else "; --coverage lists what was tested"),
+        f'{_summary(document)} ("clusckpt rules" lists all {len(document.rules)})'
+        + ("" if coverage else "; --coverage lists what was tested"),
     )
 
 
 def _headline(document: ConformanceReport) -> str:
-    implementation = document.implementation
-    name = " ".join(part for part in (implementation.name, implementation.version) if part)
+    version = document.implementation.version
+    name = document.implementation.name + (version and f", version {version}")
     return f"{document.verdict}: {name}" + ("" if document.findings else f" ({_scope(document)})")
 
 
@@ -271,11 +272,9 @@ def _extent(document: ConformanceReport) -> Iterator[str]:
         yield f"  {in_part} were only partly checked: too many possible states"
     if document.interrupted:
         yield "  interrupted before the budget was used up; results are partial"
-    rate = document.executions / document.seconds if document.seconds else 0.0
     yield (
         f"  {_plural(document.programs, 'program')}, {_plural(document.executions, 'execution')} "
-        f"in {document.seconds:.1f} s ({rate:.0f} per second); budget {document.budget}, seed "
-        f"{document.seed}"
+        f"in {document.seconds:.1f} s; budget {document.budget}, seed {document.seed}"
     )
     if document.programs_not_run:
         yield f"  {document.programs_not_run} more programs were refused or interrupted"
@@ -410,11 +409,14 @@ def _rules(document: ConformanceReport) -> Iterator[str]:
 
 
 def _other_readings(document: ConformanceReport) -> Iterator[str]:
-    """Yield the readings that failed while another one conformed, which is not a violation."""
+    """Yield the results that ruled out a reading without deciding the verdict."""
     if not document.refutations:
         return
     yield ""
-    yield "Note: the implementation differs from these other readings. This is not a violation."
+    if document.verdict == "violates":
+        yield "Other results of the run ruled out these readings:"
+    else:
+        yield "Note: the implementation differs from these other readings. This is not a violation."
     for finding in document.refutations:
         yield f"  {finding.readings[0]}, after {_calls(finding)} ({finding.rule}):"
         yield f"    got      {textwrap.shorten(finding.got, 200)}"

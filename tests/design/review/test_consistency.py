@@ -172,7 +172,7 @@ def test_owner_repair_is_not_advised_if_it_cannot_help(strategy):
     text = " ".join(run("review", NOW, "--repair", strategy).stdout.split())
 
     assert "--repair" not in text
-    assert "not an alternative: no restriction of possible owners separates" in text
+    assert "not an alternative: the resources cannot be kept on separate nodes" in text
 
 
 @pytest.mark.parametrize("seed", SEEDS)

@@ -53,10 +53,10 @@ def test_shared_key_management_key_loses_data() -> None:
     assert finding.resources == ("SQL Server (A)", "SQL Server (B)")
     assert finding.roots == (SHARED,)
     assert finding.repair.refusal == (
-        rf"{SHARED} of SQL Server (B) cannot be renamed: every instance of SQL Server on a "
-        "node expects this name (SQL Server documentation, set-up of extensible key "
-        "management with Azure Key Vault); no restriction of possible owners separates the "
-        "resources and leaves each group 2 nodes"
+        rf"{SHARED} of SQL Server (B) cannot be renamed: SQL Server "
+        "expects this name (SQL Server documentation, set-up of extensible key "
+        "management with Azure Key Vault); the resources cannot be kept on separate nodes "
+        "while each group keeps at least 2 possible owners for failover"
     )
     assert (review.undecided, review.unreadable, review.status) == ((), (), 1)
     assert len(review.free) == 4

@@ -122,7 +122,7 @@ def test_native_conflict_is_not_also_undecided() -> None:
         ASSUMPTION,
         (
             'The input does not show which node owns "GA", "GB". Each may be on any of its '
-            "possible owners, so its conflicts count as able to lose data now."
+            "possible owners, so its collisions count as able to lose data now."
         ),
     )
 

@@ -37,13 +37,13 @@ Instances that share a key: A, B
       Offline during the repair: B.
       You must configure the application of B to use the new names. If there is no
       setting for that, this repair does not work.
-      Changing possible owners is not an alternative: no restriction of possible owners
-      separates the resources and leaves each group 2 nodes.
+      Changing possible owners is not an alternative: the resources cannot be kept on
+      separate nodes while each group keeps at least 2 possible owners for failover.
   To see a run that loses data: clusckpt review --witness 'a b.yaml'
 
 Assumptions
   The input does not show which node owns "GA", "GB". Each may be on any of its possible
-  owners, so its conflicts count as able to lose data now.
+  owners, so its collisions count as able to lose data now.
 
 No key collision
   C

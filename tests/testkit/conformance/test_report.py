@@ -33,6 +33,7 @@ from clusckpt.testkit.conformance.report import (
 )
 from clusckpt.testkit.conformance.text import junit, text
 from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt_spec.formats.adapter import Implementation
 from clusckpt_spec.formats.conformance import FaultRecord, RuleResult
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.readings import MSCS_PAGE
@@ -200,3 +201,37 @@ def test_coverage_explains_untested_rules() -> None:
         "a violation is reported as CKPT-RESTORE-BEFORE-ONLINE"
     )
     assert set(report(result).calls) == {"OnlineClusterResource", "RegSetValueEx"}
+
+
+@pytest.mark.parametrize(("version", "expected"), [("1", "Acme, version 1"), ("", "Acme")])
+def test_headline_labels_the_version(version: str, expected: str) -> None:
+    """A bare number after the verdict would read as a count."""
+    named = Implementation("Acme", version)
+
+    assert text(msgspec.structs.replace(report(broken()), implementation=named))[0] == (
+        f"violates: {expected}"
+    )
+
+
+def test_a_slow_run_has_counts_and_says_where_the_rules_are_listed() -> None:
+    """There is no rate, which would round to zero."""
+    slow = msgspec.structs.replace(report(sound()), programs=2, executions=3, seconds=60.0)
+    tested = sum(rule.verdict != "not exercised" for rule in slow.rules)
+
+    assert "  2 programs, 3 executions in 60.0 s; budget 8 programs, seed 0" in text(slow)
+    assert text(slow)[-1] == (
+        f'conforms: 2 programs in 60.0 s, {tested} of 32 rules tested ("clusckpt rules" lists '
+        "all 32); --coverage lists what was tested"
+    )
+
+
+def test_only_a_run_without_a_violation_says_that_it_is_none() -> None:
+    """The heading of the readings that were ruled out agrees with the verdict."""
+    failed, passed = (
+        msgspec.structs.replace(report(result), refutations=report(broken()).findings)
+        for result in (broken(), sound())
+    )
+    note = "Note: the implementation differs from these other readings. This is not a violation."
+
+    assert (note in text(failed), note in text(passed)) == (False, True)
+    assert "Other results of the run ruled out these readings:" in text(failed)

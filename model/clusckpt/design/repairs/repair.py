@@ -33,8 +33,8 @@ from clusckpt.design.repairs.verification import violation
 from clusckpt_spec.formats.cluster import Cluster
 
 NO_OWNERS = (
-    "no restriction of possible owners separates the resources and leaves each group "
-    f"{MIN_NODES} nodes"
+    "the resources cannot be kept on separate nodes while each group keeps at least "
+    f"{MIN_NODES} possible owners for failover"
 )
 OWNERS_NOT_KNOWN = "the possible owners cannot be restricted, because they are unknown"
 NOT_WITH_OTHERS = (
@@ -239,7 +239,7 @@ def _check_repaired(cluster: Cluster, analysis: Analysis, repairs: Iterable[Repa
     repaired = repaired_cluster(cluster, repairs)
     for conflict in find_conflicts(repaired, replicates=analysis.replicates).conflicts:
         if not any(names.issuperset(conflict.resources) for names in refused):
-            message = f"{conflict.resources} still conflict at {conflict.key.text} after the repair"
+            message = f"{conflict.resources} still collide at {conflict.key.text} after the repair"
             raise ModelBug(message)
 
 

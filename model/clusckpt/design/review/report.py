@@ -230,5 +230,5 @@ def _assumptions(given: ReviewInput, analysis: Analysis) -> Iterator[str]:
     if without_owner:
         yield (
             f"The input does not show which node owns {listed(without_owner)}. Each may be on any "
-            "of its possible owners, so its conflicts count as able to lose data now."
+            "of its possible owners, so its collisions count as able to lose data now."
         )

@@ -38,8 +38,8 @@ COSTS = r"""# 8501a22e91cb: Billing service [1], Billing service [2] share Softw
 #   web.
 # - You must configure the application of Billing service [2] to use the new names. If there is no
 #   setting for that, this repair does not work.
-# - Changing possible owners is not an alternative: no restriction of possible owners separates the
-#   resources and leaves each group 2 nodes.
+# - Changing possible owners is not an alternative: the resources cannot be kept on separate nodes
+#   while each group keeps at least 2 possible owners for failover.
 #
 """  # noqa: E501 - as it is written
 
