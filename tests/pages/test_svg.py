@@ -72,3 +72,11 @@ def test_violation_row_shows_rule_and_allowed_data() -> None:
 
     assert last.text[-1] == "✖ CKPT-RESTORE-BEFORE-ONLINE"
     assert [(block.label, block.allowed) for block in last.blocks if block.allowed] == [("B", "A")]
+
+
+def test_a_node_that_never_owns_a_resource_has_no_column_for_its_state() -> None:
+    """The column appears when the resource moves there."""
+    stays, moves = picture(ONLINE), picture(ONLINE, MOVE)
+
+    assert [len(lane.columns) for lane in stays.lanes] == [2, 1, 1]
+    assert [len(lane.columns) for lane in moves.lanes] == [2, 2, 1]

@@ -3,6 +3,7 @@
 import unicodedata
 from dataclasses import replace
 from functools import cache
+from pathlib import Path
 
 import msgspec
 import pytest
@@ -14,6 +15,7 @@ from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from tests.browsing import HtmlReader
+from tests.commands import run
 from tests.pages.traces import (
     HOSTILE,
     ONLINE,
@@ -49,31 +51,67 @@ def hostile() -> Trace:
 
 
 def test_sections_are_ordered_verdict_reasons_diagram() -> None:
-    """The verdict comes first, then got, allowed and because, then the diagram and the steps."""
+    """The verdict comes first, then the violation, the diagram, the readings and the steps."""
     text = violating().text
-    order = ["Violates CKPT-RESTORE-BEFORE-ONLINE at line 3", "got", "allowed", "because"]
-    order += ["Timeline", "Steps"]
+    order = ["Violates CKPT-RESTORE-BEFORE-ONLINE at line 3", "observed", "expected", "because"]
+    order += ["Timeline", "Verdict under each reading", "Steps"]
     places = [text.index(one) for one in order]
 
     assert places == sorted(places)
 
 
 def test_violation_shows_values_rule_source_and_command() -> None:
-    """The report has got, allowed, the rule, its source and a command to reproduce it."""
+    """The report has both values, the rule, its source and a command to reproduce it."""
     text = violating().text
 
-    assert text[text.index("got") + 1] == "Software\\App on N2: v = 'new'"
-    assert text[text.index("allowed") + 1] == "Software\\App on N2: v = 'old'"
+    assert text[text.index("observed") + 1] == "Software\\App on N2: v = 'new'"
+    assert text[text.index("expected") + 1] == "Software\\App on N2: v = 'old'"
     assert any(one.startswith("If the resource moves to another node") for one in text)
     assert any(one.startswith('MsCS "Checkpointing"') for one in text)
     assert "clusckpt check --reading mscs-page trace.jsonl" in text
 
 
 def test_every_reading_has_its_verdict() -> None:
-    """The table has one row a reading."""
+    """The table names every reading."""
     text = violating().text
 
     assert {"mscs-page", "kb174070", "ms-cmrp", "windows-observed", "live-pair"} <= set(text)
+
+
+@cache
+def lost_change(*options: str) -> HtmlReader:
+    """The report on the example in which a change is not captured."""
+    example = Path(__file__).parents[2] / "docs/examples/lost-change.jsonl"
+    return HtmlReader(run("check", example, *options, "--format", "html").stdout)
+
+
+def test_readings_with_the_same_result_share_a_row() -> None:
+    """The deciding reading comes first, and only a different violation is shown again."""
+    text = " ".join(lost_change().text)
+
+    assert text[text.index("First violation") :].startswith(
+        "First violation windows-observed , mscs-page , kb174070 , ms-cmrp , vcs-regrep "
+        "✖ violates 3 CKPT-CAPTURE-ONLINE at line 5 "
+        "live-pair ✖ violates 3 CKPT-RESTORE-BEFORE-ONLINE at line 5 Violation under live-pair"
+    )
+    assert len(lost_change().all("details")) == 1
+
+
+@pytest.mark.parametrize("options", [(), ("--strict",)])
+def test_timeline_separates_expected_from_observed(options: tuple[str, ...]) -> None:
+    """The capture that the verdict blames is drawn as expected, and not as a fact."""
+    reader = lost_change(*options)
+
+    assert {"expected capture B", "observed A", "expected B"} <= set(reader.text)
+    assert "capture B" not in reader.text
+    assert reader.with_class("arrow") == reader.with_class("expected") != []
+
+
+def test_legend_explains_only_what_is_drawn() -> None:
+    """The example has a capture and no lost data."""
+    text = lost_change().text
+
+    assert ("capture" in text, "✖ lost" in text) == (True, False)
 
 
 def test_steps_are_buttons_linked_to_their_details() -> None:

@@ -1,6 +1,6 @@
 """Render a `CheckReport` as one HTML file, with a space-time diagram of each trace."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
 from typing import Final
@@ -16,7 +16,7 @@ from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.diagram_builder import MAX_ROOTS, MAX_STEPS, build_diagram
 from clusckpt.pages.figure import SCRIPT, STYLE, figure
 from clusckpt.pages.html_frame import PAGE_STYLES, render_template
-from clusckpt_spec.formats.check import CheckReport, TraceReport
+from clusckpt_spec.formats.check import CheckReport, ReadingReport, TraceReport
 from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.register import rule
 
@@ -86,6 +86,7 @@ def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
 
 def _template_context(name: str, trace: TraceReport, drawing: Drawing) -> Mapping[str, object]:
     deciding, readings = descriptions.deciding_report(trace), descriptions.reading_reports(trace)
+    others = [report for report in readings if report.violations not in ((), deciding.violations)]
     return {
         "id": name,
         "report": trace,
@@ -93,7 +94,24 @@ def _template_context(name: str, trace: TraceReport, drawing: Drawing) -> Mappin
         "deciding_report": deciding,
         "readings": readings,
         "is_slice": drawing.is_slice,
-        "others": [report for report in readings if report != deciding and report.violations],
+        "outcomes": _grouped(sorted(readings, key=lambda report: report != deciding), _outcome),
+        "others": _grouped(others, lambda report: report.violations),
         "figure": figure(name, drawing.diagram),
         "steps": {step.line: step.number for step in drawing.diagram.steps},
     }
+
+
+def _outcome(report: ReadingReport) -> Hashable:
+    """Return what a row of the table of readings shows."""
+    first = next(((violation.rule, violation.line) for violation in report.violations), None)
+    return report.verdict, report.explained, first or report.decisive
+
+
+def _grouped(
+    reports: Iterable[ReadingReport], key: Callable[[ReadingReport], Hashable]
+) -> list[tuple[ReadingReport, list[str]]]:
+    """Return the first report for each key, with the names of all readings that have that key."""
+    groups: dict[Hashable, tuple[ReadingReport, list[str]]] = {}
+    for report in reports:
+        groups.setdefault(key(report), (report, []))[1].append(report.reading)
+    return list(groups.values())

@@ -25,6 +25,8 @@ class Figure:
         roots: the number of each root in the headings and the legend.
         left_out: the counts of omitted items, such as "3 nodes".
         marked: the number of the step to highlight, or 0.
+        is_recorded: whether the steps are lines of a trace file and not a run of the model. The
+            figure then has line numbers, and distinguishes what is expected from what was observed.
     """
 
     id: str
@@ -33,12 +35,13 @@ class Figure:
     roots: Mapping[Root, int]
     left_out: tuple[str, ...]
     marked: int = 0
+    is_recorded: bool = True
 
     colours = COLOURS
     patterns = PATTERNS
 
 
-def figure(name: str, diagram: Diagram, marked: int = 0) -> Figure:
+def figure(name: str, diagram: Diagram, marked: int = 0, *, is_recorded: bool = True) -> Figure:
     """Lay out a diagram and return it as a `Figure` whose ID is `name`.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
@@ -49,14 +52,16 @@ def figure(name: str, diagram: Diagram, marked: int = 0) -> Figure:
     ()
     """
     left_out = tuple(_left_out(diagram))
-    return Figure(name, diagram, chart(diagram), root_numbers(diagram), left_out, marked)
+    return Figure(
+        name, diagram, chart(diagram), root_numbers(diagram), left_out, marked, is_recorded
+    )
 
 
 def _left_out(diagram: Diagram) -> Iterator[str]:
     counts = {
-        "nodes": diagram.scope.nodes_left_out,
-        "resources": diagram.scope.resources_left_out,
-        "checkpoints": diagram.roots_left_out,
-        "steps": diagram.steps_left_out,
+        "node": diagram.scope.nodes_left_out,
+        "resource": diagram.scope.resources_left_out,
+        "checkpoint": diagram.roots_left_out,
+        "step": diagram.steps_left_out,
     }
-    yield from (f"{count} {what}" for what, count in counts.items() if count)
+    yield from (f"{count} {what}{'s' * (count > 1)}" for what, count in counts.items() if count)

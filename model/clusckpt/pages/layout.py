@@ -7,13 +7,13 @@ from typing import Final
 from clusckpt.core.names import Folded
 from clusckpt.files.messages import escaped
 from clusckpt.pages.diagram import Diagram
-from clusckpt.pages.snapshots import NOWHERE, Place, Root, first_of_name
+from clusckpt.pages.snapshots import NOWHERE, UNCERTAIN, Place, Root, first_of_name
 from clusckpt.pages.text_wrap import BOLD, wrap_text
 
-TEXT_WIDTH: Final = 352
+TEXT_WIDTH: Final = 336
 """The width of the column that describes the steps."""
 
-COLUMN: Final = 92
+COLUMN: Final = 86
 PAD: Final = 8
 GAP: Final = 12
 HEADING: Final = 84
@@ -75,7 +75,7 @@ def lanes(diagram: Diagram) -> tuple[Lane, ...]:
             for resource in diagram.scope.resources
             if resource in diagram.names
             for place in (
-                Place("state", resource),
+                *([Place("state", resource)] if _may_own(diagram, node, resource) else []),
                 *(Place("tree", node, root) for root in trees if root.resource == resource),
             )
         ]
@@ -105,6 +105,12 @@ def root_numbers(diagram: Diagram) -> dict[Root, int]:
     [1]
     """
     return {root: number for number, root in enumerate(diagram.roots, start=1)}
+
+
+def _may_own(diagram: Diagram, node: Folded, resource: Folded) -> bool:
+    """Return whether a node may own a resource at some step. If not, its column would be empty."""
+    rows = (diagram.start, *(step.cells or {} for step in diagram.steps))
+    return any(row.get(Place("owner", resource)) in (node, UNCERTAIN) for row in rows)
 
 
 def _lane(

@@ -65,7 +65,10 @@ class Bar:
 
 @dataclass(frozen=True, slots=True)
 class Arrow:
-    """A capture or restore. It runs from `x1` to `x2` at height `y`, then down to `end`."""
+    """A capture or restore. It runs from `x1` to `x2` at height `y`, then down to `end`.
+
+    `is_allowed` is false if it leads to observed contents that violate the rules.
+    """
 
     kind: str
     x1: float
@@ -73,6 +76,7 @@ class Arrow:
     y: float
     end: float
     label: str
+    is_allowed: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,7 +161,7 @@ def _row(
     crossing = [move for move in drawn if move.kind is not MoveKind.LOST]
     top = y + 14 + ARROW * len(crossing)
     notes = max((len(_lost_at(drawn, move.place)) for move in drawn), default=0)
-    notes += bool(step and step.wrong)
+    notes += 2 * bool(step and step.wrong)
     height = max(top - y + BLOCK + LINE * notes + 12, LINE * len(text) + 24)
     if cells is None:
         return Row(y, height, text, step)
@@ -168,7 +172,7 @@ def _row(
         step,
         blocks=tuple(_blocks(cells, step, above, columns, (top, numbers))),
         bars=tuple(_bars(cells, step, columns)),
-        arrows=tuple(_arrows(crossing, columns, y, top)),
+        arrows=tuple(_arrows(crossing, step.wrong if step else {}, columns, y, top)),
         marks=tuple(_marks(cells, columns)),
     )
 
@@ -230,7 +234,7 @@ def _marks(cells: Cells, columns: Sequence[Lane]) -> Iterator[Mark]:
 
 
 def _arrows(
-    moved: Sequence[DrawnMove], columns: Sequence[Lane], y: float, top: float
+    moved: Sequence[DrawnMove], wrong: Cells, columns: Sequence[Lane], y: float, top: float
 ) -> Iterator[Arrow]:
     middles = {column.place: column.x for column in _columns(columns)}
     for index, move in enumerate(moved):
@@ -239,7 +243,8 @@ def _arrows(
         if node is not None and quorum is not None:
             ends = (node, quorum) if move.kind is MoveKind.CAPTURE else (quorum, node)
             height = y + 20 + ARROW * index
-            yield Arrow(move.kind.value, *ends, height, top, f"{move.kind.value} {move.label}")
+            label = f"{move.kind.value} {move.label}"
+            yield Arrow(move.kind.value, *ends, height, top, label, move.place not in wrong)
 
 
 def _columns(columns: Sequence[Lane]) -> Iterator[Column]:

@@ -1,4 +1,4 @@
-"""In a real browser, clicking a conflict in the HTML report shows its details and witness."""
+"""In a real browser, clicking a finding in the HTML report shows its details and witness."""
 
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -14,7 +14,14 @@ from selenium.webdriver.support.wait import WebDriverWait
 from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.design.review.formats.page import page
 from tests.browsing import chromium, logged
-from tests.design.review.formats.designs import Reviewed, every_section, hostile, three_findings
+from tests.design.review.formats.designs import (
+    Reviewed,
+    every_section,
+    hostile,
+    resource,
+    reviewed,
+    three_findings,
+)
 from tests.pages.traces import HOSTILE
 
 Open = Callable[[Reviewed], webdriver.Chrome]
@@ -101,34 +108,57 @@ def one(driver: webdriver.Chrome, selector: str) -> WebElement:
     return driver.find_element(By.CSS_SELECTOR, selector)
 
 
+def selected(driver: webdriver.Chrome) -> str:
+    """The line under the map that names the selected finding."""
+    return " ".join(one(driver, ".selected").text.split())
+
+
 def listed(driver: webdriver.Chrome) -> list[str]:
     """The findings that are shown, by what their resources share."""
     found = driver.find_elements(By.CSS_SELECTOR, "#findings .finding summary code")
     return [code.text for code in found if code.is_displayed()]
 
 
-def test_clicking_a_conflict_shows_its_details(opened: Open) -> None:
-    """The panel beside the map shows the finding, and its witness appears below."""
+def test_clicking_a_shared_key_shows_its_details(opened: Open) -> None:
+    """The line under the map names the finding, and its witness appears below."""
     driver = opened(three_findings())
-    assert one(driver, ".map .panel").text.startswith("✖ A and B share")
+    assert selected(driver).startswith("✖ A and B share")
 
     x, y = driver.execute_script(PLACE, 1)
     ActionChains(driver).move_to_element_with_offset(
         one(driver, ".drawing"), x, y
     ).click().perform()
 
-    assert one(driver, ".map .panel").text.startswith("▲ C and D share Software\\Then")
+    assert selected(driver).startswith("▲ C and D share Software\\Then")
     article = one(driver, "details:nth-of-type(2)")
     assert article.get_attribute("open") == "true"
     assert "✖ B lost" in article.text
     assert "overwrote the data of C, which was online there" in article.text
 
 
+def test_the_map_does_not_repeat_a_finding(opened: Open) -> None:
+    """Of several findings the map names the selected one, and of a single one nothing."""
+    assert selected(opened(three_findings())) == (
+        "✖ A and B share Software\\Now can lose data now Show details"
+    )
+    assert opened(hostile("")).find_elements(By.CSS_SELECTOR, "#map .selected, #map .panel") == []
+
+
+def test_the_map_names_both_nested_keys(opened: Open) -> None:
+    """The box of a finding has each key in full."""
+    driver = opened(
+        reviewed(resource("A", "N1", "Software\\X"), resource("B", "N1", "Software\\X\\Y"))
+    )
+    label = 'return document.querySelector(".drawing")._cyreg.cy.nodes(".shared")[0].data("label")'
+
+    assert driver.execute_script(label) == "✖ Software\\X\nand Software\\X\\Y"
+
+
 def test_keyboard_selects_findings(opened: Open) -> None:
     """Arrow keys on the map go from finding to finding, and Enter goes to the text."""
     driver = opened(three_findings())
     one(driver, ".drawing").send_keys(Keys.ARROW_DOWN)
-    assert one(driver, ".map .panel").text.startswith("▲ C and D")
+    assert selected(driver).startswith("▲ C and D")
 
     one(driver, ".drawing").send_keys(Keys.ENTER)
 
@@ -141,7 +171,7 @@ def test_clicking_a_finding_selects_it_on_the_map(opened: Open) -> None:
     third = one(driver, "details:nth-of-type(3)")
     third.find_element(By.CSS_SELECTOR, "summary").click()
 
-    WebDriverWait(driver, 10).until(lambda _: "E and F" in one(driver, ".map .panel").text)
+    WebDriverWait(driver, 10).until(lambda _: "E and F" in selected(driver))
     assert third.get_attribute("open") == "true"
 
 
@@ -171,11 +201,11 @@ def test_selecting_a_node_shows_effect_of_its_failure(opened: Open) -> None:
 
 
 def test_script_in_a_name_is_not_executed(opened: Open) -> None:
-    """A name that looks like a script is a name on the map, in the panel and in the text."""
+    """A name that looks like a script is a name on the map and in the text."""
     driver = opened(hostile(HOSTILE))
 
     shown = HOSTILE.replace("\u202e", "\\u202e")
-    assert f"R1{shown}" in one(driver, ".map .panel").text
+    assert f"R1{shown}" in one(driver, ".finding summary").text
     label = (
         'return document.querySelector(".drawing")._cyreg.cy.nodes(".resource")[0].data("label")'
     )

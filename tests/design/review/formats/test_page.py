@@ -66,7 +66,7 @@ def test_finding_shows_loss_witness_rule_and_source() -> None:
     assert "loses data SQL Server (A) and SQL Server (B) : each one's data is overwritten" in told
     assert "At step 5, restoring SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider" in told
     assert "✖ B lost" in told
-    assert "of SQL Server (B) cannot be renamed: every instance of SQL Server" in told
+    assert "of SQL Server (B) cannot be renamed: SQL Server expects this name" in told
     assert "alternatives Possible owners: give SQL Server (A) and SQL Server (B) separate" in told
     assert "CKPT-INSTANCES" in told
     assert 'MsCS "Checkpointing"' in told
@@ -83,6 +83,16 @@ def test_repair_shows_new_name_impact_and_commands() -> None:
     )
     assert "Stop-ClusterResource -Name 'B'" in told
     assert "Do not type these commands on a production cluster. Generate a script" in told
+
+
+def test_steps_of_a_witness_have_no_line_numbers() -> None:
+    """The witness is a run of the model, so it has no file, observations or expectations."""
+    labels = [step["aria-label"] or "" for step in read().with_class("step")]
+
+    assert [label.partition(":")[0] for label in labels] == [f"Step {at}" for at in range(1, 6)]
+    assert [
+        text for text in read().text if text.startswith(("(line ", "recorded", "expected"))
+    ] == []
 
 
 def test_report_loads_no_external_resources() -> None:

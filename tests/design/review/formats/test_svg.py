@@ -103,3 +103,19 @@ def test_hostile_names_keep_the_svg_valid_and_inert(name: str) -> None:
         "tspan",
     }
     assert len(svg(of.document, of.cluster)) < 20_000
+
+
+@pytest.mark.parametrize(
+    ("depth", "rest"),
+    [
+        (2, ["and Software\\X\\X"]),
+        (3, ["and Software\\X\\X", "and Software\\X\\X\\X"]),
+        (4, ["and Software\\X\\X", "and 2 more keys"]),
+    ],
+)
+def test_nested_keys_are_named_or_counted(depth: int, rest: list[str]) -> None:
+    """A count replaces two keys or more, never a single one."""
+    nested = [resource(f"R{at}", "N1", "Software" + "\\X" * at) for at in range(1, depth + 1)]
+    (part,) = picture(reviewed(*nested)).parts
+
+    assert list(part.boxes[-1].lines) == ["✖ Software\\X", *rest]

@@ -10,13 +10,16 @@ from itertools import islice, zip_longest
 from typing import Final
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.design.review.descriptions import natural_key
+from clusckpt.design.review.descriptions import counted, natural_key
 from clusckpt.files.messages import shortened
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Failure, Finding, ReviewDocument, Severity
 
 MAX_RESOURCES: Final = 12
-"""Limit on the resources of one finding on the map; `more` counts the others."""
+"""Limit on the resources of one finding on the map."""
+
+MAX_KEYS: Final = 3
+"""Limit on the lines for the roots of one finding, including the line that counts the others."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,19 +35,17 @@ class MappedResource:
 class MappedFinding:
     """A finding on the map, with the indexes of its resources and nodes.
 
-    `key` is the shortest of its roots, and `roots` their number. `more` counts the resources left
-    off the map. `live` holds the resources that can lose data without any group moving.
+    `label` names its roots, shortest first, and counts what is left off the map.
+    `live` holds the resources that can lose data without any group moving.
     """
 
     id: str
-    key: str
-    roots: int
+    label: tuple[str, ...]
     severity: Severity
     accepted: bool
     resources: tuple[int, ...]
     nodes: tuple[int, ...]
     live: tuple[int, ...]
-    more: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,6 +90,16 @@ def _round_robin(finding: Finding) -> Iterator[str]:
     yield from (name for turn in zip_longest(*by_node) for name in turn if name is not None)
 
 
+def _label(finding: Finding, resources_drawn: int) -> Iterator[str]:
+    first, *others = sorted(map(shortened, finding.roots), key=len)
+    if len(others) >= MAX_KEYS:
+        others[MAX_KEYS - 2 :] = [f"{len(others) - MAX_KEYS + 2} more keys"]
+    yield first
+    yield from (f"and {text}" for text in others)
+    if more := len(finding.resources) - resources_drawn:
+        yield f"({counted(more, 'more resource')})"
+
+
 class _MapBuilder:
     """Builds a map, and assigns indexes to nodes and resources by case-folded name."""
 
@@ -117,8 +128,7 @@ class _MapBuilder:
         )
         return MappedFinding(
             id=finding.fingerprint,
-            key=shortened(min(finding.roots, key=len)),
-            roots=len(finding.roots),
+            label=tuple(_label(finding, len(shown))),
             severity=finding.severity,
             accepted=finding.accepted is not None,
             resources=indexes,
@@ -129,7 +139,6 @@ class _MapBuilder:
                 if pair.failures == 0
                 for root in pair.roots
             ),
-            more=len(finding.resources) - len(shown),
         )
 
     def _resources(self) -> Iterator[MappedResource]:

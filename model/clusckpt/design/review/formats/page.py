@@ -53,7 +53,7 @@ def witness_figure(finding: Finding, rules: Rulebook) -> Figure | None:
     trace = parse_trace(finding.witness.trace, "witness")
     header = _reduced_header(trace.header, finding.conflicts[0].roots)
     name, end = f"run-{finding.fingerprint}", len(trace.lines)
-    return figure(name, build_diagram(header, trace.lines, rules), marked=end)
+    return figure(name, build_diagram(header, trace.lines, rules), marked=end, is_recorded=False)
 
 
 def _reduced_header(header: Header, roots: tuple[Root, Root]) -> Header:

@@ -170,7 +170,9 @@ def _resource_lines(resource: MappedResource) -> tuple[str, ...]:
 
 def _key_box(finding: MappedFinding, middle: float, top: float) -> Box:
     """Return the box for a shared key, centred on its resources if there is room."""
-    lines = _lines(f"{SYMBOLS[finding.severity]} {finding.key}", 3)
+    first, *others = finding.label
+    texts = (f"{SYMBOLS[finding.severity]} {first}", *others)
+    lines = tuple(line for text in texts for line in _lines(text, 3))
     height = HEIGHT + LINE * (len(lines) - 1)
     y = max(top, middle - height / 2)
     return Box(MARGIN + WIDTH + GAP, y, height, lines, _css_class(finding, live=bool(finding.live)))

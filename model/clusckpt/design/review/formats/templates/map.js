@@ -5,8 +5,8 @@ const clusterMap = (place, map, choose) => {
   const MAX_HOSTS = 6;
   const UNKNOWN = "unknown owner";
   const NOWHERE = "no node left: offline";
-  const MARGIN = 24;
-  const LARGEST = 1.15;
+  const MARGIN = 14;
+  const LARGEST = 1.1;
   const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
   const FONT = "system-ui, Segoe UI, Noto Sans, DejaVu Sans, sans-serif";
   const pen = document.createElement("canvas").getContext("2d");
@@ -37,7 +37,7 @@ const clusterMap = (place, map, choose) => {
     return [
       { selector: "node", style: {
         shape: "round-rectangle", width: "data(width)", height: "data(height)", label: "data(label)",
-        "text-wrap": "wrap", "text-valign": "center", "font-size": 14, "font-family": FONT,
+        "text-wrap": "wrap", "line-height": 1.2, "text-valign": "center", "font-size": 14, "font-family": FONT,
         color: ink, "background-color": paper, "border-width": 1, "border-color": quiet } },
       { selector: ".host", style: {
         "background-color": colour("--lane"), "border-color": colour("--line"), padding: 12,
@@ -99,15 +99,13 @@ const clusterMap = (place, map, choose) => {
   const sharedElements = (one, failure) => {
     const live = new Set(one.accepted ? [] : failure ? failure.live[one.id] : one.live);
     const classes = (isLive) => [one.severity, one.accepted && "accepted", isLive && "live"].filter(Boolean);
-    const more = [
-      ...(one.roots > 1 ? [`and ${one.roots - 1} more`] : []),
-      ...(one.more ? [`${one.more} more resources`] : []),
-    ];
-    const key = `${map.symbols[live.size ? "now" : one.severity]} ${one.key}`;
-    const label = [fitted(key, sizes().shared, 4 - more.length, "bold 14px"), ...more].join("\n");
+    const [first, ...others] = one.label;
+    const label = [`${map.symbols[live.size ? "now" : one.severity]} ${first}`, ...others]
+      .map((text) => fitted(text, sizes().shared, 3, "bold 14px")).join("\n");
+    const height = Math.max(54, 24 + 17 * label.split("\n").length);
     const finding = one.id;
     return [
-      box(`shared-${finding}`, label, sizes().shared, 66, ["shared", ...classes(live.size)], { finding }),
+      box(`shared-${finding}`, label, sizes().shared, height, ["shared", ...classes(live.size)], { finding }),
       ...one.resources.map((at) => ({
         data: { source: `resource-${at}`, target: `shared-${finding}`, finding }, classes: classes(live.has(at)),
       })),
@@ -143,8 +141,9 @@ const clusterMap = (place, map, choose) => {
     };
     let last = -Infinity;
     for (const one of cy.nodes(".shared").sort((a, b) => middle(a) - middle(b))) {
-      last = Math.max(middle(one), last + 84);
-      one.position({ x: (resource + shared) / 2 + gap, y: last });
+      const half = one.data("height") / 2;
+      one.position({ x: (resource + shared) / 2 + gap, y: Math.max(middle(one), last + 20 + half) });
+      last = one.position("y") + half;
     }
   };
 
@@ -170,7 +169,7 @@ const clusterMap = (place, map, choose) => {
         cy.elements().remove();
         cy.add(elements(shown, failure));
         arrange();
-        cy.$(`[finding = "${chosen}"]`).addClass("chosen");
+        if (findings.length > 1) cy.$(`[finding = "${chosen}"]`).addClass("chosen");
       });
       fit();
       return shown.length;

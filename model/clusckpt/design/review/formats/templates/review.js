@@ -21,7 +21,7 @@
   for (const one of document.querySelectorAll(".scripted")) one.hidden = false;
 
   const article = (id) => document.getElementById(`finding-${id}`);
-  const panel = section.querySelector(".panel");
+  const selected = section.querySelector(".selected");
   const filters = document.querySelector(".filters");
   let shown = map.shared, failure = null, chosen = null;
 
@@ -32,9 +32,9 @@
     return one;
   };
   const showDetails = () => {
-    if (!chosen) return panel.replaceChildren();
-    const details = ["summary", ".brief"].flatMap((part) => [...article(chosen).querySelector(part).childNodes]);
-    panel.replaceChildren(...details.map((node) => node.cloneNode(true)), link(chosen));
+    if (!chosen) return selected?.replaceChildren();
+    const title = [...article(chosen).querySelector("summary").childNodes];
+    selected?.replaceChildren(...title.map((node) => node.cloneNode(true)), link(chosen));
   };
   const draw = () => {
     const drawn = drawing.show(shown, chosen, failure);
