@@ -29,6 +29,7 @@ class Package:
 
 
 SPEC_LAYERS = (
+    "sources",
     "ambiguities",
     "readings",
     "register",
@@ -79,6 +80,7 @@ PROOFS_LAYERS = (
     "certificates",
     "explanation",
     "exactness",
+    "finite",
     "mutation",
     "queries",
 )
@@ -94,8 +96,9 @@ FORBIDDEN = {
     "testkit": {"design", "explain"},
     "stateful": {"design", "explain", "checking"},
     "pytest_plugin": {"design", "explain", "testkit", "stateful"},
+    "queries": {"mutation"},
 }
-"""Lower layers of the model that a layer must not import either."""
+"""Lower layers that a layer must not import either."""
 
 IN_FUNCTIONS_ONLY = {("clusckpt", "cli", "clusckpt_proofs")}
 """The exceptions: (package, layer, other package), an import that is allowed inside a function."""

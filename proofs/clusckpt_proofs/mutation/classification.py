@@ -5,10 +5,10 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import cached_property
 
-from clusckpt_proofs.mutation.clause import Clause
+from clusckpt_proofs.finite.clause import Clause
+from clusckpt_proofs.finite.instance import Case
 from clusckpt_proofs.mutation.disagreement import AgreementCheck
 from clusckpt_proofs.mutation.equivalence import equivalent
-from clusckpt_proofs.mutation.finite import Case
 from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.mutants import Mutant
 

@@ -10,12 +10,12 @@ from dataclasses import dataclass
 from functools import cached_property, lru_cache
 
 from clusckpt_proofs.agreement import FINITE_SCOPES, FiniteScope, Reached, reached
-from clusckpt_proofs.mutation.clause import FREE, Clause, straight_line
-from clusckpt_proofs.mutation.conditions import Condition
-from clusckpt_proofs.mutation.evaluation import Reader, Value
-from clusckpt_proofs.mutation.finite import Case, argument_tuples, rows, sizes
+from clusckpt_proofs.finite.clause import FREE, Clause, straight_line
+from clusckpt_proofs.finite.conditions import Condition
+from clusckpt_proofs.finite.evaluation import Reader, Value
+from clusckpt_proofs.finite.instance import Case, argument_tuples, rows, sizes
+from clusckpt_proofs.finite.interpretation import Interpretation
 from clusckpt_proofs.mutation.harness import same_entry
-from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.compiler import Concrete, Instance, Table
 from clusckpt_spec.system.state import State

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import z3
 
-from clusckpt_proofs.mutation.clause import FREE, Clause, Definition
+from clusckpt_proofs.finite.clause import FREE, Clause, Definition
 from clusckpt_proofs.mutation.mutants import GUARD, Mutant
 from clusckpt_spec.system.symbols import mutable_symbols, variables
 from clusckpt_spec.system.system import TransitionSystem

@@ -6,9 +6,9 @@ from functools import cached_property
 
 import z3
 
-from clusckpt_proofs.mutation.clause import Clause, straight_line
-from clusckpt_proofs.mutation.conditions import Condition
-from clusckpt_proofs.mutation.finite import (
+from clusckpt_proofs.finite.clause import Clause, straight_line
+from clusckpt_proofs.finite.conditions import Condition
+from clusckpt_proofs.finite.instance import (
     Case,
     Example,
     FiniteInstance,
@@ -17,7 +17,7 @@ from clusckpt_proofs.mutation.finite import (
     rows,
     sizes,
 )
-from clusckpt_proofs.mutation.interpretation import Interpretation
+from clusckpt_proofs.finite.interpretation import Interpretation
 from clusckpt_spec.system.clause import Action, ActionTheorem, StepTheorem
 from clusckpt_spec.system.events import in_step_of
 from clusckpt_spec.system.symbols import bound, mutable_symbols

@@ -5,8 +5,8 @@ from dataclasses import dataclass, replace
 
 import z3
 
-from clusckpt_proofs.mutation.clause import Clause, Context, open_quantifier
-from clusckpt_proofs.mutation.operators import OPERATORS
+from clusckpt_proofs.finite.clause import Clause
+from clusckpt_proofs.mutation.operators import OPERATORS, Context, open_quantifier
 from clusckpt_spec.system.solver import new_context
 from clusckpt_spec.system.symbols import declarations
 from clusckpt_spec.system.system import TransitionSystem

@@ -5,12 +5,63 @@ every subterm of every guard and update. Its function name is its name in report
 """
 
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, replace
 
 import z3
 
-from clusckpt_proofs.mutation.clause import Context, open_quantifier
 from clusckpt_spec.system.symbols import STATUS
 from clusckpt_spec.system.terms import Term, elements
+
+
+@dataclass(frozen=True)
+class Context:
+    """The symbols and variables that are in scope at a mutation site."""
+
+    functions: Mapping[str, Term]
+    """The pre-state symbols, by name."""
+    elements: tuple[Term, ...]
+    """The parameters and variables in scope."""
+    versions: Mapping[str, tuple[Term, ...]]
+    """The versions of each symbol defined so far, starting with the pre-state."""
+    guard: bool = False
+    """Whether the site is the guard or one of its conjuncts."""
+
+    def inside(self, *, guard: bool = False) -> "Context":
+        """Return the context of a subterm."""
+        return self if self.guard == guard else replace(self, guard=guard)
+
+    def binding(self, variables: list[Term]) -> "Context":
+        """Return the context inside a quantifier over `variables`."""
+        return replace(self, elements=(*self.elements, *variables), guard=False)
+
+    def alike(self, term: Term) -> Iterator[Term]:
+        """Yield the other parameters and variables in scope that have the term's sort."""
+        for element in self.elements:
+            if element.sort() == term.sort() and not element.eq(term):
+                yield element
+
+    def of_sort(self, sort: str) -> Iterator[Term]:
+        """Yield the parameters and variables in scope that have the named sort."""
+        return (element for element in self.elements if str(element.sort()) == sort)
+
+
+def open_quantifier(term: Term, taken: tuple[Term, ...]) -> tuple[list[Term], Term]:
+    """Return a quantifier's variables and body, renaming variables that clash with `taken`.
+
+    >>> k = z3.Int("k")
+    >>> open_quantifier(z3.ForAll([k], k > 0), (k,))
+    ([k'], k' > 0)
+    """
+    names = {str(variable) for variable in taken}
+    variables = []
+    for index in range(term.num_vars()):
+        name = str(term.var_name(index))
+        while name in names:
+            name += "'"
+        names.add(name)
+        variables.append(z3.Const(name, term.var_sort(index)))
+    return variables, z3.substitute_vars(term.body(), *reversed(variables))
+
 
 Operator = Callable[[Term, Context], Iterator[Term]]
 """Maps a subterm and its context to the possible replacements."""

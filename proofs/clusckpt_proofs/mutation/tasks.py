@@ -9,8 +9,8 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from hashlib import sha256
 
+from clusckpt_proofs.finite.instance import Case, FiniteInstance
 from clusckpt_proofs.mutation.classification import Classifier
-from clusckpt_proofs.mutation.finite import Case, FiniteInstance
 from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.mutants import Mutant, mutants
 from clusckpt_proofs.recheck.expectation import SPECIFICATIONS

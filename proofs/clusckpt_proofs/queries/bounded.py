@@ -9,10 +9,10 @@ from typing import Final, cast
 
 import z3
 
-from clusckpt_proofs.mutation.conditions import Logic, TermAlgebra
-from clusckpt_proofs.mutation.evaluation import Value
-from clusckpt_proofs.mutation.finite import sizes
-from clusckpt_proofs.mutation.interpretation import Interpretation
+from clusckpt_proofs.finite.conditions import Logic, TermAlgebra
+from clusckpt_proofs.finite.evaluation import Value
+from clusckpt_proofs.finite.instance import sizes
+from clusckpt_proofs.finite.interpretation import Interpretation
 from clusckpt_proofs.queries.building import SYMBOLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, equalities

@@ -4,7 +4,7 @@ from contextlib import suppress
 
 import z3
 
-from clusckpt_proofs.mutation.evaluation import Node, Reader
+from clusckpt_proofs.finite.evaluation import Node, Reader
 from clusckpt_proofs.queries.building import NEXT, SORTS, SYMBOLS
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.symbols import variables

@@ -13,8 +13,8 @@ from clusckpt_proofs.agreement.scope import VALUE_NAME, FiniteScope
 from clusckpt_proofs.agreement.traces import replay_on_model
 from clusckpt_proofs.decode import argument_names, differences, instance_name
 from clusckpt_proofs.explanation import facts
-from clusckpt_proofs.mutation.evaluation import Reader
-from clusckpt_proofs.mutation.finite import Case, rows, sizes
+from clusckpt_proofs.finite.evaluation import Reader
+from clusckpt_proofs.finite.instance import Case, rows, sizes
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.building import NEXT, SYMBOLS
 from clusckpt_proofs.queries.narration import SENTENCES

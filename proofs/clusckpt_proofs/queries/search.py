@@ -8,7 +8,7 @@ from typing import Final
 
 import z3
 
-from clusckpt_proofs.mutation.evaluation import Node, Reader
+from clusckpt_proofs.finite.evaluation import Node, Reader
 from clusckpt_proofs.queries.bounded import MAX_SIZE, Bounds, DesignBounds
 from clusckpt_proofs.queries.design import Design
 from clusckpt_proofs.queries.formulas import is_finite

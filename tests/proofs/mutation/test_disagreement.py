@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt_proofs.agreement import FINITE_SCOPES
-from clusckpt_proofs.mutation.clause import Clause, straight_line
+from clusckpt_proofs.finite.clause import Clause, straight_line
 from clusckpt_proofs.mutation.disagreement import AgreementCheck, ScopeCheck
 from clusckpt_proofs.mutation.mutants import Mutant, mutants
 from clusckpt_spec.readings import MSCS_PAGE

@@ -3,7 +3,7 @@
 import pytest
 import z3
 
-from clusckpt_proofs.mutation.clause import straight_line
+from clusckpt_proofs.finite.clause import straight_line
 from clusckpt_proofs.mutation.equivalence import equivalent, relation
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE

@@ -5,9 +5,8 @@ from typing import Any
 import pytest
 import z3
 
-from clusckpt_proofs.mutation.clause import Context
 from clusckpt_proofs.mutation.mutants import changes
-from clusckpt_proofs.mutation.operators import OPERATORS
+from clusckpt_proofs.mutation.operators import OPERATORS, Context
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS

@@ -5,8 +5,8 @@ from dataclasses import dataclass
 
 from z3 import And, ForAll, Not, Or
 
+from clusckpt_proofs.finite.instance import Case, FiniteInstance
 from clusckpt_proofs.mutation.classification import Classification, Classifier
-from clusckpt_proofs.mutation.finite import Case, FiniteInstance
 from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE

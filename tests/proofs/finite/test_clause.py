@@ -3,7 +3,7 @@
 import pytest
 import z3
 
-from clusckpt_proofs.mutation.clause import Clause, function_names, straight_line
+from clusckpt_proofs.finite.clause import Clause, function_names, straight_line
 from clusckpt_proofs.mutation.equivalence import expanded
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.checkpoints import CHECKPOINTS

@@ -7,9 +7,9 @@ entry, and a mutant reuses every entry of the original that the mutation does no
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 
-from clusckpt_proofs.mutation.clause import Clause, Definition
-from clusckpt_proofs.mutation.conditions import Logic
-from clusckpt_proofs.mutation.evaluation import Environment, Reader, Value, evaluate
+from clusckpt_proofs.finite.clause import Clause, Definition
+from clusckpt_proofs.finite.conditions import Logic
+from clusckpt_proofs.finite.evaluation import Environment, Reader, Value, evaluate
 from clusckpt_spec.system.terms import Term
 
 Leaf = Callable[[str, str, tuple[int, ...]], Value]

@@ -14,10 +14,10 @@ from itertools import product
 
 import z3
 
-from clusckpt_proofs.mutation.clause import FREE
-from clusckpt_proofs.mutation.conditions import BitAlgebra, Condition, Logic, TermAlgebra
-from clusckpt_proofs.mutation.evaluation import Reader, Value
-from clusckpt_proofs.mutation.interpretation import Interpretation
+from clusckpt_proofs.finite.clause import FREE
+from clusckpt_proofs.finite.conditions import BitAlgebra, Condition, Logic, TermAlgebra
+from clusckpt_proofs.finite.evaluation import Reader, Value
+from clusckpt_proofs.finite.interpretation import Interpretation
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.compiler import Table
 from clusckpt_spec.system.symbols import STATUS, Scope, declarations

@@ -11,7 +11,7 @@ from typing import NamedTuple, Protocol
 
 import z3
 
-from clusckpt_proofs.mutation.conditions import Choice, Condition, Logic, one_hot
+from clusckpt_proofs.finite.conditions import Choice, Condition, Logic, one_hot
 from clusckpt_spec.system.compiler import element_number
 from clusckpt_spec.system.terms import Term
 
