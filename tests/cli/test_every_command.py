@@ -34,3 +34,4 @@ def test_command_gives_its_result(line, monkeypatch):
     done = run(*(sys.executable if word == "python" else word for word in shlex.split(line)))
 
     assert (done.returncode, expected in done.stdout) == (status, True), done
+    assert " \n" not in done.stdout + done.stderr

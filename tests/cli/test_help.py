@@ -16,7 +16,6 @@ TRACE = DATA / "incidents" / "rc11-login-mode-flips.jsonl"
 DESIGN = min((DATA / "clusters").glob("*.yaml"))
 PYTHON_TYPE = re.compile(r"<(list|bool|str|path|file|dir|int|float)\b|<\w+\||\b(TEXT|INTEGER) {2}")
 RUNS = {
-    "demo": ["--quick"],
     "review": [DESIGN, "--witness"],
     "explain": ["--file", TRACE],
     "export": [DESIGN, "--to", "cluster"],
@@ -60,9 +59,9 @@ def test_commands_are_grouped_by_task():
     assert [heading or command for heading, command in shown] == ["Options", *expected]
 
 
-@pytest.mark.parametrize("command", SUMMARIES)
+@pytest.mark.parametrize("command", RUNS)
 def test_piped_text_has_no_padding(command):
-    """This holds for the report of every command."""
+    """These reports have tables. `test_every_command.py` checks one report of every command."""
     result = run(command, *RUNS[command])
 
     assert result.returncode in {0, 1, 3}

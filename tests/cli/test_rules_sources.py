@@ -70,6 +70,13 @@ def test_warning_from_evidence_has_no_example_design() -> None:
     assert (document["example"], document["places"]) == (None, [])
 
 
+def test_every_entry_of_the_json_list_has_an_example() -> None:
+    """The released list promised a design in each entry."""
+    listed = json.loads(rules("--advice", "--format", "json"))
+
+    assert {entry["example"]["format"] for entry in listed} == {"clusckpt-cluster/1"}
+
+
 def test_page_lists_every_warning_with_its_level_and_sources() -> None:
     """The table in docs/reference/review-warnings.md matches the catalog."""
     rows = re.findall(

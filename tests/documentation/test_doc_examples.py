@@ -19,8 +19,6 @@ from clusckpt.files.reading_file import load_reading
 from clusckpt_proofs.queries import load_queries
 from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.formats.conformance import ConformanceReport
-from clusckpt_spec.formats.fleet import ClusterRow
-from clusckpt_spec.formats.gallery import GalleryReport
 from clusckpt_spec.formats.stand_ins import StandInFile
 from clusckpt_spec.formats.vectors import VectorFile
 from tests.documents import DOCS
@@ -89,8 +87,6 @@ LOADERS = {
     "reading": load_reading,
     "check": partial(decode, CheckReport),
     "conformance": partial(decode, ConformanceReport),
-    "fleet": partial(decode, ClusterRow),
-    "gallery": partial(decode, GalleryReport),
     "stand-ins": partial(decode, StandInFile),
     "vectors": partial(decode, VectorFile),
 }
@@ -102,7 +98,8 @@ BLOCKS = [
 PYTHON = [block for block in BLOCKS if block.info == "python"]
 SESSIONS = [block for block in PYTHON if block.text.startswith(">>>")]
 QUERIES = [b for b in PYTHON if b not in SESSIONS and "clusckpt_proofs.queries" in b.text]
-MODULES = [block for block in PYTHON if block not in SESSIONS + QUERIES]
+ADAPTER = (DOCS / "examples/adapter.py").read_text("utf-8")  # test_adapter.py runs it
+MODULES = [b for b in PYTHON if b not in SESSIONS + QUERIES and b.text != ADAPTER]
 
 
 def test_no_block_is_mislabelled():
@@ -128,8 +125,9 @@ def test_a_mislabelled_block_is_detected(markdown, expected):
 
 
 @pytest.mark.parametrize("page", sorted({block.page for block in SESSIONS}))
-def test_interactive_examples_print_what_is_shown(page):
+def test_interactive_examples_print_what_is_shown(page, monkeypatch):
     """The `>>>` blocks of a page run as one doctest, in page order."""
+    monkeypatch.chdir(REPOSITORY)
     failed, attempted = doctest.testfile(
         str(REPOSITORY / page), module_relative=False, encoding="utf-8"
     )

@@ -1,6 +1,5 @@
 """The documentation's links, paths, commands, options and defaults match the code."""
 
-import json
 import re
 from collections.abc import Callable
 from functools import cache
@@ -20,7 +19,6 @@ from clusckpt.design.plans import verify
 from clusckpt.pytest_plugin import DEFAULT_READING, oracle, summary  # noqa: F401
 from clusckpt.stateful import CheckpointMachine
 from clusckpt_proofs.queries import check_invariant
-from clusckpt_spec.formats.fleet import ClusterRow
 from clusckpt_spec.prose.markdown import anchor
 from clusckpt_spec.prose.pages import headings
 from clusckpt_spec.readings import reading
@@ -42,6 +40,14 @@ LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)")
 NAMED = re.compile(r"`((?:spec|model|proofs|tests|\.ci)/[\w./-]+)`")
 CODE = re.compile(r"^ *```.*?^ *```$|`[^`]+`", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"(?<!from )clusckpt ([a-z]+)((?: [^`\n#|;]*)?)")
+COMMON_OPTIONS = {
+    "review": ("--format", "--reading", "--stand-ins"),
+    "check": ("--format", "--reading", "--stand-ins"),
+    "export": ("--stand-ins",),
+    **dict.fromkeys(("conform", "prove"), ("--format", "--reading")),
+    **dict.fromkeys(("explain", "gallery", "rules"), ("--format",)),
+}
+"""The options of each command that the reference describes once, under "Common behaviour"."""
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
@@ -71,7 +77,7 @@ def test_the_reference_lists_every_option(command: str) -> None:
     section = COMMANDS.read_text(encoding="utf-8").split(f"\n## `{command}`\n")[1].split("\n## ")[0]
     listed = re.findall(r"^\| `(--[a-z-]+)", section, re.MULTILINE)
 
-    assert sorted([*listed, "--help"]) == sorted(
+    assert sorted({*listed, *COMMON_OPTIONS.get(command, ()), "--output", "--help"}) == sorted(
         option for option in options(command) if option.startswith("--")
     )
 
@@ -119,6 +125,28 @@ def test_event_object_example_detects_unsaved_change(pytester: pytest.Pytester) 
     )
 
 
+@pytest.mark.parametrize(
+    ("port", "outcome"), [('settings["N1"]}}', "passed"), ('{"Port": 1}}}', "failed")]
+)
+def test_fixture_example_passes_and_detects_a_stale_port(pytester, port, outcome):
+    (example,) = re.findall(r"```python\n(.*?)```", page("how-to/use-the-oracle.md"), re.DOTALL)
+    pytester.makepyfile(example.replace('settings["N1"]}}', port))
+
+    pytester.runpytest_inprocess().assert_outcomes(**{outcome: 1})
+
+
+def test_the_trusted_parts_have_the_stated_sizes():
+    """The sizes in ARCHITECTURE.md are rounded, so they may be off by a tenth."""
+    text = (REPOSITORY / "ARCHITECTURE.md").read_text(encoding="utf-8")
+    stated = re.findall(r"\| `(\S+)` \| ([\d,]+) \|", text)
+
+    assert len(stated) == 3
+    for name, size in stated:
+        files = (REPOSITORY / name).rglob("*.py") if "." not in name else [REPOSITORY / name]
+        lines = sum(path.read_bytes().count(b"\n") for path in files)
+        assert lines == pytest.approx(int(size.replace(",", "")), rel=0.1), name
+
+
 def default(function: Callable[..., object], parameter: str) -> Any:
     """Return the default value of a parameter."""
     return signature(function).parameters[parameter].default
@@ -148,10 +176,3 @@ def test_the_table_of_default_readings_matches_the_code() -> None:
     assert {entry: documented[entry] for entry in declared} == {
         entry: [chosen.name for chosen in readings] for entry, readings in declared.items()
     }
-
-
-def test_the_sample_fleet_row_has_every_field() -> None:
-    """The page says that rows always have every field."""
-    (row,) = re.findall(r"```json\n(.*?)```", page("reference/fleet.md"), re.DOTALL)
-
-    assert tuple(json.loads(row)) == ClusterRow.__struct_fields__

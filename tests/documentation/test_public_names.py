@@ -1,9 +1,7 @@
-"""`docs/reference/library.md` lists every public name, and no other; each example there works."""
+"""`docs/reference/library.md` lists every public name, and no other."""
 
 import ast
 import re
-import shutil
-from doctest import DocTestParser, DocTestRunner
 from importlib import import_module
 from pathlib import Path
 from pkgutil import iter_modules
@@ -18,9 +16,7 @@ pytest_plugins = ["pytester"]
 REPOSITORY = Path(__file__).resolve().parents[2]
 PAGE = (REPOSITORY / "docs" / "reference" / "library.md").read_text(encoding="utf-8")
 HEADING = re.compile(r"^##+ `([\w.]+)`$", re.MULTILINE)
-ROW = re.compile(
-    r"^\| `(?P<name>\w+)` \| (?P<sentence>\S.*\.) \| `(?P<example>.+)` \|$", re.MULTILINE
-)
+TABLE = re.compile(r"^\| (?:Names|Module) \|.*\n.*\n((?:\|.*\n)+)", re.MULTILINE)
 MODULES = [
     "clusckpt",
     "clusckpt.examples",
@@ -29,10 +25,6 @@ MODULES = [
     "clusckpt.stateful",
     "clusckpt_proofs.queries",
     "clusckpt_spec.readings",
-    *(
-        f"clusckpt_spec.formats.{module.name}"
-        for module in iter_modules(clusckpt_spec.formats.__path__)
-    ),
 ]
 
 
@@ -50,42 +42,33 @@ def public_names(module: ModuleType) -> list[str]:
     return sorted(name for name in names if not name.startswith("_"))
 
 
-def as_example(row: re.Match[str]) -> str:
-    """Convert a row's example to a doctest line that prints nothing."""
-    example = row["example"]
-    assigns = " = " in example.partition("(")[0]
-    return f"\n>>> {example if assigns else f'_ = {example}'}\n"
-
-
-@pytest.mark.parametrize("name", MODULES)
-def test_every_public_name_is_listed(name: str) -> None:
-    """A module's section has a row for each of its names, with an example that uses it."""
+def rows(module):
+    """Return the names in each cell of the table in a module's section."""
     parts = HEADING.split(PAGE)
-    rows = list(ROW.finditer(parts[parts.index(name) + 1]))
+    (table,) = TABLE.findall(parts[parts.index(module) + 1])
+    return [
+        [re.findall(r"`(\w+)`", cell) for cell in line.split("|")[1:3]]
+        for line in table.splitlines()
+    ]
 
-    assert sorted(row["name"] for row in rows) == public_names(import_module(name))
-    assert [row["name"] for row in rows if row["name"] not in row["example"]] == []
+
+@pytest.mark.parametrize("module", MODULES)
+def test_every_public_name_is_listed(module):
+    listed = [name for names, _ in rows(module) for name in names]
+
+    assert sorted(listed) == public_names(import_module(module))
 
 
-def test_no_other_module_is_listed() -> None:
-    """Every section describes a public module or the formats package."""
+def test_every_format_module_is_listed_with_names_that_it_defines():
+    listed = {module: names for (module,), names in rows("clusckpt_spec.formats")}
+
+    assert set(listed) == {module.name for module in iter_modules(clusckpt_spec.formats.__path__)}
+    for module, names in listed.items():
+        assert set(names) <= set(public_names(import_module(f"clusckpt_spec.formats.{module}")))
+
+
+def test_no_other_module_is_listed():
     assert sorted(HEADING.findall(PAGE)) == sorted([*MODULES, "clusckpt_spec.formats"])
-
-
-def test_every_example_works(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The examples run as one doctest, in page order, in a folder with their input files."""
-    released = REPOSITORY / "tests" / "data" / "released"
-    shutil.copy(released / "cluster.yaml", tmp_path)
-    shutil.copy(released / "trace-page.jsonl", tmp_path / "trace.jsonl")
-    shutil.copy(REPOSITORY / "docs" / "examples" / "questions.py", tmp_path)
-    monkeypatch.chdir(tmp_path)
-    text = ROW.sub(as_example, HEADING.sub(r"\n>>> from \1 import *\n", PAGE))
-    output: list[str] = []
-    examples = DocTestParser().get_doctest(text, {}, "library.md", None, 0)
-    result = DocTestRunner(verbose=False).run(examples, out=output.append)
-
-    assert "".join(output) == ""
-    assert result.attempted > len(ROW.findall(PAGE))
 
 
 def test_every_fixture_marker_and_option_is_listed(pytester: pytest.Pytester) -> None:

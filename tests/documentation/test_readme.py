@@ -2,8 +2,10 @@
 
 import re
 import shlex
+import subprocess
 import sys
 from copy import deepcopy
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -13,8 +15,6 @@ from clusckpt.cli.demo_replicator import MergingReplicator
 from clusckpt.stateful.coverage import UNREPORTED
 from tests.commands import run
 from tests.documents import DOCS, page
-
-pytest_plugins = ["pytester"]
 
 REPOSITORY = DOCS.parent
 README = (REPOSITORY / "README.md").read_text(encoding="utf-8")
@@ -33,33 +33,52 @@ def test_the_first_screen_has_the_two_commands():
     assert all((REPOSITORY / script).is_file() for script in scripts)
 
 
+def test_the_rule_and_the_theorem_are_quoted_from_the_specification():
+    specification = (REPOSITORY / "spec/README.md").read_text(encoding="utf-8")
+    quoted = [*re.findall(r"^> .*\n", README, re.MULTILINE), *blocks("text")]
+
+    assert [text in specification for text in quoted] == [True, True, True]
+    assert quoted[1] in specification.partition(quoted[0])[2].partition("###")[0]
+
+
 @pytest.mark.rule("CKPT-INSTANCES")
-def test_the_design_is_the_example_file():
-    """The command below it reads that file."""
-    assert blocks("yaml") == [page("examples/cluster.yaml")]
+def test_the_graph_has_the_edges_of_the_example_design():
+    (drawing,) = blocks("mermaid")
+    labels = dict(re.findall(r'(\w+)\["(.*?)"\]', drawing))
+    drawn = {
+        (labels.get(source, source), relation, labels.get(target, target))
+        for sources, relation, targets in re.findall(r"  (.+) -- (.+) --> ([\w &]+)", drawing)
+        for source, target in product(sources.split(" & "), targets.split(" & "))
+    }
+    graph = clusckpt.collision_graph(DOCS / "examples/cluster.yaml")
+    name = graph.nodes(data="name")
+
+    assert drawn == {
+        (name[a], relation, name[b]) for a, b, relation in graph.edges(data="relation")
+    }
+
+
+def test_the_state_machine_is_the_example_file():
+    (machine,) = blocks("python fragment")
+
+    assert page("examples/test_lost_setting.py").endswith(machine)
 
 
 @pytest.mark.parametrize("block", blocks("console"), ids=lambda block: block.split()[2])
 def test_commands_print_what_is_shown(block, monkeypatch):
     """Each finds a problem, and prints the quoted lines in their order."""
     monkeypatch.chdir(REPOSITORY)
-    command, *shown = (line for line in block.splitlines() if line != "…")
-    words = [sys.executable if word == "python" else word for word in shlex.split(command)[2:]]
-    done = run(*words)
+    command, *shown = (line.strip() for line in block.splitlines() if line != "…")
+    _, program, *words = [sys.executable if w == "python" else w for w in shlex.split(command)]
+    if program == "pytest":
+        arguments = [sys.executable, "-m", program, "-p", "no:cacheprovider", *words]
+        done = subprocess.run(arguments, capture_output=True, encoding="utf-8", check=False)  # noqa: S603
+    else:
+        done = run(*words)
+    printed = iter(line.removeprefix("E ").strip() for line in done.stdout.splitlines())
 
     assert done.returncode == 1
-    assert [line for line in done.stdout.splitlines() if line in shown] == shown
-
-
-@pytest.mark.parametrize(
-    ("port", "outcome"), [('settings["N1"]}}', "passed"), ('{"Port": 1}}}', "failed")]
-)
-def test_pytest_example_passes_and_detects_stale_port(pytester, port, outcome):
-    """It passes, and fails if N2 gets the old port."""
-    (example,) = blocks("python")
-    pytester.makepyfile(example.replace('settings["N1"]}}', port))
-
-    pytester.runpytest_inprocess().assert_outcomes(**{outcome: 1})
+    assert [line for line in shown if line not in printed] == []
 
 
 def test_the_demo_shows_a_collision_and_a_shrunk_bug(tmp_path, monkeypatch):

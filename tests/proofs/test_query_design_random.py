@@ -27,6 +27,12 @@ def not_overwritten(s, t, r, k):
     )
 
 
+@pytest.fixture(autouse=True)
+def _skip_the_vacuity_check(monkeypatch):
+    """It can only add a warning to a proof, and these tests compare verdicts."""
+    monkeypatch.setattr("clusckpt_proofs.queries.checking._Check._vacuity", lambda _: ())
+
+
 def compare(path, reading, seed, names, steps):
     """Check some queries about a random selection of a random design."""
     rng = random.Random(f"{reading} {seed}")  # noqa: S311 - seeded test data

@@ -20,11 +20,7 @@ from clusckpt.files.trace_file import load_trace
 from clusckpt.files.yaml_text import parse_yaml
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats import schemas
-from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.conformance import ConformanceReport
-from clusckpt_spec.formats.fleet import ClusterRow
-from clusckpt_spec.formats.gallery import GalleryReport
 from clusckpt_spec.formats.reading import ProductTable, ReadingFile
 from clusckpt_spec.formats.schemas import (
     EVENTS,
@@ -38,8 +34,15 @@ from tests import documents
 
 README = documents.page("reference/formats.md")
 EXAMPLES = re.findall(r"```(yaml|jsonl|json|toml)\n(.*?)```", README, re.DOTALL)
-REPORTS = documents.page("reference/reports.md")
-JSON_REPORTS = re.findall(r"```json\n(.*?)```", REPORTS, re.DOTALL)
+EVENTS_PAGE = documents.page("reference/events.md")
+JSON_REPORTS = re.findall(r"```json\n(.*?)```", documents.page("reference/reports.md"), re.DOTALL)
+SELF_EXPLANATORY = {
+    *("format", "version", "name", "kind", "line", "trace", "node", "root", "key", "folder"),
+    *("rule", "rules", "reading", "readings", "ambiguity", "ambiguities", "choice", "question"),
+    *("verdict", "violations", "errors", "reason", "seed", "budget", "implementation"),
+    *("cluster", "clusters", "severity", "findings"),
+}
+"""Fields of reports that need no description."""
 FILES = [
     "adapter-1.schema.json",
     "baseline-1.schema.json",
@@ -185,7 +188,7 @@ def test_docs_have_an_example_in_each_notation() -> None:
     """The description has an example in each notation."""
     notations = [notation for notation, _ in EXAMPLES]
 
-    assert notations == ["yaml", "json", "jsonl", "toml", "yaml", "json"]
+    assert notations == ["yaml", "jsonl", "toml", "yaml", "json"]
 
 
 def test_docs_describe_every_field() -> None:
@@ -195,50 +198,38 @@ def test_docs_describe_every_field() -> None:
         for structure in (Cluster, Header, Observation, ReadingFile)
         for name in structure.__struct_fields__
     } | {f"product.{field.encode_name}" for field in msgspec.structs.fields(ProductTable)}
-    rows = {
-        event.__name__: re.search(rf"^\| `{event.__name__}` \| (.*) \|$", README, re.MULTILINE)
-        for event in EVENTS
-    }
+    rows = re.findall(r"^\| (`[A-Z][a-z].*?) \| (.*?) \|", EVENTS_PAGE, re.MULTILINE)
     described = {
-        call: tuple(re.findall(r"`(\w+)`", row.group(1))) if row else ()
-        for call, row in rows.items()
+        call: tuple(re.findall(r"`(\w+)`", parameters))
+        for calls, parameters in rows
+        for call in re.findall(r"`(\w+)`", calls)
     }
 
-    assert {name for name in fields if f"`{name}`" not in README} == set()
+    assert {name for name in fields if f"`{name}`" not in README + EVENTS_PAGE} == set()
     assert described == {event.__name__: event.__struct_fields__ for event in EVENTS}
-    assert [s for s in map(state_label, ResourceState) if f"`{s}`" not in README] == []
+    assert [s for s in map(state_label, ResourceState) if f"`{s}`" not in EVENTS_PAGE] == []
 
 
-@pytest.mark.parametrize(
-    ("schema", "kind"),
-    [
-        ("check-1.schema.json", CheckReport),
-        ("conformance-1.schema.json", ConformanceReport),
-        ("gallery-1.schema.json", GalleryReport),
-    ],
-)
-def test_reports_are_described(schema: str, kind: type[msgspec.Struct]) -> None:
-    """The page about reports has an example that is valid, and names every field."""
-    name = schema.split("-", maxsplit=1)[0]
-    (example,) = (one for one in JSON_REPORTS if f"clusckpt-{name}/1" in one)
-    definitions = committed_schema(schema)["$defs"].values()
-    fields = {field for one in definitions for field in one.get("properties", ())}
-    Draft202012Validator(committed_schema(schema)).validate(json.loads(example))
+@pytest.mark.parametrize("name", ["check", "conformance"])
+def test_documented_reports_are_valid(name: str) -> None:
+    (example,) = (text for text in JSON_REPORTS if f"clusckpt-{name}/1" in text)
 
-    assert isinstance(msgspec.json.decode(example, type=kind), kind)
-    assert {field for field in fields if f"`{field}`" not in REPORTS} <= {"format", "version"}
+    assert Draft202012Validator(committed_schema(f"{name}-1.schema.json")).is_valid(
+        json.loads(example)
+    )
 
 
-def test_fleets_are_described() -> None:
-    """The page about fleets has a valid row, and a line of a table for every column and field."""
-    page = documents.page("reference/fleet.md")
-    (example,) = re.findall(r"```json\n(.*?)```", page, re.DOTALL)
-    schema = committed_schema("fleet-1.schema.json")
-    Draft202012Validator(schema).validate(json.loads(example))
-    fields = {field for one in schema["$defs"].values() for field in one.get("properties", ())}
+@pytest.mark.parametrize("name", ["check", "conformance", "gallery", "fleet"])
+def test_report_schemas_describe_every_field(name: str) -> None:
+    """The manual leaves the fields to the schema, so the description of a structure names each."""
+    missing = [
+        f"{structure}.{field}"
+        for structure, definition in committed_schema(f"{name}-1.schema.json")["$defs"].items()
+        for field in definition.get("properties", ())
+        if field not in SELF_EXPLANATORY and f"`{field}`" not in definition["description"]
+    ]
 
-    assert isinstance(msgspec.json.decode(example, type=ClusterRow), ClusterRow)
-    assert {field for field in fields if f"`{field}`" not in page} == {"format"}
+    assert missing == []
 
 
 @pytest.mark.parametrize(

@@ -202,7 +202,8 @@ def rules(
         advice = select_advice(identifier)
         with open_output(output) as console:
             if form is Format.JSON:
-                write_json(console, advice_json(advice))
+                # Programs that read the released list rely on an example in every entry.
+                write_json(console, advice_json(advice if identifier else ALL_ADVICE))
             else:
                 print_advice(console, advice)
         return

@@ -32,14 +32,18 @@ class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaul
 
 
 class OtherRuleRecord(_Part, frozen=True):
-    """Another rule that may be the violated one, and the observation that would decide."""
+    """Another rule that may be the violated one, and the `decisive` observation."""
 
     rule: str
     decisive: str
 
 
 class ViolationRecord(_Part, frozen=True):
-    """A trace line that violates a rule: the actual and allowed results, and the rule's text."""
+    """An `event` that violates a rule: the observed result (`got`) and the `allowed` ones.
+
+    `sentence` and `source` quote the rule. `or_else` is set if either a capture or a restore could
+    be at fault.
+    """
 
     rule: str
     line: int
@@ -52,7 +56,7 @@ class ViolationRecord(_Part, frozen=True):
 
 
 class AssumedEvents(_Part, frozen=True):
-    """Unlogged events that must be assumed just before or after a line to explain the trace."""
+    """Unlogged `events` that are assumed just `before` or after a line to explain the trace."""
 
     line: int
     before: bool
@@ -60,7 +64,7 @@ class AssumedEvents(_Part, frozen=True):
 
 
 class AssumptionRecord(_Part, frozen=True):
-    """Something that a passing trace needs but does not show, and the observation that decides."""
+    """What a passing trace needs but does not show (`text`), and the `decisive` observation."""
 
     kind: AssumptionKind
     line: int
@@ -72,7 +76,8 @@ class ReadingReport(_Part, frozen=True):
     """The verdict under one reading.
 
     `explained` is the number of lines accepted before the first violation or the end of the trace.
-    `order` has the line numbers, in the accepted order, of each window that had to be reordered.
+    `assumed` has the unlogged events. `decisive` is the observation that would decide an undecided
+    trace. `order` has the line numbers, in the accepted order, of each window that was reordered.
     """
 
     reading: str
@@ -101,7 +106,7 @@ class TreeNotRead(_Part, frozen=True):
 
 
 class RestsOn(_Part, frozen=True):
-    """The basis of a `conforms` verdict: the rules exercised and the trees never observed.
+    """The basis of a `conforms` verdict: the rules tested, and the trees `not_looked_at`.
 
     `first_lines` is set if only that many lines of a long trace were examined.
     """
@@ -112,21 +117,21 @@ class RestsOn(_Part, frozen=True):
 
 
 class ToldLine(_Part, frozen=True):
-    """A trace line with a plain-text description."""
+    """A trace line with a plain-text description (`told`)."""
 
     line: int
     told: str
 
 
 class SliceRecord(_Part, frozen=True):
-    """The trace lines needed to reproduce the first violation."""
+    """The `lines` that reproduce the first violation; `is_shortest` if minimization finished."""
 
     is_shortest: bool
     lines: tuple[ToldLine, ...]
 
 
 class ChoiceEvidence(_Part, frozen=True):
-    """The choices of one ambiguity that a trace supports or refutes."""
+    """The choices of one ambiguity that a trace has `supported` or `refuted`."""
 
     ambiguity: str
     question: str
@@ -135,7 +140,10 @@ class ChoiceEvidence(_Part, frozen=True):
 
 
 class EvidenceRecord(_Part, frozen=True):
-    """A trace's evidence on the ambiguities, relative to a reading that explains it (`next_to`)."""
+    """A trace's evidence on the ambiguities, relative to a reading that explains it (`next_to`).
+
+    `outcome` says whether the source of the trace reports its outcome.
+    """
 
     next_to: str | None
     outcome: Literal["reported", "inferred"]
@@ -145,11 +153,18 @@ class EvidenceRecord(_Part, frozen=True):
 class TraceReport(_Part, frozen=True, kw_only=True):
     """The verdict on one trace.
 
-    If a single reading was selected, the fields from `reading` to `order` contain its report.
-    Otherwise `readings` contains one report per reading, and `consistent_with` and `silences` are
-    set; `violations` then repeats those of the deciding reading, if no reading passes the trace.
-    `again` is the command that reproduces the verdict. `strict` is true if only the ordinary run
-    was checked. `errors` lists the parts of the report that an internal error left out.
+    If a single reading was selected, `explained`, `violations`, `assumed`, `decisive` and `order`
+    contain its report. Otherwise `readings` has one report per reading, `deciding` names those that
+    determine the verdict, and `consistent_with` those that explain the trace. `violations` then
+    repeats those of the deciding reading, if no reading passes the trace. `silences` lists other
+    choices that would explain it, and `all_choices_tried` is false if a limit ended that search.
+
+    `assumptions` lists what a pass needs beyond the ordinary run; for a violation, it lists the
+    resource failures assumed to reach it. `strict` is true if only the ordinary run was checked.
+    `rests_on` is the basis of a pass, `slice` reproduces a violation, and `again` is the command
+    that reproduces the verdict. `advice` is about data that was lost although the rules allow it.
+    Under windows-observed, `lost_setting` says where the last lost setting was written and lost,
+    and `recovery` has the steps that recover it. `evidence` is set with `--evidence`.
     """
 
     trace: str
@@ -186,14 +201,17 @@ class AgainstReading(_Part, frozen=True):
 
 
 class TogetherReport(_Part, frozen=True):
-    """The combined result for several traces from the same implementation."""
+    """The readings that are `consistent_with` all traces, and a trace `against` each other one."""
 
     consistent_with: tuple[str, ...]
     against: tuple[AgainstReading, ...]
 
 
 class UnreadableTrace(_Part, frozen=True):
-    """A file that is not a valid trace: the problem, the expected input, a hint and the line."""
+    """A file that is not a valid trace: the problem (`got`), what is `allowed`, a hint (`next`).
+
+    A simple problem also has a one-line `summary`.
+    """
 
     trace: str
     got: str
@@ -204,7 +222,10 @@ class UnreadableTrace(_Part, frozen=True):
 
 
 class CheckReport(_Part, frozen=True):
-    """The complete report. Every input is listed in either `traces` or `unreadable`."""
+    """The complete report. Every input is listed in either `traces` or `unreadable`.
+
+    `together` is set for several traces under several readings.
+    """
 
     format: Literal["clusckpt-check/1"]
     traces: tuple[TraceReport, ...]

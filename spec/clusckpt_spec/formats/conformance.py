@@ -20,7 +20,7 @@ class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaul
 
 
 class RuleResult(_Part, frozen=True):
-    """The result for one rule: the verdict, the executions that tested it, or why none did."""
+    """The verdict on one rule, with the `executions` that could have refuted it, or the reason."""
 
     rule: str
     verdict: Literal["conforms", "violates", "not exercised"]
@@ -31,7 +31,8 @@ class RuleResult(_Part, frozen=True):
 class FindingRecord(_Part, frozen=True):
     """A rule violation with its minimized program, as readable steps (`story`) and as a trace.
 
-    `instead_of` lists the requested rules whose violation is reported as a violation of this rule.
+    `got` is the observed result, and `allowed` has all allowed ones. `instead_of` lists the
+    requested rules whose violation is reported as a violation of this rule.
     `steady` is false if rerunning the program gave a different result. `check` is the command that
     checks the saved trace, if it was saved.
     """
@@ -56,7 +57,7 @@ class ReadingResult(_Part, frozen=True):
 
 
 class FaultRecord(_Part, frozen=True):
-    """An implementation fault: its kind, the failing call, details, advice and a count."""
+    """An adapter fault: its `method`, a `detail`, `advice`, and how many `times` it happened."""
 
     kind: str
     method: str
@@ -66,7 +67,7 @@ class FaultRecord(_Part, frozen=True):
 
 
 class TriedRecord(_Part, frozen=True):
-    """The number of programs that covered a kind of data, key or life cycle, or why none did."""
+    """The `programs` that covered one kind in a `group`, such as data, or why none did."""
 
     group: str
     kind: str
@@ -83,7 +84,7 @@ class CaseRecord(_Part, frozen=True):
 
 
 class DecidedRecord(_Part, frozen=True):
-    """The choices of an ambiguity that a run ruled out.
+    """The choices of an ambiguity that a run `refuted`, and those that remain `possible`.
 
     `specified` is the choice that windows-observed makes. `tolerated` is true if the run ruled that
     choice out but is consistent with windows-observed, because no document requires the choice.
@@ -105,13 +106,22 @@ class ConformanceReport(_Part, frozen=True):
     version, and `date` is the date of the run. `interrupted` is true if the user stopped the run
     early. `own_choices` lists the implementation's choices where the documents are silent.
 
+    `programs`, `executions` and `seconds` measure the run; shrinking executes a program several
+    times. `programs_not_run` could not be set up, and do not use the budget. `undecided` counts the
+    executions that the oracle could not decide; more than 5% makes the run undecided. `faults` are
+    failures of the adapter itself.
+
     `calls` counts the completed calls by name. `unsupported` counts the calls that were skipped
     because the implementation does not support them, and `refusals` has its first message for
-    each. `undecided` counts the executions that the oracle could not decide.
+    each. `always_refused` calls never succeeded, and those `without_status` never returned one.
+    `actions` lists the actions of the transition system that were taken, `tried` the kinds of data,
+    and `pairs_covered`, `pairs_not_covered` and `features_not_supported` the pairwise coverage.
+    `required_not_tested` lists the rules of `--require` that were not tested.
 
-    `resumed` is true if some results come from an earlier, unfinished run. `check` is the command
-    that checks the traces of a quick suite that passed. `errors` lists the outputs that are missing
-    because of an error.
+    `suite` is the version of a fixed suite, `cases` has its results, and `decided` the ambiguities
+    that it probed. `resumed` is true if some results come from an earlier, unfinished run. `check`
+    is the command that checks the traces of a quick suite that passed. `errors` lists the outputs
+    that are missing because of an error.
     """
 
     format: Literal["clusckpt-conformance/1"]

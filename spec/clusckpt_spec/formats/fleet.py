@@ -18,17 +18,18 @@ Graded = Severity | Literal["advice", "note"]
 class ClusterRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """One cluster of a fleet: a row of the `clusters` table.
 
-    `cluster` is its unique path within the fleet folder. `name` is the cluster name in its files,
-    if any. `status` is the exit status of its review. Findings are counted by severity, and those
-    accepted by a baseline are counted separately. `worst` is empty if there are no findings.
-    `not_known` counts the resources for which the files lack the information to rule out a
-    collision.
+    `cluster` is its unique path within the fleet folder, with forward slashes. `name` is the
+    cluster name in its `files`, if any. `status` is the exit status of its review. `now`,
+    `one_failure`, `two_failures` and `owner_change` count findings by severity, and `worst` is the
+    highest, or empty. `advice` and `notes` count warnings and notes. Those that a baseline accepts
+    count only in `accepted`. `undecided` counts pairs of checkpoints, `unreadable` parts of files,
+    and `not_known` the resources for which the files cannot rule out a collision.
 
     `error` explains why the cluster could not be reviewed at all. `reasons` lists the first reasons
     why the review is inconclusive. `seconds` is the duration of the review. `fingerprint`
     identifies the files, options and clusckpt version, and is empty if the review did not finish.
-    `alerts` lists the headline warnings, such as a failed restore or a missing checkpoint. `errors`
-    lists the parts of the review that are missing because of an error.
+    `alerts` lists the headline warnings, such as a failed restore. `errors` lists the missing parts
+    of the review. With errors or without a fingerprint, the next run reviews the cluster again.
     """
 
     format: Literal["clusckpt-fleet/1"]
@@ -56,11 +57,12 @@ class ClusterRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class FindingRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A finding or advice for one cluster: a row of the `findings` table.
+    """A finding or warning for one cluster: a row of the `findings` table.
 
-    `rule` is the rule ID or advice ID. `resources` lists the colliding resources, or the locations
-    that the advice applies to. `keys` lists the shared roots. `accepted` is the reason given in the
-    baseline. `repair` lists the commands that fix the finding, in order.
+    `fingerprint` is the ID that a baseline uses. `rule` and `title` name the rule or the warning.
+    `resources` lists the colliding resources, or the places that the warning applies to. `keys`
+    lists the shared roots, `nodes` those that can host both resources, and `conflicts` counts the
+    colliding pairs. `accepted` is the baseline's reason. `repair` lists its commands, in order.
     """
 
     format: Literal["clusckpt-fleet/1"]
@@ -106,8 +108,9 @@ class FleetSummary(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit
     `status` is the exit status. `clusters` is the total, divided into `fail`, `open` (inconclusive)
     and `hold` (passed). `unusable` counts the open clusters that could not be read at all. `listed`
     contains the clusters that most need attention, worst first, and `findings` the findings of the
-    first of those. `alerts` counts the clusters with each headline warning. `errors` lists the
-    outputs that are missing because of an error.
+    first of those. `severities` has the totals, `keys` the widely shared keys, and `names` the
+    repeated cluster names. `alerts` counts the clusters with each headline warning. `errors` lists
+    the outputs that are missing because of an error.
     """
 
     format: Literal["clusckpt-fleet/1"]

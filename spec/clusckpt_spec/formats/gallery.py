@@ -18,9 +18,11 @@ class Kind(StrEnum):
 class Showing(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """The result for one test case. The conformance kit does not know the expected result.
 
-    `right_rules` lists the rules that the bug violates. `found` is the rule that the kit reported,
-    or empty. `calls` is the length of the minimized failing program. `seconds` is the time to the
-    first finding, including shrinking, or until the budget ran out.
+    `over` is the implementation that the case modifies. `right_rules` lists the rules that the bug
+    violates, and `found` is the rule that was reported, or empty. `programs`, `executions` and
+    `seconds` measure the run up to the first finding, including shrinking, or up to the budget.
+    `calls` is the length of the shrunk program, and `steady` is false if a rerun did not reproduce
+    it. `faults` lists adapter faults, and `undecided` counts the executions without a verdict.
     """
 
     name: str
@@ -51,7 +53,7 @@ class Showing(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class Rate(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A count out of a total."""
+    """A `number` out `of` a total."""
 
     number: int
     of: int
@@ -62,7 +64,7 @@ class Rate(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class GalleryReport(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The results of all test cases, with totals.
+    """The results of all test cases (`showings`), with totals.
 
     `caught` counts the bugs reported with a correct rule. `accused` counts the valid variants with
     a false violation. `median_seconds` (time to the first finding, including shrinking) and

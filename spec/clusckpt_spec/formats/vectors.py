@@ -22,7 +22,7 @@ Index = Annotated[int, msgspec.Meta(ge=0)]
 """A zero-based index into one of the file's lists."""
 
 CaseID = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{12}$")]
-"""The first 12 hexadecimal digits of the SHA-256 hash of the case's content."""
+"""The first 12 hexadecimal digits of the SHA-256 hash of `file`, the initial state and steps."""
 
 Digest = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{64}$")]
 """SHA-256 in hexadecimal."""
@@ -74,7 +74,8 @@ class Step(_Part, frozen=True):
     """An event and every result that is allowed, given the observations so far.
 
     The case continues from the allowed result at index `chosen`. An implementation that produces a
-    different allowed observation conforms, and the remaining steps do not apply to it.
+    different allowed observation conforms, and the remaining steps do not apply to it. `forbidden`
+    has examples of wrong results.
     """
 
     event: AnyEvent
@@ -105,7 +106,9 @@ class Case(_Part, frozen=True):
 class VectorFile(_Part, frozen=True):
     """All cases on one subject. Initial states and observations are shared between the cases.
 
-    `statuses` maps the status names that an implementation may return to their numbers.
+    `statuses` maps status names to numbers, where -1 is any failure. `starts` has the initial
+    states by name. In `observations`, a watched item that does not exist is null or omitted, and
+    `logged` has every log entry.
     """
 
     format: Literal["clusckpt-vectors/1"]

@@ -4,6 +4,7 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
+from importlib import import_module
 from importlib.resources import files
 from pathlib import Path
 
@@ -223,8 +224,11 @@ def test_other_refusals_are_faults() -> None:
     assert +made.unsupported == {}
 
 
-def test_adapter_that_supports_nothing_is_undecided() -> None:
+def test_adapter_that_supports_nothing_is_undecided(monkeypatch) -> None:
     """No call succeeded, so there is no evidence of conformance."""
+    monkeypatch.setattr(
+        import_module("clusckpt.testkit.conformance.run"), "MAX_CONSECUTIVE_NOT_RUN", 10
+    )
     system = NarrowParty(*party_calls())
     result = result_of(system, Plan((MSCS_PAGE,), Budget(4)))
 

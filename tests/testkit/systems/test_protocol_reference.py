@@ -22,7 +22,7 @@ from clusckpt_spec.formats.events import AnyEvent, InternalEvent
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from tests import documents
 
-PAGE = documents.page("reference/adapter-protocol.md")
+PAGE = documents.page("reference/events.md")
 ROWS = [
     [cell.strip() for cell in re.split(r"(?<!\\)\|", line)[1:-1]]
     for line in PAGE.splitlines()
@@ -333,4 +333,4 @@ def test_documented_status_names_match_their_numbers() -> None:
 def test_every_part_of_an_observation_is_described() -> None:
     """Each part that can be asked for has a row."""
     assert set(get_args(Observable)) == set(ObserveParams.__struct_fields__)
-    assert [part for part in get_args(Observable) if len(row(part)) != 3] == []
+    assert [part for part in get_args(Observable) if len(row(part)) != 2] == []
