@@ -10,7 +10,7 @@ from typing import NoReturn
 
 import pytest
 
-from clusckpt.cli.interrupts import interruptible
+from clusckpt.cli.app import interruptible
 
 # In the background a shell has Ctrl-C ignored, which whoever it starts inherits.
 PROGRAM = (

@@ -20,8 +20,8 @@ def test_folding_keeps_letters_with_multi_character_uppercase() -> None:
 
 
 @given(st.text())
-def test_folding_twice_changes_nothing(name: str) -> None:
-    """A folded name is folded already, for every text of one case."""
+def test_folding_is_idempotent_and_keeps_the_length(name: str) -> None:
+    assert fold(fold(name)) == fold(name)
     assert len(fold(name)) == len(name)
 
 

@@ -9,7 +9,7 @@ from clusckpt.pages import diagram_builder
 from clusckpt.pages.diagram import DiagramStep
 from clusckpt.pages.diagram_builder import MAX_STEPS
 from clusckpt.pages.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place, Root
-from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace
+from clusckpt.testkit.predictions.verdicts import bundled_names, bundled_trace
 from clusckpt_spec.formats.events import CaptureDelayPasses, LoseStoredCopy
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.register import RuleID

@@ -11,7 +11,7 @@ import pytest
 from clusckpt.checking import CheckOptions, check_trace
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import JudgementKind
-from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace
+from clusckpt.testkit.predictions.verdicts import bundled_names, bundled_trace
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from tests.browsing import HtmlReader

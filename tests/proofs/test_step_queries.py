@@ -16,8 +16,7 @@ from clusckpt_proofs.queries import (
 )
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.building import SYMBOLS
-from clusckpt_proofs.queries.narration import SENTENCES
-from clusckpt_proofs.queries.replay import describe
+from clusckpt_proofs.queries.replay import SENTENCES, describe
 from clusckpt_proofs.witness_run import checkpoint_program, checkpoint_witness_run, run
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS

@@ -247,7 +247,7 @@ def test_every_command_works(line: str) -> None:
 
 
 @pytest.mark.parametrize("module", MODULES)
-def test_every_module_runs(module: str) -> None:
+def test_every_module_has_an_entry_point(module: str) -> None:
     """Each module that a document runs with `python -m` is there, and does something."""
     path = Path(started(module))
 

@@ -34,7 +34,7 @@ def check(
     that cannot be read is listed in `unreadable`. With `other_readings=False`, the readings that
     do not decide check violations only, as for the text report; that is several times faster.
 
-    >>> from clusckpt.testkit.predictions.bundled import bundled_trace
+    >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
     >>> report = check(bundled_trace("rc11-login-mode-flips"), reading="mscs-page")
     >>> report.status, report.traces[0].verdict
     (1, 'violates')

@@ -18,6 +18,7 @@ from clusckpt.oracle import JudgementKind, with_open_choices
 from clusckpt.oracle.accepted_run import exact_header
 from clusckpt.oracle.budget import OutOfWork, Progress
 from clusckpt.oracle.initial_values import header_hint
+from clusckpt.oracle.resource_failures import is_failure
 from clusckpt.oracle.rule_coverage import BasisWatcher, verdict_basis
 from clusckpt.oracle.saved_by_conform import tolerance_notes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
@@ -133,11 +134,7 @@ class _Additions:
         violation = judgement.deciding_report.violation
         if judgement.kind is not JudgementKind.VIOLATES or violation is None:
             return None
-        if (
-            self._options.assumes_failures(header)
-            or header.conform
-            or "Failed" not in violation.got
-        ):
+        if self._options.assumes_failures(header) or header.conform or not is_failure(violation):
             return None
         options = replace(self._options, assume_failures=True, other_readings=False, evidence=False)
         lenient = decide(header, self._lines, options)

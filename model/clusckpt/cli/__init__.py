@@ -7,7 +7,7 @@ holds a larger part of that command. The other modules are shared:
 - `app`: the Typer application, which imports a command only when it runs.
 - `options`, `arguments`: shared options, wildcard expansion and path checks.
 - `output`, `progress`, `help`: reports, progress bars and help text.
-- `errors`, `streams`, `interrupts`: exit statuses, error messages, standard streams and Ctrl-C.
+- `errors`, `streams`: exit statuses, error messages and standard streams.
 
 Exit status: 0 passed, 1 finding or violation, 2 invalid input or usage, 3 undecided.
 """

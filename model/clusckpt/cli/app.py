@@ -1,10 +1,13 @@
-"""The Typer application: load commands on demand and turn exceptions into exit statuses."""
+"""The Typer application: load commands on demand, and turn exceptions and Ctrl-C into statuses."""
 
 import re
+import signal
 import sys
+import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from importlib import import_module
+from types import FrameType
 from typing import Annotated, Any, Final
 
 import typer
@@ -21,7 +24,6 @@ from clusckpt.cli.errors import (
     print_error,
 )
 from clusckpt.cli.help import unpadded_stdout, with_metavar
-from clusckpt.cli.interrupts import interruptible
 from clusckpt.cli.streams import OutputClosed, standard_streams
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import printable
@@ -55,6 +57,8 @@ SUMMARIES: Final = {name: text for task in TASKS.values() for name, text in task
 
 USAGE_ERROR: Any = typer.BadParameter.__base__
 """Click's `UsageError`, which Typer does not export. It also covers unknown options."""
+
+_RETRY_DELAY_S: Final = 0.01
 
 
 @contextmanager
@@ -233,3 +237,38 @@ def _run_app() -> str | int | None:
             return UNDECIDED
         print_error(describe_internal_error(error))
     return UNUSABLE
+
+
+@contextmanager
+def interruptible() -> Iterator[None]:
+    """Install a SIGINT handler that raises `KeyboardInterrupt` only where Python propagates it."""
+    has_default_handler = signal.getsignal(signal.SIGINT) is signal.default_int_handler
+    if not has_default_handler or threading.current_thread() is not threading.main_thread():
+        yield  # Keep the caller's handler. Only the main thread can install one.
+        return
+    signal.signal(signal.SIGINT, _interrupt)
+    try:
+        yield
+    finally:
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+def _interrupt(_: int, frame: FrameType | None) -> None:
+    """Raise `KeyboardInterrupt`, or repeat the signal shortly if that is unsafe now."""
+    while frame is not None:
+        if _is_unsafe_to_interrupt(frame):
+            threading.Timer(_RETRY_DELAY_S, signal.raise_signal, [signal.SIGINT]).start()
+            return
+        frame = frame.f_back
+    raise KeyboardInterrupt
+
+
+def _is_unsafe_to_interrupt(frame: FrameType) -> bool:
+    """Return whether an exception raised in this frame would be lost or misreported.
+
+    Python ignores exceptions in `__del__`, and ctypes turns one in `from_param` into an argument
+    error. If `__init__` is interrupted, the object's `__del__` may fail later.
+    """
+    name = frame.f_code.co_name
+    is_partly_initialized = name == "__init__" and hasattr(frame.f_locals.get("self"), "__del__")
+    return is_partly_initialized or name in {"__del__", "from_param"}

@@ -65,7 +65,7 @@ ReadingsOption = Annotated[
         "--reading",
         metavar="NAME",
         help=f"Interpretation of the documents to test against: {', '.join(READINGS)}, or a TOML "
-        "file. Repeatable; the implementation passes if one reading allows all its behavior.",
+        "file. Repeatable; the implementation passes if one reading allows all its behaviour.",
         show_default="mscs-page, kb174070, windows-observed",
         rich_help_panel=_RULES,
     ),

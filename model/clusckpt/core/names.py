@@ -97,6 +97,15 @@ def lies_under(root: FoldedPath, key: FoldedPath) -> bool:
     return key[: len(root)] == root
 
 
+def is_under(root: str, key: str) -> bool:
+    r"""Return `lies_under` for two paths that are given as text.
+
+    >>> is_under(r"Software\A", r"SOFTWARE\a\B"), is_under(r"Software\A", r"Software\AB")
+    (True, False)
+    """
+    return (fold(key) + SEPARATOR).startswith(fold(root) + SEPARATOR)
+
+
 def overlap(first: FoldedPath, second: FoldedPath) -> bool:
     """Return whether two roots are the same key or one is a subkey of the other.
 

@@ -9,12 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
+from functools import cache
+from operator import attrgetter
 from typing import TypeAlias
 
 from msgspec import Struct
 from rpds import HashTrieMap
 
-from clusckpt.core.cached_hash import CachedHash
 from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path
 from clusckpt.core.registry import RegistryKey
 from clusckpt.core.registry.serialization import written_tree
@@ -28,6 +29,36 @@ STOPPED = (ResourceState.OFFLINE, ResourceState.FAILED)
 
 PROGRESS_FIELDS = ("restored", "failed", "saved", "dirty", "doubtful", "uncaptured", "severed")
 """The fields of `Resource` that hold sets of checkpoint names, to track captures and restores."""
+
+_getter = cache(attrgetter)
+
+
+class CachedHash:
+    """A base class for frozen dataclasses that computes the hash only once.
+
+    A subclass must set `__hash__ = CachedHash.__hash__`, or `@dataclass` generates an uncached one.
+
+    >>> from dataclasses import dataclass
+    >>> @dataclass(frozen=True, slots=True)
+    ... class Pair(CachedHash):
+    ...     left: int
+    ...     right: int
+    ...     __hash__ = CachedHash.__hash__
+    >>> hash(Pair(1, 2)) == hash(Pair(1, 2)), {Pair(1, 2), Pair(1, 2)}
+    (True, {Pair(left=1, right=2)})
+    """
+
+    __slots__ = ("_hash",)
+    __match_args__: tuple[str, ...] = ()
+    _hash: int
+
+    def __hash__(self) -> int:
+        """Return the hash of all fields."""
+        cached: int | None = getattr(self, "_hash", None)
+        if cached is None:
+            cached = hash(_getter(*self.__match_args__)(self))
+            object.__setattr__(self, "_hash", cached)
+        return cached
 
 
 class CheckpointKind(StrEnum):

@@ -95,6 +95,12 @@ def doubt_about(key: str) -> Doubt | None:
     """
     if len(parts := _BETWEEN_KEYS.split(key)) > 1:
         return Doubt(("several keys in one",), tuple(read_key(part).key for part in parts))
+    first, _, rest = key.partition(SEPARATOR)
+    if fold(first) not in TOP_LEVEL_KEYS and (below := read_key(rest).key) != rest:
+        # The first name may be a computer's, which `read_key` could not be sure of.
+        doubt = doubt_about(below)
+        corrections = [*(doubt.corrections if doubt else ()), below]
+        return Doubt((f"{quoted(first)} before the hive",), tuple(dict.fromkeys(corrections)))
     causes, cleaned = _cleaned(key)
     if (start := _open_part(cleaned)) is not None:
         causes.append("a wildcard or a variable")

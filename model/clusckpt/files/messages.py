@@ -144,3 +144,12 @@ def shortened(text: str) -> str:
     401
     """
     return cut(text, MAX_REPORT_CHARACTERS)
+
+
+def counted(number: int, singular: str, plural: str = "") -> str:
+    """Return a number with its noun. The plural defaults to the singular plus "s".
+
+    >>> counted(1, "new name"), counted(2, "new name"), counted(2, "key of its own", "own keys")
+    ('1 new name', '2 new names', '2 own keys')
+    """
+    return f"{number} {singular if number == 1 else plural or f'{singular}s'}"

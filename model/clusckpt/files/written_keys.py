@@ -24,7 +24,8 @@ TOP_LEVEL_KEYS: Final = frozenset(
 
 _BEFORE_HIVE: Final = r"""
     (?: (?:Microsoft\.PowerShell\.Core\\)? Registry:: \\?  # a PowerShell provider path
-      | (?:\\\\)? [^\\]+ \\                                # regedit in any language, or \\NODE
+      | \\\\ [^\\]+ \\                                     # \\NODE
+      | (?P<computer> [^\\]+ ) \\                          # regedit's "Computer", in any language
     )??
 """
 _LOCAL_MACHINE: Final = re.compile(
@@ -70,7 +71,7 @@ def read_key(text: str) -> WrittenKey:
         return WrittenKey(text, _escape_fault(text, escape.group()))
     # A .reg file puts each key in square brackets.
     bare = text[1:-1] if text[:3].upper() == "[HK" and text.endswith("]") else text
-    if prefix := _hive_at_start(_LOCAL_MACHINE, bare):
+    if (prefix := _hive_at_start(_LOCAL_MACHINE, bare)) and _is_prefix(prefix):
         key = bare[prefix.end() :]
         return WrittenKey(key, key_fault(key)) if key else WrittenKey(text, _hive_alone(text))
     if _hive_at_start(_OTHER_HIVE, bare):
@@ -100,6 +101,7 @@ def are_plain(entries: Iterable[RegistryCheckpoint]) -> bool:
     return (
         (rooted == len(keys) or rooted + text.count("\nSYSTEM\\") == len(keys))
         and b"!" not in shape
+        # Two keys in one entry, as in "Software\A and Software\B" or "Software\A HKLM\System".
         and not any(joint in text for joint in (" AND S", " HK"))
         and b"  " not in shape
         and not (("{" in text or ")" in text) and _ODD_SHAPE.search(text))
@@ -110,6 +112,19 @@ def _hive_at_start(hive: re.Pattern[str], text: str) -> re.Match[str] | None:
     r"""Match a hive, except in a key such as `Software\HKLM`, where it is an ordinary name."""
     is_relative = fold(text.partition(SEPARATOR)[0]) in TOP_LEVEL_KEYS
     return None if is_relative else hive.match(text)
+
+
+def _is_prefix(match: re.Match[str]) -> bool:
+    r"""Return whether a name before the hive can be regedit's word for the computer.
+
+    In `Acme\HKLM\Settings` it is more likely a key, because HKLM has no subkey `Settings`.
+    """
+    word = match["computer"]
+    if word is None or fold(word) == "COMPUTER":
+        return True
+    below = fold(match.string[match.end() :].partition(SEPARATOR)[0])
+    is_invalid = not below or below.startswith("HK")  # `read_key` reports it
+    return not _OTHER_HIVE.match(word) and (is_invalid or below in TOP_LEVEL_KEYS)
 
 
 def _hive_alone(text: str) -> Fault:

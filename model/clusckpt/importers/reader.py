@@ -55,7 +55,7 @@ class Reader:
     path, and the format must be recognizable from the start of the file.
 
     `by_line` is set if the reader skips text. The backstop then checks every line that is not in
-    `Contents.understood`.
+    `FileContents.understood`.
     """
 
     name: str

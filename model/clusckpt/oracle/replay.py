@@ -248,6 +248,13 @@ class BaseFollower(ABC, Generic[States]):
             self._explained, self._last_observation = len(self._log.run), None
         return found is not None
 
+    def _continue_from(self, other: Self) -> None:
+        """Take over the progress of another follower of the same trace. Subclasses extend it."""
+        self._states, self._last_observation = other._states, other._last_observation
+        self._explained, self._violations = other._explained, other._violations
+        self._log, self._order = other._log, other._order
+        self._partly_searched, self._decisive = other._partly_searched, other._decisive
+
     def _restarted(self, header: Header) -> Self:
         """Return a follower of the same kind at the start of a trace."""
         create = cast("Callable[..., Self]", type(self))

@@ -11,9 +11,10 @@ from itertools import islice
 
 import msgspec
 
+from clusckpt.core.rules import Part
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.blame import is_online_trigger
-from clusckpt.oracle.verdict import Report
+from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.check import AssumptionRecord
@@ -74,6 +75,12 @@ def assumed_failures(implied: WithImpliedFailures, strict: Report) -> list[Assum
         )
         records.append(AssumptionRecord("resource failure", line, text, decisive))
     return records
+
+
+def is_failure(violation: Violation) -> bool:
+    """Return whether a violation is a resource or group that was observed as failed."""
+    mismatch = violation.mismatch
+    return mismatch is not None and (mismatch.part, mismatch.got) == (Part.STATE, _FAILED)
 
 
 def _observed_failures(line: TraceLine) -> list[str]:

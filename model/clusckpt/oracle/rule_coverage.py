@@ -3,7 +3,8 @@
 `rules_tested` counts every rule that could be blamed, even for a part of the state that no rule has
 changed. `verdict_basis` is stricter, because users rely on it: a rule counts only if it determined
 a status or an observation. It also lists the trees that the Cluster service changed and that the
-trace never read.
+trace never read. `testkit.conformance.rule_coverage` builds on both for generated programs, where
+it also knows which values a wrong implementation would have shown.
 """
 
 from collections.abc import Iterable, Iterator
@@ -133,11 +134,6 @@ class VerdictBasis:
     lines: int
     is_whole: bool = True
 
-    @property
-    def tested_nothing(self) -> bool:
-        """Whether no rule determined any status or observation in the whole trace."""
-        return self.is_whole and not self.rules
-
 
 def verdict_basis(
     header: Header, lines: Iterable[TraceLine], rules: Rulebook
@@ -225,23 +221,26 @@ def _determining_rules(candidate: Candidate, line: TraceLine) -> Iterator[RuleID
             yield rule_of_mismatch(candidate.provenance, place, line.event)
 
 
+def last_change(candidate: Candidate, part: Part, subject: Folded, where: Where) -> RuleID | None:
+    """Return the rule that last changed a place in a run, if any did."""
+    changes = candidate.provenance.rules(part, subject)
+    relevant = [(moment, rule) for moment, changed, rule in changes if can_affect(changed, where)]
+    return max(relevant)[1] if relevant else None
+
+
 def _is_determined_by_rule(candidate: Candidate, place: Mismatch) -> bool:
     """Return whether a rule produced an observed value, as opposed to an application's write."""
     if place.part not in {Part.STATE, Part.OWNER, Part.REGISTRY, Part.CONTAINER}:
         return True
-    changes = candidate.provenance.rules(place.part, place.subject)
-    latest = max(
-        ((moment, rule) for moment, where, rule in changes if can_affect(where, place.where)),
-        default=None,
-    )
+    latest = last_change(candidate, place.part, place.subject, place.where)
     if latest is None:
         return False
     if place.part is Part.STATE:
         # No rule determines that a resource fails for a reason of its own.
         resource = candidate.state.resources.get(place.subject)
         has_failed = resource is not None and resource.state is ResourceState.FAILED
-        return not has_failed or latest[1] is RuleID.RESTORE_BEFORE_ONLINE
-    return place.part is Part.OWNER or latest[1] is RuleID.RESTORE_BEFORE_ONLINE
+        return not has_failed or latest is RuleID.RESTORE_BEFORE_ONLINE
+    return place.part is Part.OWNER or latest is RuleID.RESTORE_BEFORE_ONLINE
 
 
 def _changed_trees(

@@ -42,7 +42,7 @@ class Violation:
 
     `got` is what the trace recorded, `allowed` lists what the model would have accepted, and `rule`
     is the violated rule. `or_else` is a second rule, if the observations cannot distinguish the
-    two.
+    two. `mismatch` is the observation that `got` describes, if it is about one.
     """
 
     line: int
@@ -51,6 +51,7 @@ class Violation:
     allowed: tuple[str, ...]
     rule: RuleID
     or_else: OtherRule | None = field(default=None, compare=False)
+    mismatch: Mismatch | None = field(default=None, compare=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -171,6 +172,7 @@ def wrong_observation(
         allowed=tuple(shown),
         rule=rule,
         or_else=or_else,
+        mismatch=mismatch,
     )
 
 

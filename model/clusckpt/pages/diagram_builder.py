@@ -67,7 +67,7 @@ def replay_lines(
 ) -> Iterator[ReplayedLine]:
     """Replay a trace under one reading, and yield each line with its possible states.
 
-    >>> from clusckpt.testkit.predictions.bundled import bundled_trace
+    >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> lines = replay_lines(trace.header, trace.lines, MSCS_PAGE_RULES)

@@ -44,7 +44,7 @@ class Figure:
 def figure(name: str, diagram: Diagram, marked: int = 0, *, is_recorded: bool = True) -> Figure:
     """Lay out a diagram and return it as a `Figure` whose ID is `name`.
 
-    >>> from clusckpt.testkit.predictions.bundled import bundled_trace
+    >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
     >>> from clusckpt.pages.diagram_builder import build_diagram
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")

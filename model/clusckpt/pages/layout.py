@@ -59,7 +59,7 @@ class Lane:
 def lanes(diagram: Diagram) -> tuple[Lane, ...]:
     """Return one lane for each node, followed by the lane of the quorum.
 
-    >>> from clusckpt.testkit.predictions.bundled import bundled_trace
+    >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
     >>> from clusckpt.pages.diagram_builder import build_diagram
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
@@ -96,7 +96,7 @@ def width(columns: Sequence[Lane]) -> float:
 def root_numbers(diagram: Diagram) -> dict[Root, int]:
     """Number the roots from 1, for use in the headings and the legend.
 
-    >>> from clusckpt.testkit.predictions.bundled import bundled_trace
+    >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
     >>> from clusckpt.pages.diagram_builder import build_diagram
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")

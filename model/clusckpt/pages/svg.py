@@ -125,7 +125,7 @@ class PreviousRow:
 def chart(diagram: Diagram) -> Chart:
     """Compute the geometry of a diagram, row by row.
 
-    >>> from clusckpt.testkit.predictions.bundled import bundled_trace
+    >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
     >>> from clusckpt.pages.diagram_builder import build_diagram
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")

@@ -12,7 +12,8 @@ from dataclasses import dataclass, field
 from itertools import permutations
 from typing import Final
 
-from clusckpt.core.names import SEPARATOR, fold
+from clusckpt.core.names import fold, is_under
+from clusckpt.stateful.internals import current_draws, current_test
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.systems.objects import OPERATIONS, method_of
 from clusckpt_spec.formats import events
@@ -26,6 +27,9 @@ _CLUSTER_ADVICE: Final = (
 )
 _SITUATIONS: Final = ("shared roots", "nested roots", "two roots at once", "three nodes")
 _THREE_NODES: Final = 3
+
+_MUTATIONS: Final = 6
+"""The most mutations that Hypothesis makes of one example."""
 
 
 class CoverageWarning(UserWarning):
@@ -101,13 +105,11 @@ def situations(cluster: Cluster, calls: Sequence[events.AnyEvent]) -> Iterator[s
     pending: set[str] = set()
     for call in calls:
         if isinstance(call, events.RegistryWrite):
-            changed = [key for name, key in roots if name in online and _is_under(key, call.key)]
+            changed = [key for name, key in roots if name in online and is_under(key, call.key)]
             for first, second in permutations(changed, 2):
                 yield "shared roots" if first == second else "nested roots"
             pending.update(changed)
-            if any(
-                not _is_under(a, b) and not _is_under(b, a) for a, b in permutations(pending, 2)
-            ):
+            if any(not is_under(a, b) and not is_under(b, a) for a, b in permutations(pending, 2)):
                 yield "two roots at once"
             continue
         if isinstance(call, events.OnlineClusterResource):
@@ -122,10 +124,6 @@ def situations(cluster: Cluster, calls: Sequence[events.AnyEvent]) -> Iterator[s
             roots = changes.get(method_of(call), roots)
     if len({getattr(call, "node", None) for call in calls} - {None}) >= _THREE_NODES:
         yield "three nodes"
-
-
-def _is_under(root: str, key: str) -> bool:
-    return (fold(key) + SEPARATOR).startswith(root + SEPARATOR)
 
 
 def missing_for_capture(left_out: Collection[str], *, needs_wait: bool, needs_exit: bool) -> str:
@@ -158,3 +156,54 @@ def take_reports() -> list[str]:
 @atexit.register
 def _print_reports() -> None:
     sys.stderr.writelines(f"{line}\n" for line in take_reports())
+
+
+@dataclass
+class Examples:
+    """The record of a run. `failures` has the error of each failed example, by what it drew."""
+
+    coverage: Coverage
+    failures: dict[object, Exception] = field(default_factory=dict)
+    _latest_swarm: bytes = b""
+    _repeats: int = 0
+
+    def is_mutation(self, swarm: bytes) -> bool:
+        """Return whether an example is a mutation of the previous one, before any has failed.
+
+        Hypothesis follows each new example with several that differ from it in one step. Running
+        those would spend most of the budget on the same calls.
+        """
+        is_repeat = any(swarm) and swarm == self._latest_swarm and not self.coverage.has_failed
+        self._latest_swarm, self._repeats = swarm, self._repeats + 1 if is_repeat else 0
+        return 0 < self._repeats <= _MUTATIONS
+
+    def failure(self, error: Exception | None) -> Exception | None:
+        """Return the error of the present example, or that of an earlier one with the same draws.
+
+        A background thread can make a bug show in one execution and not in the next. Hypothesis
+        would stop shrinking and report a flaky test, although the violation was really observed.
+        """
+        draws = current_draws()
+        if draws is None:
+            return error
+        if error is not None:
+            self.failures[draws] = error
+        return self.failures.get(draws)
+
+
+_LATEST: Final[dict[object, Examples]] = {}
+"""The latest run only, because a failure keeps its whole example alive."""
+
+
+def current_examples(machine: type) -> Examples:
+    """Return the record of the run in progress. Hypothesis makes a new test function for each."""
+    test = current_test()
+    examples = _LATEST.get(test or machine)
+    if examples is None or examples.coverage not in UNREPORTED:
+        examples = Examples(Coverage(machine.__name__))
+        UNREPORTED.append(examples.coverage)
+        _LATEST.clear()
+        _LATEST[test or machine] = examples
+    if test is None:  # one run cannot be told from the next
+        examples.failures.clear()
+    return examples

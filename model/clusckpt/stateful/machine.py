@@ -18,8 +18,7 @@ from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import counterexample_lines
-from clusckpt.stateful.coverage import missing_for_capture
-from clusckpt.stateful.examples import Examples, current_examples
+from clusckpt.stateful.coverage import Examples, current_examples, missing_for_capture
 from clusckpt.stateful.internals import PrintingMachine, has_one_rule, postpone_initializers
 from clusckpt.stateful.printing import announce_shrinking, cluster_notes, literal
 from clusckpt.stateful.strategies import registry_values, roots_of

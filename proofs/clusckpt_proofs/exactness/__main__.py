@@ -10,7 +10,7 @@ from rich.progress import Progress
 from rich.table import Table
 
 from clusckpt_proofs.exactness import EXACT_READINGS, DesignComparison
-from clusckpt_proofs.exactness.batches import compare_batch, plan_batches
+from clusckpt_proofs.exactness.comparison import compare_batch, plan_batches
 from clusckpt_spec.system.workers import in_parallel
 
 DESCRIPTION = """Check that the collision analysis is exact on small designs. For every design with

@@ -1,5 +1,6 @@
 """Compare the analysis, the transition system and the reference model on one design."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -10,7 +11,7 @@ from clusckpt.core.steps import step
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.collisions.witness_schedule import schedule, snapshot
 from clusckpt.design.collisions.witness_setup import Roles, assign_roles, initial_header, marker_of
-from clusckpt_proofs.exactness.designs import NODES, RESOURCES, Design
+from clusckpt_proofs.exactness.designs import NODES, RESOURCES, Design, designs
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Cluster
@@ -49,6 +50,11 @@ _LIFECYCLE_ACTIONS = frozenset(
 
 _EMPTY = 1
 _CAPTURE_DELAY = CaptureDelayPasses()
+
+BATCH_SIZE = 20
+"""The number of designs in one batch."""
+
+_BY_NAME = {reading.name: reading for reading in EXACT_READINGS}
 
 
 @dataclass(frozen=True)
@@ -222,3 +228,18 @@ class _StateSearch:
     def _overlap(self, root: int, other: int) -> bool:
         under = self.design.forest.under
         return under(root, other) or under(other, root)
+
+
+def plan_batches(names: Sequence[str]) -> list[tuple[str, int]]:
+    """Return every batch, as a reading name and the index of its first design."""
+    firsts = range(0, sum(1 for _ in designs()), BATCH_SIZE)
+    return [(name, first) for name in names for first in firsts]
+
+
+def compare_batch(batch: tuple[str, int]) -> list[DesignComparison]:
+    """Compare the designs of one batch."""
+    name, first = batch
+    return [
+        compare_design(design, _BY_NAME[name])
+        for design in list(designs())[first : first + BATCH_SIZE]
+    ]

@@ -40,7 +40,7 @@ def tables(run: Run, specification: Specification) -> tuple[dict[str, Table], di
     """Return the tables of the rigid symbols and of the first state, by symbol name.
 
     Raises:
-        NotARun: if a table is missing, unknown, or has the wrong shape.
+        InvalidRun: if a table is missing, unknown, or has the wrong shape.
     """
     symbols = declarations(specification.state_type)
     rigid = [entry for entry in symbols if entry.role is Role.RIGID]
@@ -99,7 +99,7 @@ class Execution:
         """Execute a run.
 
         Raises:
-            NotARun: if a table, an element or the first state is invalid, or a step is not enabled.
+            InvalidRun: if a table, an element or the first state is invalid, or a step is disabled.
         """
         if run.specification not in SPECIFICATIONS or run.reading not in READINGS:
             message = "unknown specification or reading"
@@ -163,7 +163,7 @@ def find_named(name: str, entries: Iterable[NamedType]) -> NamedType:
     """Return the action or claim with the given name.
 
     Raises:
-        NotARun: if there is none.
+        InvalidRun: if there is none.
     """
     for entry in entries:
         if entry.name == name:
@@ -189,7 +189,7 @@ def execute(run: Run) -> Execution:
     """Execute a run, reusing a recent execution of the same steps.
 
     Raises:
-        NotARun: if the run cannot be executed.
+        InvalidRun: if the run cannot be executed.
     """
     return _execute_cached(
         msgspec.json.encode(msgspec.structs.replace(run, shows=_PLACEHOLDER_CLAIM))

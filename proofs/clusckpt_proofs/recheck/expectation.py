@@ -12,9 +12,8 @@ from itertools import product
 
 import z3
 
-from clusckpt_proofs.recheck.extra_obligations import extra_obligations
+from clusckpt_proofs.recheck.extra_obligations import RequiredObligation, extra_obligations
 from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run
-from clusckpt_proofs.recheck.required import RequiredObligation
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register.record import PENDING, LinkKind, RuleID
 from clusckpt_spec.system.calls import CALLS

@@ -4,14 +4,15 @@ This module also requires a counterexample for each invariant of `mscs-page` tha
 guarantee.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from functools import cache, partial
 
 from z3 import Not, Or
 
 from clusckpt_proofs.recheck.records import Breaks, Run
-from clusckpt_proofs.recheck.required import RequiredObligation
 from clusckpt_spec.readings import MSCS_PAGE
+from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.actions.restore import restores
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, Invariant, Transition, equalities
@@ -24,6 +25,19 @@ from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import declare
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
+
+
+@dataclass(frozen=True)
+class RequiredObligation:
+    """A required obligation: its kind, its rules and the expected contents of its files."""
+
+    kind: str
+    rules: tuple[RuleID, ...]
+    refutation: Callable[[], list[Term]] | None = None
+    """Builds the terms that the SMT-LIB file of a proof must assert."""
+    shows: Callable[[Run], bool] | None = None
+    """Returns whether a run makes the claim that this obligation needs."""
+
 
 NamedObligations = Iterator[tuple[str, RequiredObligation]]
 

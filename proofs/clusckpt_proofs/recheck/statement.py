@@ -60,7 +60,7 @@ def equations(run: Run, text: str) -> Iterator[str]:
     """Yield equations that give each declared symbol its value around the run's last step.
 
     Raises:
-        NotARun: if the run cannot be executed.
+        InvalidRun: if the run cannot be executed.
     """
     execution = execute(run)
     sorts = execution.program.state.sorts

@@ -101,6 +101,24 @@ def test_unambiguous_prefix_is_removed(form: str) -> None:
     assert not clusckpt.review(replace(cluster, resources=(needing,))).advice
 
 
+@pytest.mark.parametrize("key", [r"Acme\HKLM\Settings", r"Acme\HKEY_LOCAL_MACHINE\Settings"])
+def test_a_key_that_contains_the_name_of_the_hive_is_kept_whole(key: str) -> None:
+    """It is not the key `Settings`, and its first component makes it doubtful."""
+    assert read_key(key) == (key, None)
+    assert [advice.id for advice in clusckpt.review(design(key)).advice] == ["doubtful-key"]
+
+
+@pytest.mark.parametrize("hive", ["HKCU", "HKEY_USERS", "hkcu:"])
+def test_another_hive_is_not_the_name_of_a_computer(hive: str) -> None:
+    assert "in another hive" in read_key(rf"{hive}\HKLM\Software\Acme").fault.came
+
+
+@pytest.mark.parametrize("computer", ["Ordinateur", "PC"])
+@pytest.mark.parametrize("key", [r"Sofware\Acme", "Acme", "Software/Acme", r"%ROOT%\Acme"])
+def test_a_doubtful_key_after_a_computer_name_does_not_pass(computer: str, key: str) -> None:
+    assert status(r"Software\Acme", rf"{computer}\HKEY_LOCAL_MACHINE\{key}") == 3
+
+
 @pytest.mark.parametrize("joint", [", ", ";", " and ", " HKLM\\"])
 def test_two_keys_in_one_entry_do_not_pass(joint: str) -> None:
     """Either of them may be the one that collides."""

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.importers.powershell.nested_objects import objects_in
+from clusckpt.importers.powershell.objects import objects_in
 
 NODE: dict[str, object] = {"Name": "N1", "State": "Up"}
 

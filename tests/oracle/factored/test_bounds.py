@@ -172,3 +172,15 @@ def test_views_accept_legal_traces_of_a_group(seed):
 
     assert verdict(run.header, lines).kind is VerdictKind.CONFORMS
     assert_views_accept(run.header, lines, RULES)
+
+
+def test_a_follower_takes_over_every_attribute_of_another():
+    """An attribute that `_continue_from` forgets would mix two passes over one trace."""
+    header = trace_file(TRACES / min(path.name for path in TRACES.glob("*.jsonl"))).header
+    follower, other = FactoredFollower(header, RULES), FactoredFollower(header, RULES)
+    progress = vars(other).keys() - {"_header", "_rules", "_max_violations", "_has_bounds"}
+    for name in progress:
+        setattr(other, name, object())
+    follower._continue_from(other)  # noqa: SLF001 - the method under test
+
+    assert {name for name in progress if vars(follower)[name] is not vars(other)[name]} == set()

@@ -6,8 +6,7 @@ import pytest
 
 from clusckpt_proofs.exactness import EXACT_READINGS, Design, Naming, compare_design, designs
 from clusckpt_proofs.exactness.__main__ import main
-from clusckpt_proofs.exactness.batches import compare_batch, plan_batches
-from clusckpt_proofs.exactness.comparison import executed
+from clusckpt_proofs.exactness.comparison import compare_batch, executed, plan_batches
 from clusckpt_proofs.exactness.designs import Forest
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.workers import in_parallel

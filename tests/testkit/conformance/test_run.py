@@ -10,7 +10,7 @@ import pytest
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.conformance import Budget, Execution, Plan, Result, report, run
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
-from clusckpt.testkit.conformance.search import Batch
+from clusckpt.testkit.conformance.search import Batch, search
 from clusckpt.testkit.conformance.session import Session
 from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.model import ModelSystem
@@ -234,3 +234,15 @@ def test_too_many_partial_checks_make_a_run_undecided() -> None:
     assert "2 of 40 executions were only partly checked" in "".join(
         text(report(replace(whole, undecided=2)))
     )
+
+
+def test_an_intermittent_error_in_a_search_is_raised():
+    """Hypothesis calls it flaky, which must not look like a batch that found nothing."""
+    errors = [OSError("only once")]
+
+    def check(_):
+        if errors:
+            raise errors.pop()
+
+    with pytest.raises(OSError, match="only once"):
+        search(Batch(("OnlineClusterResource", "RegSetValueEx"), None, 0, programs=3), check)

@@ -7,12 +7,12 @@ import pytest
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.predictions import bundled_names, predictions
 from clusckpt.testkit.predictions.__main__ import dump_table
-from clusckpt.testkit.predictions.bundled import data_file
 from clusckpt.testkit.predictions.verdicts import (
     EVIDENCE_FILE,
     PREDICTIONS_FILE,
     compute_evidence,
     compute_predictions,
+    data_file,
 )
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import READINGS

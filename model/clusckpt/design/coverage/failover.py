@@ -19,6 +19,7 @@ from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path, join_
 from clusckpt.core.registry import (
     EMPTY_KEY,
     RegistryKey,
+    Value,
     canonical,
     delete_key,
     find,
@@ -28,11 +29,12 @@ from clusckpt.core.registry import (
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.steps import step
 from clusckpt.design.collisions.hosts import hosts_of_groups, owners_of_groups
-from clusckpt.design.coverage.changes import Row, changed_rows
 from clusckpt.design.coverage.checkpoints import Checkpoints, KeyIndex, ResourceKey
 from clusckpt.design.coverage.contents import NodeContents
 from clusckpt.design.coverage.sql_server import SqlServer
 from clusckpt.importers.facts import NodeRegistry
+from clusckpt.importers.hives.pending_restores import compare_trees
+from clusckpt.importers.hives.tree_builder import describe_difference, describe_value
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -50,6 +52,9 @@ ASSUMPTION: Final = (
     "owner, and no failed restore."
 )
 _SOURCE, _TARGET = fold("source"), fold("target")
+
+Row = tuple[str, str, str, str]
+"""A key, the name of a value (empty for the key itself), and what is there before and after."""
 
 
 def simulate_failovers(
@@ -314,3 +319,28 @@ def _topmost_keys(keys: Iterable[ResourceKey]) -> list[ResourceKey]:
         if not any(folded[:end] in kept for end in range(len(folded) + 1)):
             kept[folded] = key
     return list(kept.values())
+
+
+def changed_rows(
+    path: Path, before: RegistryKey | None, after: RegistryKey | None, *, hidden: bool
+) -> Iterator[Row]:
+    """Yield what differs under a key. With `hidden`, values hold hashes instead of contents."""
+    if before is None and after is None:
+        return
+    found = compare_trees(before, after or EMPTY_KEY)
+    for subkey in found.created:
+        yield join_path((*path, *subkey)), "", "no such key", "present"
+    for subkey in found.deleted if after is not None else ((),):
+        yield join_path((*path, *subkey)), "", "present", "no such key"
+    for value in found.values:
+        if value.live and value.saved and not hidden:
+            old, new = describe_difference(value.live, value.saved)
+        else:
+            old, new = (_described(each, hidden=hidden) for each in (value.live, value.saved))
+        yield join_path((*path, *value.key)), value.name or "(Default)", old, new
+
+
+def _described(value: Value | None, *, hidden: bool) -> str:
+    if value is None:
+        return "no such value"
+    return f"hidden value {value.content[:4].hex()}" if hidden else describe_value(value)

@@ -8,6 +8,7 @@ import msgspec
 
 from clusckpt.core.names import fold
 from clusckpt.design.collisions import Conflict
+from clusckpt.files.messages import counted
 from clusckpt.importers.logs.findings import KEEP_KEY_ADVICE
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
@@ -45,15 +46,6 @@ NEXT_FAILOVER: Final = "What the next failover changes"
 
 MAX_NAMES: Final = 8
 """The maximum number of names that are listed individually."""
-
-
-def counted(number: int, singular: str, plural: str = "") -> str:
-    """Return a number with its noun. The plural defaults to the singular plus "s".
-
-    >>> counted(1, "new name"), counted(2, "new name"), counted(2, "key of its own", "own keys")
-    ('1 new name', '2 new names', '2 own keys')
-    """
-    return f"{number} {singular if number == 1 else plural or f'{singular}s'}"
 
 
 def group_notes(review: ReviewDocument, cluster: Cluster | None) -> dict[str, str]:

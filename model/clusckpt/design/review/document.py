@@ -15,7 +15,7 @@ from clusckpt.design.collisions import (
 from clusckpt.design.collisions.failures import Failure
 from clusckpt.design.collisions.hosts import hosts_of_resources
 from clusckpt.design.collisions.pairs import Pair
-from clusckpt.design.plans import render
+from clusckpt.design.plans import PlanStep, render
 from clusckpt.design.repairs import RenamedRoot, Repair
 from clusckpt.design.repairs.alternatives import ACCEPTANCE
 from clusckpt.design.repairs.repair import costs
@@ -204,10 +204,7 @@ def _repair(repair: Repair, finding: Finding, review: Review) -> written.Repair:
     return written.Repair(
         tuple(map(_new_name, renamed)),
         tuple(written.NewOwners(n.resource, n.group, n.before, n.after) for n in repair.narrowed),
-        tuple(
-            written.Command(render(step), step.reason, step.rule or "", script_step(step))
-            for step in repair.plan
-        ),
+        tuple(_command(step) for step in repair.plan),
         repair.refusal,
         repair.fewest and not repair.refusal,
         tuple(costs(review.given.cluster, repair)),
@@ -248,3 +245,10 @@ def _undecided(pair: Undecided, review: Review) -> written.UndecidedPair:
 
 def _unread(part: Unreadable, *, unused: bool = False) -> written.Unread:
     return written.Unread(part.path, part.reason, part.line, part.text, unused)
+
+
+def _command(step: PlanStep) -> written.Command:
+    data = script_step(step)
+    return written.Command(
+        render(step), step.reason, step.rule or "", data.written() if data else ()
+    )

@@ -3,12 +3,11 @@
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from clusckpt.core.names import fold
+from clusckpt.core.names import fold, is_under
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.coverage.gaps import Gap
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.importers.facts import Sighting, SightingKind
-from clusckpt.importers.scripts.early_edits import is_under
 from clusckpt_spec.formats.review import Failover, ReviewDocument
 
 FAILED_RESTORE = AdviceText(
@@ -134,7 +133,7 @@ def _overwritten_edits(given: ReviewInput) -> Iterator[str]:
                 edit.group
             ):
                 roots = (entry.key for entry in resource.registry_checkpoints)
-                yield from (f"{resource.name}: {key}" for key in roots if is_under(edit.key, key))
+                yield from (f"{resource.name}: {key}" for key in roots if is_under(key, edit.key))
 
 
 def _recreated_roots(given: ReviewInput) -> Iterator[str]:
@@ -143,7 +142,7 @@ def _recreated_roots(given: ReviewInput) -> Iterator[str]:
     for key in keys:
         for resource in given.cluster.resources:
             roots = (entry.key for entry in resource.registry_checkpoints)
-            yield from (f"{resource.name}: {root}" for root in roots if is_under(root, key))
+            yield from (f"{resource.name}: {root}" for root in roots if is_under(key, root))
 
 
 def _pending_overwrites(given: ReviewInput) -> Iterator[str]:

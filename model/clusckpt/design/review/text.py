@@ -9,7 +9,7 @@ from math import comb
 
 from rich.console import Console, Group, RenderableType
 
-from clusckpt.design.review.comparison_text import comparison_sections
+from clusckpt.design.review.comparison import comparison_sections
 from clusckpt.design.review.descriptions import (
     MAX_NAMES,
     NEXT_FAILOVER,
@@ -19,7 +19,6 @@ from clusckpt.design.review.descriptions import (
     abbreviated_list,
     change_sentence,
     collection_commands,
-    counted,
     failover_text,
     failovers_by_urgency,
     group_notes,
@@ -46,6 +45,7 @@ from clusckpt.design.review.text_layout import (
     table,
     visible_items,
 )
+from clusckpt.files.messages import counted
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import (
     Advice,

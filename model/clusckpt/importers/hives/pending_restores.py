@@ -244,7 +244,6 @@ def _missing_input(entry: _DatabaseEntry | None) -> str:
     )
 
 
-COLUMNS = ("Key", "Value", "On the node now", "After the next online")
 _DEFAULT = "(Default)"
 
 

@@ -16,8 +16,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import SURROGATE
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.powershell.facts_builder import build_facts
-from clusckpt.importers.powershell.nested_objects import objects_in
-from clusckpt.importers.powershell.objects import LostValue
+from clusckpt.importers.powershell.objects import LostValue, objects_in
 from clusckpt.importers.powershell.outputs import CommandOutput
 from clusckpt.importers.reader import FileContents, Reader
 

@@ -19,7 +19,7 @@ from clusckpt.importers.node_registries import HASHES_PROPERTY, hashed_registrie
 from clusckpt.importers.pasted_text import PROMPT
 from clusckpt.importers.powershell.commands import ParsedCommand, only_lists, parse_commands
 from clusckpt.importers.powershell.facts_builder import build_facts
-from clusckpt.importers.powershell.nested_objects import objects_in
+from clusckpt.importers.powershell.objects import objects_in
 from clusckpt.importers.powershell.outputs import CommandOutput
 from clusckpt.importers.reader import FileContents, Reader
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from clusckpt.core.names import fold, fold_path, lies_under, parse_path
+from clusckpt.core.names import fold, is_under
 from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import Action, Change, EarlyEdit
 from clusckpt.importers.powershell.syntax import Script, ancestors, name_of, source_of, words_of
@@ -54,8 +54,8 @@ def early_edits(
             if edit.action is Action.ADD_CHECKPOINT and isinstance(
                 edit.checkpoint, RegistryCheckpoint
             ):
-                written = [item for item in written if not is_under(item[1], edit.checkpoint.key)]
-                recreated = [key for key in recreated if not is_under(edit.checkpoint.key, key)]
+                written = [item for item in written if not is_under(edit.checkpoint.key, item[1])]
+                recreated = [key for key in recreated if not is_under(key, edit.checkpoint.key)]
         if not (action := _STARTS_OR_STOPS.fullmatch(name)):
             continue
         with suppress(UnclearInput, RecursionError):
@@ -74,11 +74,6 @@ def early_edits(
 def _recreates(command: Node) -> bool:
     conditions = (source_of(node) for node in ancestors(command) if node.type == "if_statement")
     return bool(_RECREATES.match(source_of(command))) and not any(map(_IF_ABSENT.match, conditions))
-
-
-def is_under(key: str, root: str) -> bool:
-    """Return whether a key is a root or lies below it."""
-    return lies_under(fold_path(parse_path(root)), fold_path(parse_path(key)))
 
 
 def _written_keys(command: Node, evaluator: Evaluator) -> Iterator[str]:

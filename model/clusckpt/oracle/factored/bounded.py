@@ -134,8 +134,14 @@ class FactoredFollower(ProductFollower):
         if is_better := not other.is_undecided and len(other.report().violations) >= len(
             self._violations
         ):
-            vars(self).update(vars(other))
+            self._continue_from(other)
         return is_better
+
+    def _continue_from(self, other: Self) -> None:
+        super()._continue_from(other)
+        self._is_thorough, self._upper_bound = other._is_thorough, other._upper_bound
+        self._source, self._lines, self._count = other._source, other._lines, other._count
+        self._undecided = other._undecided
 
     def _followed_again(self) -> Self:
         """Return a follower that has checked the lines so far with all states."""
@@ -197,7 +203,7 @@ class FactoredFollower(ProductFollower):
             return super()._apply(line)
         except Inexact as reason:
             if self._skips_snapshots:
-                vars(self).update(vars(self._followed_again()))
+                self._continue_from(self._followed_again())
                 return self._apply(line)
             if self._header.missing:  # `oracle.missing` has its own arguments
                 raise

@@ -1,26 +1,27 @@
 """Apply lines to factored states, and retry a line if the layout or precision must change."""
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Self, TypeVar
 
 from clusckpt.core.initial import initial_state
+from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.oracle.candidates import MAX_CANDIDATES, Candidate
 from clusckpt.oracle.clock_skew import Window
-from clusckpt.oracle.factored.advice import what_to_observe
 from clusckpt.oracle.factored.bursts import Bursts
 from clusckpt.oracle.factored.component import Component
-from clusckpt.oracle.factored.layout import Cell, LayoutTooFine
+from clusckpt.oracle.factored.layout import Cell, Layout, LayoutTooFine
 from clusckpt.oracle.factored.provenance import with_history
 from clusckpt.oracle.factored.regrouping import multiplied_out
 from clusckpt.oracle.factored.retries import regrouped, with_lower_precision
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, Overflow, initial_states
 from clusckpt.oracle.factored.transitions import Precision
-from clusckpt.oracle.replay import UNDECIDED_ERRORS, BaseFollower
+from clusckpt.oracle.replay import MAX_NAMED_RESOURCES, UNDECIDED_ERRORS, BaseFollower
 from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
@@ -77,6 +78,12 @@ class ProductFollower(BaseFollower[FactoredStates]):
         """Check lines of unknown order."""
         self._last = window[-1]
         super().follow_window(window)
+
+    def _continue_from(self, other: Self) -> None:
+        super()._continue_from(other)
+        self._lost_at, self._has_cut_controls = other._lost_at, other._has_cut_controls
+        self._skips_snapshots, self._bursts = other._skips_snapshots, other._bursts
+        self._last, self._deferred = other._last, other._deferred
 
     def _attempt(self, operation: Callable[[FactoredStates], _T], lines: Sequence[TraceLine]) -> _T:
         """Run an operation, with a coarser layout or a lower precision if it needs one."""
@@ -222,3 +229,38 @@ class ProductFollower(BaseFollower[FactoredStates]):
                 candidates,
                 TraceLine(line.number, line.event, None if part else line.returned, part),
             )
+
+
+def what_to_observe(
+    cluster: Cluster, layout: Layout, numbers: Collection[int], line: TraceLine, *, of_data: bool
+) -> str:
+    """Name something that is missing from the line at which some components had too many states.
+
+    `of_data` is whether the versions of the data were too many, rather than the resource states.
+    """
+    seen = line.observed or Observation()
+    resources = [entry for entry in cluster.resources if layout.component_of(entry.name) in numbers]
+    states, owners = {*map(fold, seen.states)}, {*map(fold, seen.owners)}
+    copies = {(fold(name), fold(root)) for name, roots in seen.stored.items() for root in roots}
+    missing = {
+        "the states of": {entry.name for entry in resources if fold(entry.name) not in states},
+        "the owner of": {entry.group for entry in resources if fold(entry.group) not in owners},
+        "the stored copies of": {
+            root.key
+            for entry in resources
+            for root in entry.registry_checkpoints
+            if (fold(entry.name), fold(root.key)) not in copies
+        },
+    }
+    for what, names in reversed(missing.items()) if of_data else missing.items():
+        if names:
+            return f"record {what} {_listed(names)} at line {line.number}"
+    return (
+        f"record the steps that the cluster service took after line {line.number}, such as "
+        "FailoverClusterGroup, BringOnline and RestoreCheckpoint"
+    )
+
+
+def _listed(names: Collection[str]) -> str:
+    more = len(names) - MAX_NAMED_RESOURCES
+    return ", ".join(sorted(names)[:MAX_NAMED_RESOURCES]) + f" and {more} more" * (more > 0)

@@ -171,16 +171,19 @@ class _Search(Generic[States]):
             return
         self._visited.add((node.prefix, samples))
         depth = self._depth(node)
+        # An assumption costs 1, and a little more the further it is before the rejected line.
         penalty = 1 + log2(1 + max(len(self._run) - depth, 0)) / 4
+        # The first of the lines that can come next is free; taking another one costs half as much.
         moves: list[tuple[float, int | Events]] = [
-            (penalty / 2 if rank else 0.0, index)
-            for rank, index in enumerate(self._ordering.next_lines(node.prefix))
+            (penalty / 2 if position else 0.0, index)
+            for position, index in enumerate(self._ordering.next_lines(node.prefix))
             if index != tried
         ]
         moves += [(penalty, events) for events in self._events]
         spend(100 + 2 * len(moves))
         for more, move in moves:
-            # At equal cost, follow the lines to the end before trying another insertion.
+            # Ties go to a line before any assumption, then to the longer run, then to the earlier
+            # move. The search thus follows the lines to the end before it inserts again.
             rank = -depth - isinstance(move, int) * len(self._lines)
             heappush(self._queue, (cost + more, rank, next(self._counter), node, move))
 

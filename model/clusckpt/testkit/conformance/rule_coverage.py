@@ -15,11 +15,11 @@ from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, fold, lies_under
 from clusckpt.core.rules import Part, Rulebook
 from clusckpt.core.rules.clause import Where
-from clusckpt.oracle.blame import Mismatch, can_affect, rule_of_mismatch
+from clusckpt.oracle.blame import Mismatch, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.cell import key_path
-from clusckpt.oracle.rule_coverage import has_service_status, observed_places
+from clusckpt.oracle.rule_coverage import has_service_status, last_change, observed_places
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
@@ -216,14 +216,9 @@ def _last_changed_by(
     candidate: Candidate, part: Part, subject: Folded, where: Where
 ) -> list[RuleID]:
     """Return the rule that last changed a place, if any. A database restore tests its backup."""
-    changes = [
-        (moment, rule)
-        for moment, changed, rule in candidate.provenance.rules(part, subject)
-        if can_affect(changed, where)
-    ]
-    rules = [rule for _, rule in sorted(changes)[-1:]]
-    if part is not Part.COPY:
-        return rules
+    rule = last_change(candidate, part, subject, where)
     # A lost copy is recorded under the restore rule, and tests nothing.
-    rules = [rule for rule in rules if rule is not RuleID.RESTORE_BEFORE_ONLINE]
-    return [*rules, RuleID.IN_BACKUP] if RuleID.RESTORE_DATABASE in rules else rules
+    if rule is None or (part is Part.COPY and rule is RuleID.RESTORE_BEFORE_ONLINE):
+        return []
+    is_from_backup = part is Part.COPY and rule is RuleID.RESTORE_DATABASE
+    return [rule, RuleID.IN_BACKUP] if is_from_backup else [rule]

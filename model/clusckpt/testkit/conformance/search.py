@@ -8,7 +8,7 @@ from random import Random
 from typing import Final
 
 from hypothesis import HealthCheck, Phase, find, settings
-from hypothesis.errors import HypothesisException
+from hypothesis.errors import NoSuchExample
 
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.programs import programs
@@ -53,20 +53,27 @@ def search(batch: Batch, broken: ProgramCheck) -> None:
         batch: the settings of the batch.
         broken: runs a program and returns the rule that it violates, if any.
     """
+    errors: list[Exception] = []
 
     def is_found(program: Program) -> bool:
-        if broken(program) is not None:
-            raise StopSearch
-        return False
+        try:
+            if broken(program) is None:
+                return False
+        except Exception as error:  # noqa: BLE001 - raised below
+            # Hypothesis would run the program again, and call an error that is not repeated flaky.
+            errors.append(error)
+        raise StopSearch
 
     # `find` raises if it finds nothing, which is not an error here.
-    with suppress(StopSearch, HypothesisException):
+    with suppress(StopSearch, NoSuchExample):
         find(
             programs(batch.calls, batch.focus, nodes=batch.nodes, platform=batch.platform),
             is_found,
             settings=_settings(batch.programs),
             random=Random(batch.seed),  # noqa: S311 - not used for security
         )
+    if errors:
+        raise errors[0]
 
 
 def simplest_program(batch: Batch) -> Program:

@@ -22,7 +22,7 @@ from typing import Final, TypeVar
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import SEPARATOR, fold, parse_path
+from clusckpt.core.names import SEPARATOR, fold, is_under, parse_path
 from clusckpt.core.registry import key_fits, value_name_fits
 from clusckpt.testkit.conformance.alphabets import draw_key_name
 from clusckpt.testkit.conformance.checked_run import CheckedRun
@@ -38,7 +38,7 @@ from clusckpt.testkit.conformance.walk_edits import (
     pick,
     split_edit,
 )
-from clusckpt.testkit.conformance.walk_state import KnownCluster, Tree, is_under
+from clusckpt.testkit.conformance.walk_state import KnownCluster, Tree
 from clusckpt.testkit.systems.objects import method_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent

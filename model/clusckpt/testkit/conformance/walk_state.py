@@ -1,6 +1,6 @@
 """What a random walk knows: the state of the cluster, and the data that it has written."""
 
-from clusckpt.core.names import SEPARATOR, Folded, fold
+from clusckpt.core.names import SEPARATOR, Folded, fold, is_under
 from clusckpt.files.trace_line import status_number
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.systems.objects import method_of
@@ -96,8 +96,3 @@ class Tree:
                 self.keys = {at: text for at, text in self.keys.items() if not is_under(key, at)}
                 self.values = {at: slot for at, slot in self.values.items() if at[0] in self.keys}
                 self.latest = key, "Port"
-
-
-def is_under(root: str, key: str) -> bool:
-    """Return whether a key is a root or lies below it."""
-    return (fold(key) + SEPARATOR).startswith(fold(root) + SEPARATOR)

@@ -233,7 +233,7 @@ CHOICE_VARIANTS: Final = (
     _other_choices(
         "lists in the order of the adds, and nothing in no bytes",
         (
-            "Uses the most specific behavior wherever the documents leave lists and failures "
+            "Uses the most specific behaviour wherever the documents leave lists and failures "
             "unspecified."
         ),
         {

@@ -5,6 +5,7 @@ from statistics import median
 
 import msgspec
 
+from clusckpt.files.messages import counted
 from clusckpt.testkit.conformance import Budget
 from clusckpt_spec.formats.gallery import GALLERY_FORMAT, GalleryReport, Kind, Rate, Showing
 
@@ -21,7 +22,7 @@ def gallery_report(
         showings: the result of each test case.
         budget: the budget for each test case.
         seed: the seed of every run.
-        unseen: the behaviors that were not tested, with the reasons.
+        unseen: the behaviours that were not tested, with the reasons.
 
     >>> report = gallery_report([], Budget(programs=1), 0)
     >>> str(report.caught), report.median_calls, report.is_as_it_should_be
@@ -69,11 +70,11 @@ def _case_lines(document: GalleryReport) -> Iterator[str]:
 
 
 def _describe_result(showing: Showing) -> str:
-    effort = f"{_counted(showing.programs, 'program')}, {showing.seconds:.1f} s"
+    effort = f"{counted(showing.programs, 'program')}, {showing.seconds:.1f} s"
     if not showing.found:
         return f"no violation in {effort}"
     again = "" if showing.steady else ", not reproducible"
-    calls = _counted(showing.calls, "call")
+    calls = counted(showing.calls, "call")
     return f"violates {showing.found} after {effort}, shrunk to {calls}{again}"
 
 
@@ -92,7 +93,7 @@ def _expectation(showing: Showing) -> Iterator[str]:
 def _unobservable(document: GalleryReport) -> Iterator[str]:
     if document.unseen:
         yield ""
-        yield "not tested, because the behavior cannot be observed through an adapter:"
+        yield "not tested, because the behaviour cannot be observed through an adapter:"
     yield from (f"  {name}: {reason}" for name, reason in document.unseen.items())
 
 
@@ -106,7 +107,3 @@ def _totals(document: GalleryReport) -> Iterator[str]:
             f"median time to the first violation: {document.median_seconds:.1f} s; median "
             f"program length: {document.median_calls:g} calls"
         )
-
-
-def _counted(number: int, word: str) -> str:
-    return f"{number} {word}" if number == 1 else f"{number} {word}s"

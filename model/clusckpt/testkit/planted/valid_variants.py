@@ -1,4 +1,4 @@
-"""Valid variants: unusual behavior that the documents permit.
+"""Valid variants: unusual behaviour that the documents permit.
 
 A checker that reports a violation for one of these is wrong, even if it detects every planted bug.
 """

@@ -3,7 +3,11 @@
 Start with `verdicts`. `python -m clusckpt.testkit.predictions` regenerates the committed tables.
 """
 
-from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace
-from clusckpt.testkit.predictions.verdicts import Prediction, predictions
+from clusckpt.testkit.predictions.verdicts import (
+    Prediction,
+    bundled_names,
+    bundled_trace,
+    predictions,
+)
 
 __all__ = ["Prediction", "bundled_names", "bundled_trace", "predictions"]

@@ -5,12 +5,12 @@ from pathlib import Path
 from typing import Any
 
 from clusckpt.files.atomic_write import write_file
-from clusckpt.testkit.predictions.bundled import data_file
 from clusckpt.testkit.predictions.verdicts import (
     EVIDENCE_FILE,
     PREDICTIONS_FILE,
     compute_evidence,
     compute_predictions,
+    data_file,
 )
 
 

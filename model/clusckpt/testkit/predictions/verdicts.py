@@ -9,20 +9,46 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
+from importlib import resources
+from importlib.resources.abc import Traversable
 from typing import Any, Final
 
 from clusckpt.core.rules import rulebook
+from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle.evidence import evidence
 from clusckpt.oracle.judgement import judge
 from clusckpt.oracle.rule_coverage import rules_tested
 from clusckpt.oracle.verdict import Report, VerdictKind
-from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace, data_file
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID
 
 PREDICTIONS_FILE: Final = "predictions.json"
+
+SUFFIX: Final = ".jsonl"
+
+
+def data_file(name: str) -> Traversable:
+    """Return a file or folder in the package's data directory."""
+    return resources.files("clusckpt").joinpath("data", name)
+
+
+def bundled_names() -> list[str]:
+    """Return the sorted names of the bundled traces."""
+    files = data_file("incidents").iterdir()
+    return sorted(file.name.removesuffix(SUFFIX) for file in files if file.name.endswith(SUFFIX))
+
+
+@cache
+def bundled_trace(name: str) -> Trace:
+    """Load a bundled trace by name.
+
+    >>> bundled_trace("rc03-optimizer-edits-lost").header.incident
+    'RC03'
+    """
+    with resources.as_file(data_file("incidents").joinpath(name + SUFFIX)) as path:
+        return load_trace(path)
 
 
 @dataclass(frozen=True, slots=True)

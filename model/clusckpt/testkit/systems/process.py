@@ -56,7 +56,7 @@ def decode_result(response: Response, kind: type[T]) -> T:
     """Decode the result of a response.
 
     Raises:
-        WrongResult: if the result does not have the expected type.
+        InvalidResult: if the result does not have the expected type.
 
     >>> from clusckpt.testkit.systems.rpc import decode_response
     >>> response = decode_response(b'{"jsonrpc": "2.0", "id": 1, "result": {"returned": 5}}')

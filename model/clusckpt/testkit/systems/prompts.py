@@ -127,7 +127,7 @@ class Dialogue:
 
         Raises:
             SessionEnded: if no valid answer is given.
-            TakenBack: if the person undoes the previous answer.
+            AnswerUndone: if the person undoes the previous answer.
             UnusableInput: if the saved answer does not fit, or the file cannot be written.
         """
         instructions, self._pending_lines = self._pending_lines, []

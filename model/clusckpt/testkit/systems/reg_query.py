@@ -73,7 +73,7 @@ def printed_keys(answer: str, key: str, name: str | None = None) -> dict[Folded,
         name: the value that was asked for, if one was; a key that is printed without it has none.
 
     Raises:
-        NotPrinted: if the output does not cover the requested key or value.
+        RegQueryError: if the output does not cover the requested key or value.
 
     >>> printed = printed_keys("Mode    REG_DWORD    0x2", "Software\\Acme", "mode")
     >>> printed[fold("Software\\Acme")].values

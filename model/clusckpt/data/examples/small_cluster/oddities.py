@@ -1,4 +1,4 @@
-"""Valid variants: unusual behaviors that no rule forbids, each replacing one function.
+"""Valid variants: unusual behaviours that no rule forbids, each replacing one function.
 
 A variant is active only if the cluster is started with `--odd NAME`.
 """

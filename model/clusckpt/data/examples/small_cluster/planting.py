@@ -17,7 +17,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     )
     one = parser.add_mutually_exclusive_group()
     one.add_argument("--bug", choices=tuple(BUGS), help="enable a planted bug that violates a rule")
-    one.add_argument("--odd", choices=tuple(ODDITIES), help="enable an unusual but valid behavior")
+    one.add_argument("--odd", choices=tuple(ODDITIES), help="enable an unusual but valid behaviour")
 
 
 def plant_chosen(chosen: argparse.Namespace) -> None:

@@ -1,8 +1,8 @@
 """A `clusckpt-adapter/1` adapter: JSON-RPC 2.0 on standard input and output, one object per line.
 
 Run `python small_cluster/adapter.py [--delay SECONDS]`. `--bug NAME` enables a planted bug, and
-`--odd NAME` an unusual but valid behavior. On exit, the adapter stops its processes and deletes its
-files.
+`--odd NAME` an unusual but valid behaviour. On exit, the adapter stops its processes and deletes
+its files.
 """
 
 import argparse

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from clusckpt.design.review.comparison_text import comparison_sections
+from clusckpt.design.review.comparison import comparison_sections
 from clusckpt.design.review.descriptions import (
     MAX_NAMES,
     NEXT_FAILOVER,

@@ -22,7 +22,6 @@ from clusckpt.design.review.descriptions import (
     SEVERITY_TEXT,
     abbreviated_list,
     change_sentence,
-    counted,
     failover_text,
     missing_text,
 )
@@ -30,7 +29,7 @@ from clusckpt.design.review.evidence import FAILED_RESTORE, FAILOVER_CHANGE, PEN
 from clusckpt.design.review.findings import fingerprint_of
 from clusckpt.design.review.origins import CheckpointId, Origin
 from clusckpt.design.review.text_layout import visible_items
-from clusckpt.files.messages import shortened
+from clusckpt.files.messages import counted, shortened
 from clusckpt_spec.formats.review import (
     Advice,
     Failover,

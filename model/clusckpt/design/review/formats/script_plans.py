@@ -18,7 +18,7 @@ from clusckpt.design.plans import physical_key
 from clusckpt.design.repairs import NarrowedOwners, RenamedRoot
 from clusckpt.design.repairs.changes import changed_cluster
 from clusckpt.design.repairs.planning import DesignIndex, renaming_plan
-from clusckpt.design.repairs.script_steps import script_step
+from clusckpt.design.repairs.script_steps import Action, ScriptStep, script_step
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from clusckpt_spec.formats.review import Finding
 
@@ -33,9 +33,14 @@ class Calls:
 Data = str | Calls | Sequence["Data"] | Mapping[str, "Data"]
 """A PowerShell string, script block, array or hashtable."""
 
-Step = tuple[str, ...]
-
-_PHASES: Final = {"backup": 0, "export": 1, "stop": 2, "start": 4, "move": 5, "owners": 6}
+_PHASES: Final[dict[Action, int]] = {
+    "backup": 0,
+    "export": 1,
+    "stop": 2,
+    "start": 4,
+    "move": 5,
+    "owners": 6,
+}
 _WHILE_OFFLINE: Final = 3
 _UNDO_BACKUP: Final = "The undo restores a key collision, which can overwrite a stored copy."
 
@@ -47,7 +52,7 @@ class _Work:
     findings: list[str] = field(default_factory=list)
     renamed: list[RenamedRoot] = field(default_factory=list)
     narrowed: list[NarrowedOwners] = field(default_factory=list)
-    steps: list[Step] = field(default_factory=list)
+    steps: list[ScriptStep] = field(default_factory=list)
     checks: list[str] = field(default_factory=list)
 
 
@@ -73,18 +78,18 @@ class ScriptPlans:
     def _add(self, finding: Finding) -> None:
         if (repair := finding.repair) is None:
             return
-        steps = [command.step for command in repair.commands if command.step]
+        steps = [ScriptStep.read(command.step) for command in repair.commands if command.step]
         checks: list[str] = []
-        while steps and steps[-1][0] == "manual":
-            checks.insert(0, steps.pop()[2])
-        first = [step for step in steps if step[0] in {"backup", "export"}]
+        while steps and steps[-1].action == "manual":
+            checks[:0] = steps.pop().arguments
+        first = [step for step in steps if step.action in {"backup", "export"}]
         work = _Work()
         for step in steps[len(first) :]:
             # A manual step belongs to the group of the step before it.
-            if step[0] == "move":
-                work = self._work.setdefault(fold(step[1]), _Work())
-            elif step[1]:
-                work = self._work_of(step[1])
+            if step.action == "move":
+                work = self._work.setdefault(fold(step.subject), _Work())
+            elif step.subject:
+                work = self._work_of(step.subject)
             if finding.fingerprint not in work.findings:
                 work.findings.append(finding.fingerprint)
                 work.steps += first
@@ -142,15 +147,16 @@ class ScriptPlans:
             change.after, view, platform
         )
 
-    def _undo_steps(self, work: _Work, owners: Mapping[str, Sequence[str]]) -> list[Step]:
+    def _undo_steps(self, work: _Work, owners: Mapping[str, Sequence[str]]) -> list[ScriptStep]:
         """Return the plan for the opposite changes. It restores the collision by design."""
         opposite = []
         for change in work.renamed:
             before, after = self._keys(change)
             opposite.append(RenamedRoot(change.resource, after, before, kind=change.kind))
         renames = (script_step(step) for _, step in renaming_plan(self._repaired, opposite, ()))
-        backup = [("backup", "", _UNDO_BACKUP)] if opposite else []
-        return [*backup, *renames, *(("owners", name, *nodes) for name, nodes in owners.items())]
+        backup = [ScriptStep("backup", arguments=(_UNDO_BACKUP,))] if opposite else []
+        widened = (ScriptStep("owners", name, tuple(nodes)) for name, nodes in owners.items())
+        return [*backup, *filter(None, renames), *widened]
 
     def _rename(self, change: RenamedRoot, *, undo: bool) -> Data:
         """Return the names in the checkpoint list (`Old`, `New`) and the keys (`From`, `To`).
@@ -174,11 +180,12 @@ class ScriptPlans:
         }
 
 
-def _with_move(steps: Sequence[Step], nodes: Sequence[str]) -> list[Step]:
+def _with_move(steps: Sequence[ScriptStep], nodes: Sequence[str]) -> list[ScriptStep]:
     """Let the group move from anywhere to any node that it keeps, the planned one first."""
-    planned = [step[2] for step in steps if step[0] == "move" and step[2] in nodes]
-    moves = [("move", "", *dict.fromkeys([*planned, *nodes]))] if nodes else []
-    return [*(step for step in steps if step[0] != "move"), *moves]
+    planned = (node for step in steps if step.action == "move" for node in step.arguments)
+    targets = tuple(node for node in dict.fromkeys([*planned, *nodes]) if node in nodes)
+    moves = [ScriptStep("move", arguments=targets)] if nodes else []
+    return [*(step for step in steps if step.action != "move"), *moves]
 
 
 def _resource(resource: Resource, keep: Sequence[str]) -> Data:
@@ -198,26 +205,28 @@ def _without_type(container: str) -> str:
     return SEPARATOR + container.partition(SEPARATOR)[2]
 
 
-def _calls(steps: Iterable[Step]) -> Iterator[tuple[str, Sequence[Data]]]:
+def _calls(steps: Iterable[ScriptStep]) -> Iterator[tuple[str, Sequence[Data]]]:
     """Yield the calls for the steps of one group. The script finds dependents on the cluster."""
-    ordered = sorted(dict.fromkeys(steps), key=lambda step: _PHASES.get(step[0], _WHILE_OFFLINE))
-    stopped = [step[1] for step in ordered if step[0] == "stop"]
-    for action, adjacent in groupby(ordered, lambda step: step[0]):
-        same = [step[1:] for step in adjacent]
+    ordered = sorted(
+        dict.fromkeys(steps), key=lambda step: _PHASES.get(step.action, _WHILE_OFFLINE)
+    )
+    stopped = [step.subject for step in ordered if step.action == "stop"]
+    for action, same in groupby(ordered, lambda step: step.action):
         match action:
             case "backup":
-                yield "Confirm-Backup", same[0][1:]
+                yield "Confirm-Backup", next(same).arguments
             case "manual":
-                yield "Confirm-Manual", [text for _, text in same]
+                yield "Confirm-Manual", [text for step in same for text in step.arguments]
             case "start":
                 yield "Start-Member", [stopped]
             case _:
-                yield from (_call(action, *step) for step in same)
+                yield from map(_call, same)
 
 
-def _call(action: str, subject: str, *arguments: str) -> tuple[str, Sequence[Data]]:
+def _call(step: ScriptStep) -> tuple[str, Sequence[Data]]:
+    action, subject, arguments = step
     kind, untyped = "".join(arguments).partition(SEPARATOR)[0], _without_type("".join(arguments))
-    calls: dict[str, tuple[str, Sequence[Data]]] = {
+    calls: dict[Action, tuple[str, Sequence[Data]]] = {
         "export": ("Export-Everywhere", arguments),
         "stop": ("Stop-Member", [subject]),
         "copy": ("Copy-Key", arguments),

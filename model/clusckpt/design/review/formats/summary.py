@@ -9,12 +9,11 @@ from clusckpt.design.review.descriptions import (
     NO_COLLISION,
     SEVERITY_TEXT,
     change_sentence,
-    counted,
     join_names,
     not_known_names,
 )
 from clusckpt.design.review.evidence import alerts
-from clusckpt.files.messages import shortened
+from clusckpt.files.messages import counted, shortened
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Severity
 
 Verdict = Severity | Literal["warning", "undecided", "accepted", "holds"]
