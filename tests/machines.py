@@ -113,7 +113,7 @@ EVENTS_OF: dict[str, tuple[type[AnyEvent], ...]] = {
 
 
 def bounded(examples: int, steps: int, *, explain: bool = False) -> settings:
-    """Settings for so many runs of so many steps; the same runs every time."""
+    """Return deterministic settings for the given numbers of runs and steps."""
     phases = [Phase.explicit, Phase.generate, Phase.shrink] + [Phase.explain] * explain
     return settings(
         max_examples=examples,
@@ -131,7 +131,7 @@ class RuleBroken(Exception):
     """A run violated a rule. The message gives the rule, the problem and the program."""
 
     def __init__(self, violation: Violation, begun: Run, run: Run) -> None:
-        """Take the violation, the run before its first event, and the run that ends with it."""
+        """Store the violation, the initial run, and the run that ends with the violation."""
         reading = run.reading.name
         program = f"program, judged by {reading}:\n{run}"
         super().__init__(f"{violation.rule}\n{violation.message}\n{program}")
@@ -146,25 +146,25 @@ class ModelMachine(RuleBasedStateMachine):
     """
 
     def __init__(self, begin: Callable[[ClusterState], Run]) -> None:
-        """Take what starts a run in a state."""
+        """Store the function that starts a run from a state."""
         super().__init__()
         self.begin = begin
 
     @rule()
     def wait(self) -> None:
-        """Every change is captured."""
+        """Let time pass until every change is captured."""
         self.perform(events.CaptureDelayPasses())
 
     @rule(node=picks)
     def join(self, node: int) -> None:
-        """A node is restarted."""
+        """Restart a node."""
         self.perform(events.NodeJoin(_pick(self.nodes, node)))
 
     @initialize(state=strategies.start_states(), first=strategies.first_checkpoints)
     def start(self, state: ClusterState, first: list[tuple[int, str, bool]]) -> None:
         """Start with some cluster, whose resources may have checkpoints and be online already.
 
-        Resources that are deleted later can still be asked for.
+        Later events may still name a resource that has been deleted.
         """
         self.run = self.begun = self.begin(state)
         self.nodes = [node.name for _, node in sorted(state.nodes.items())]
@@ -182,19 +182,19 @@ class ModelMachine(RuleBasedStateMachine):
     def add_root(
         self, resource: int, key: str, code: ControlCode = ADDS[0], before: str = ""
     ) -> None:
-        """A resource is to get a root that its owner has, in one of the views."""
+        """Add a checkpoint for a root that exists on the owner, in one of the views."""
         name = _pick(self._resources(), resource)
         self.perform(events.RegSetValueEx(self._owner(name), key, "v", "first"))
         self.perform(events.ClusterResourceControl(name, code.value, before + key))
 
     @rule(resource=picks, choice=choices)
     def bring_online(self, resource: int, choice: int) -> None:
-        """A resource is asked to come online."""
+        """Request that a resource comes online."""
         self.perform(events.OnlineClusterResource(_pick(self._resources(), resource)), choice)
 
     @rule()
     def bring_all_online(self) -> None:
-        """Every resource is asked to come online."""
+        """Request that every resource comes online."""
         for name in self._resources():
             self.perform(events.OnlineClusterResource(name))
 
@@ -202,7 +202,7 @@ class ModelMachine(RuleBasedStateMachine):
     def set_value_under_a_root(
         self, root: int, below: str, value: WrittenValue, *, waits: bool
     ) -> None:
-        """Somebody sets a value under a root, on the owner of its resource; time may pass then."""
+        """Set a value under a root on the owner of its resource, and optionally let time pass."""
         if roots := self._roots():
             name, entry = _pick(roots, root)
             key = join_path(entry.root) + below
@@ -212,7 +212,7 @@ class ModelMachine(RuleBasedStateMachine):
 
     @rule(root=picks, below=st.sampled_from(["", "", "\\B"]), waits=either)
     def delete_under_a_root(self, root: int, below: str, *, waits: bool) -> None:
-        """Somebody deletes a root, or a tree under it, on the owner; time may pass then."""
+        """Delete a root or one of its subkeys on the owner, and optionally let time pass."""
         if roots := self._roots():
             name, entry = _pick(roots, root)
             key = join_path(entry.root) + below
@@ -222,7 +222,7 @@ class ModelMachine(RuleBasedStateMachine):
 
     @rule(chosen=st.lists(choices, min_size=1, max_size=4))
     def serve(self, chosen: list[int]) -> None:
-        """The cluster service does some of the things that it may do by itself."""
+        """Run some of the enabled internal steps of the Cluster service."""
         for choice in chosen:
             possible = list(internal_events(self.run.state, self.run.rules))
             if possible:
@@ -280,7 +280,7 @@ class ModelMachine(RuleBasedStateMachine):
 
     @rule(request=requests, resource=picks, choice=choices)
     def ask(self, request: type[Request], resource: int, choice: int) -> None:
-        """Something is asked of a resource."""
+        """Send a request to a resource."""
         self.perform(request(_pick(self._resources(), resource)), choice)
 
     @rule(resource=picks, container=strategies.containers, exportable=either, code=crypto_adds)
@@ -292,14 +292,14 @@ class ModelMachine(RuleBasedStateMachine):
         exportable: bool = True,
         code: ControlCode = CRYPTO_ADDS[0],
     ) -> None:
-        """A resource is to get a container that its owner has; its keys may be fixed."""
+        """Add a checkpoint for a container on the owner, whose keys may be non-exportable."""
         name = _pick(self._resources(), resource)
         self.perform(events.CryptGenKey(self._owner(name), container, "first", exportable))
         self.perform(events.ClusterResourceControl(name, code.value, container))
 
     @rule(container=picks, held=st.sampled_from(["other", "third"]), restart=either)
     def generate_keys(self, container: int, held: str, *, restart: bool) -> None:
-        """Somebody generates other keys in a container that has a checkpoint, on its owner."""
+        """Generate new keys in a checkpointed container on its owner."""
         listed = [(name, entry.given) for name, entry in self._checkpoints() if not entry.root]
         if listed:
             name, given = _pick(listed, container)
@@ -310,18 +310,18 @@ class ModelMachine(RuleBasedStateMachine):
 
     @rule(write=strategies.writes(NODES[:2]))
     def write(self, write: events.RegistryWrite) -> None:
-        """Somebody creates or deletes a key, or sets or deletes a value, on some node."""
+        """Create or delete a key, or set or delete a value, on some node."""
         self.perform(write)
 
     @rule(code=st.sampled_from(ControlCode), resource=picks, given=strategies.control_inputs)
     def control(self, code: ControlCode, resource: int, given: str) -> None:
-        """A control code is sent with some input, fitting or not."""
+        """Send a control code with valid or invalid input."""
         name = _pick(self.resources, resource)
         self.perform(events.ClusterResourceControl(name, code.value, given))
 
     @rule(code=st.integers(0, 5), entry=picks)
     def control_listed(self, code: int, entry: int) -> None:
-        """A control code is sent with the name of a checkpoint of its kind that is listed."""
+        """Send a control code with the name of a listed checkpoint of its kind."""
         if entries := self._checkpoints():
             name, listed = _pick(entries, entry)
             fitting = [
@@ -332,7 +332,7 @@ class ModelMachine(RuleBasedStateMachine):
 
     @rule(node=picks, restart=st.sampled_from([True, True, False]))
     def crash_or_join(self, node: int, *, restart: bool) -> None:
-        """The nodes that are down take part again; if none is, one stops, perhaps to restart."""
+        """Rejoin the nodes that are down; if there are none, crash one and maybe restart it."""
         if not self._join():
             self.perform(events.NodeCrash(_pick(self.nodes, node)))
             if restart:
@@ -344,9 +344,9 @@ class ModelMachine(RuleBasedStateMachine):
 
     @rule(entry=picks, below=below, how=hindrances, tried=either)
     def hinder(self, entry: int, below: str, how: str, *, tried: bool) -> None:
-        """Something on the owner comes to keep a checkpoint from being restored, or ceases to.
+        """Block or unblock the restore of a checkpoint on the owner.
 
-        Perhaps its resource is then restarted after its tree has changed while it had failed.
+        Optionally fail the resource, change its tree, and restart it.
         """
         if entries := self._checkpoints():
             name, listed = _pick(entries, entry)
@@ -368,7 +368,7 @@ class ModelMachine(RuleBasedStateMachine):
 
     @rule(entry=picks, how=st.sampled_from(["lose", "recreate", "wait", "full", "lost", "back"]))
     def disturb_the_quorum(self, entry: int, how: str) -> None:
-        """Copies are lost or made anew, time passes, or the quorum is full, lost, or back."""
+        """Lose or recreate copies, let time pass, or make the quorum full, lost or available."""
         entries = self._checkpoints()
         if how == "wait":
             self.perform(events.CaptureDelayPasses())
@@ -385,7 +385,7 @@ class ModelMachine(RuleBasedStateMachine):
 
     @rule(resource=picks, group=picks, again=either)
     def create(self, resource: int, group: int, *, again: bool) -> None:
-        """A resource is created, perhaps under the name of one that is deleted for it."""
+        """Create a resource, optionally after deleting one with the same name."""
         name = _pick(self._resources(), resource)
         if again:
             self.perform(events.DeleteClusterResource(name))
@@ -407,7 +407,7 @@ class ModelMachine(RuleBasedStateMachine):
             self._join()
 
     def perform(self, event: AnyEvent, choice: int = 0) -> None:
-        """Let an event happen with one of its outcomes, if it can happen here, and judge it."""
+        """Apply an event with one of its outcomes if it is enabled, and check the step."""
         outcomes = self.run.outcomes(event)
         if outcomes:
             outcome = outcomes[choice % len(outcomes)]
@@ -431,7 +431,7 @@ class ModelMachine(RuleBasedStateMachine):
         )
 
     def _join(self) -> bool:
-        """Let all nodes that are down take part again; false if there is none."""
+        """Rejoin all nodes that are down. Return False if there are none."""
         down = [name for name in self.nodes if not self.run.state.nodes[fold(name)].up]
         for name in down:
             self.perform(events.NodeJoin(name))
@@ -454,14 +454,14 @@ class AgreementMachine(RuleBasedStateMachine):
     """Runs the model and the transition system in lockstep, in a scope too large to enumerate."""
 
     def __init__(self, scope: FiniteScope, rulebook: Rulebook) -> None:
-        """Start both at the scope's start; the rulebook is that of the model."""
+        """Start both in the scope's initial state. The rulebook applies to the model."""
         super().__init__()
         self.scope, self.rulebook, self.abstraction = scope, rulebook, Abstraction(scope)
         self.state = scope.start
 
     @rule(event=st.integers(0, 10_000), choice=choices)
     def model_moves(self, event: int, choice: int) -> None:
-        """Whatever the model allows, the system does."""
+        """Check that the transition system allows a step of the model."""
         happened = _pick(self.scope.events, event)
         outcomes = sorted(step(self.state, happened, self.rulebook), key=lambda one: one.status)
         for outcome in outcomes:
@@ -473,11 +473,11 @@ class AgreementMachine(RuleBasedStateMachine):
 
     @rule(number=st.integers(0, 10_000))
     def system_moves(self, number: int) -> None:
-        """Whatever the system does, some event of the model does.
+        """Check that some event of the model matches a step of the transition system.
 
-        The system knows no persistent states, so the model may have whichever it needs for that;
-        nor does it know why a key is blocked, and only open handles are gone after a crash.
-        On some scopes it allows more than the model does, and nothing is asked there.
+        The system has no persistent states, so the model may use any. It also does not record
+        why a key is blocked, although a crash clears only open handles. Scopes in which the
+        system allows more than the model are skipped.
         """
         if self.scope.only_forward:
             return
@@ -500,9 +500,9 @@ class AgreementMachine(RuleBasedStateMachine):
 def check_model(
     begin: Callable[[ClusterState], Run], how: settings, first: int | None = None
 ) -> None:
-    """Run the model machine on what starts a run; raises RuleBroken at the first violation.
+    """Run the model machine with `begin`, and raise RuleBroken at the first violation.
 
-    `first` is the seed of other runs than the settings make.
+    `first` is a seed that gives other runs than the settings alone.
     """
 
     class Machine(ModelMachine):
@@ -531,7 +531,7 @@ def _run(machine: type[RuleBasedStateMachine], how: settings, first: int | None)
 
 
 def _unwanted(state: ClusterState) -> ClusterState:
-    """The same state, except that no resource at rest is to come online by itself."""
+    """Return the same state, except that no stopped resource has the persistent state Online."""
     for name, resource in state.resources.items():
         if resource.state in STOPPED:
             state = state.with_resource(name, replace(resource, persistent_online=False))
@@ -539,7 +539,7 @@ def _unwanted(state: ClusterState) -> ClusterState:
 
 
 def _alike(state: ClusterState) -> Iterator[ClusterState]:
-    """States that the system does not tell apart: keys are blocked for another reason in them."""
+    """Return states that the transition system treats as equal: keys blocked for another reason."""
     yield _unwanted(state)
     for is_open in (True, False):
         alike, none = state, frozenset[FoldedPath]()

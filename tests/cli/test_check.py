@@ -155,7 +155,6 @@ def test_lost_change_is_blamed_on_capture_or_restore(
 
 @pytest.mark.parametrize("form", ["text", "junit", "html"])
 def test_report_names_the_observation_that_separates_two_rules(form: str) -> None:
-    """Text, JUnit and HTML reports name the stored copy to record."""
     told = f"{RESTORE}; to distinguish the two, record "
     told += "the stored copy of SOFTWARE\\Probe of Probe App ("
 
@@ -314,7 +313,6 @@ def test_unreadable_trace_does_not_stop_the_other_checks(broken: tuple[Path, str
 
 
 def test_only_json_is_printed_if_all_traces_are_unreadable(broken: tuple[Path, str, str]) -> None:
-    """Text and HTML formats print only the errors, on standard error."""
     path, _, stderr = broken
     text, page, in_json = (_run(path, path, "--format", form) for form in ("text", "html", "json"))
 
@@ -396,7 +394,6 @@ def test_a_design_or_export_suggests_review(tmp_path, content):
     "text", ["", "hello", '{"call": "NodeCrash", "node": "N1"}', '{"format": "clusckpt-trace/1", ']
 )
 def test_a_damaged_trace_does_not_suggest_review(tmp_path, text):
-    """It keeps the error that names the damage."""
     path = tmp_path / "trace.jsonl"
     path.write_text(text, encoding="utf-8")
     result = run("check", path)

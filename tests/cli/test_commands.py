@@ -41,7 +41,7 @@ def _run(*arguments: str | Path) -> Result:
 
 
 def _process(*arguments: str | Path) -> "subprocess.CompletedProcess[str]":
-    """Run the command as a process, as a user does."""
+    """Run the command in a subprocess, as a user does."""
     command = [sys.executable, "-c", "from clusckpt.cli import main; main()"]
     return subprocess.run(  # noqa: S603 - our own command
         [*command, *map(str, arguments)], capture_output=True, text=True, check=False, timeout=120
@@ -93,7 +93,6 @@ def test_check_lists_readings_consistent_with_all_traces() -> None:
 
 
 def test_check_json_lists_readings_consistent_with_all_traces() -> None:
-    """It also lists the traces that contradict the other readings."""
     found = json.loads(_run("check", "--format", "json", CONFORMING, DISPUTED).stdout)["together"]
 
     assert found["consistent_with"] == ["windows-observed", "vcs-regrep"]
@@ -164,7 +163,6 @@ def test_check_warns_about_a_recreated_key() -> None:
     ],
 )
 def test_inferred_or_neutral_trace_is_not_evidence(trace: Path, said: str) -> None:
-    """The outcome was inferred, or every choice allows the trace."""
     assert said in _run("check", trace, "--evidence").stdout
 
 
@@ -177,7 +175,7 @@ def test_trace_that_no_reading_allows_is_not_evidence() -> None:
 
 
 def test_check_json_has_a_report_for_each_reading() -> None:
-    """Under all readings the JSON has the report of each, and the evidence if asked for."""
+    """With `--reading all`, the JSON also has the evidence if it is requested."""
     result = _run("check", "--format", "json", "--evidence", "--reading", "all", DISPUTED)
     (document,) = json.loads(result.stdout)["traces"]
 
@@ -254,7 +252,6 @@ def test_rules_table_json_has_a_cell_for_each_reading() -> None:
 
 
 def test_check_json_has_the_rule_and_line_of_a_violation() -> None:
-    """The JSON of a violation has the rule, the line and what was allowed."""
     result = _run("check", "--format", "json", "--reading", "kb174070", BREAKING)
     (report,) = json.loads(result.stdout)["traces"]
 
@@ -266,7 +263,6 @@ def test_check_json_has_the_rule_and_line_of_a_violation() -> None:
 
 
 def test_output_goes_to_a_file(tmp_path: Path) -> None:
-    """With --output the answer is in the file and not on standard output."""
     path = tmp_path / "report.json"
     result = _run("check", "--format", "json", "--output", path, CONFORMING)
 
@@ -275,7 +271,7 @@ def test_output_goes_to_a_file(tmp_path: Path) -> None:
 
 
 def test_rules_lists_all_advice() -> None:
-    """Each piece of advice is told with its example and source, for people and programs."""
+    """Each piece of advice is listed with its example and source, as text and as JSON."""
     text = _run("rules", "--advice").stdout
     document = json.loads(_run("rules", "--advice", "--format", "json").stdout)
 
@@ -296,7 +292,7 @@ def test_rules_shows_one_piece_of_advice(tmp_path: Path) -> None:
 
 
 def test_rules_lists_every_rule() -> None:
-    """The list has every rule, and finds no orphan."""
+    """The command also reports no orphans."""
     result = _run("rules")
 
     assert result.exit_code == 0
@@ -305,7 +301,7 @@ def test_rules_lists_every_rule() -> None:
 
 
 def test_rules_shows_the_details_of_one_rule() -> None:
-    """One rule comes with sentence, formal clause, model clause, proof, tests and incidents."""
+    """The output has the sentence, formal clause, model clause, proof, tests and incidents."""
     result = _run("rules", "CKPT-CAPTURE-ONLINE", "--full")
 
     for part in (
@@ -322,14 +318,13 @@ def test_rules_shows_the_details_of_one_rule() -> None:
 
 @pytest.mark.parametrize("rule", RULES)
 def test_every_rule_can_be_shown(rule: str) -> None:
-    """Every rule can be printed and be had as JSON."""
     assert _run("rules", rule).exit_code == 0
     (document,) = json.loads(_run("rules", rule, "--format", "json").stdout)
     assert document["id"] == rule
 
 
 def test_prove_only_prints_the_obligations_of_one_rule() -> None:
-    """The obligations of a rule are printed one a line, with name, rule, result and time."""
+    """Each obligation is printed on one line, with its name, rule, result and time."""
     result = _run("prove", "--only", "CKPT-NOT-PASSED-TO-DLL", "--reading", "mscs-page")
     first = result.stdout.splitlines()[0].split()
 
@@ -340,7 +335,6 @@ def test_prove_only_prints_the_obligations_of_one_rule() -> None:
 
 
 def test_prove_json_has_the_result_of_each_obligation() -> None:
-    """The JSON of the proofs has every obligation with its result."""
     arguments = ("--only", "CKPT-NOT-PASSED-TO-DLL", "--reading", "mscs-page", "--format", "json")
     verdicts = json.loads(_run("prove", *arguments).stdout)
 
@@ -350,12 +344,10 @@ def test_prove_json_has_the_result_of_each_obligation() -> None:
 
 
 def test_empty_list_of_proofs_gives_status_3() -> None:
-    """A run that proves nothing does not pass."""
     assert exit_status([]) == 3
 
 
 def test_demo_prints_proved_rules_within_two_screens() -> None:
-    """The demo has one line for each rule, and fits two screens."""
     result = _run("demo")
 
     assert result.exit_code == 0
@@ -381,7 +373,7 @@ def test_demo_prints_proved_rules_within_two_screens() -> None:
 def test_bad_input_is_a_message_and_status_2(
     arguments: tuple[str | Path, ...], message: str
 ) -> None:
-    """Unusable input or usage has status 2 and a message that helps, and no traceback."""
+    """The message is helpful, and no traceback is printed."""
     ended = run(*arguments)
     told = ended.stderr
 

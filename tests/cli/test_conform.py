@@ -15,7 +15,6 @@ ADAPTER = (sys.executable, "-m", "clusckpt.testkit.systems")
 def test_conforming_adapter_exits_0_and_leaves_no_files(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Status 0, a JSON report, and nothing left in the directory of the user."""
     monkeypatch.chdir(tmp_path)
     done = run(
         "conform", "--reading", "mscs-page", "--budget", "3", "--format", "json", "--", *ADAPTER
@@ -100,7 +99,7 @@ def test_adapter_crash_during_a_run_is_undecided() -> None:
 def test_invalid_options_exit_2_without_a_traceback(
     arguments: tuple[str, ...], message: str
 ) -> None:
-    """Status 2 and a message, never a traceback."""
+    """The command prints an error message instead."""
     done = run("conform", *arguments)
     told = " ".join(done.stderr.replace("│", " ").split())
 

@@ -15,7 +15,7 @@ def _run(*arguments: str) -> tuple[int, str]:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_each_trace_is_allowed_under_its_reading(tmp_path: Path) -> None:
-    """What is written is a trace, named after the reading and the rule, and conforms there."""
+    """Each trace file is named after its reading and its rule."""
     told = tmp_path / "told"
     status, out = _run("prove", "--reading", "windows-observed", "--counterexamples", str(told))
     traces = sorted(told.iterdir())

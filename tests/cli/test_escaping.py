@@ -90,7 +90,7 @@ class Terminal(StringIO):
     """A terminal that keeps what it gets."""
 
     def isatty(self) -> bool:
-        """It is one."""
+        """Return True, as a terminal does."""
         return True
 
 

@@ -20,7 +20,6 @@ def ran(*arguments: str | Path, typed: str = "") -> Result:
 
 
 def test_help_begins_with_an_example() -> None:
-    """The help starts with a summary, followed by a command to type."""
     text = " ".join(ran("--help").stdout.split())
 
     assert text.startswith(
@@ -39,7 +38,7 @@ def test_description_exits_0_for_one_cause_and_3_for_several() -> None:
 
 
 def test_description_is_read_from_standard_input() -> None:
-    """Without a question and options, it is read from standard input."""
+    """Standard input is used when neither a question nor options are given."""
     asked = "Our Kubernetes pods lose their settings."
 
     assert ran(typed=asked).stdout == ran(asked).stdout
@@ -101,7 +100,6 @@ def test_saved_copy_alone_requires_the_key_option(tmp_path: Path) -> None:
 
 
 def test_trace_is_explained_without_a_description() -> None:
-    """The setting is identified from the trace."""
     trace = Path(__file__).parents[2] / "model/clusckpt/data/incidents/rc01-service-root-key.jsonl"
     result = ran("--file", trace)
 
@@ -126,7 +124,7 @@ def test_json_has_the_verdict_and_commands() -> None:
 
 
 def test_markup_and_control_characters_in_input_are_escaped() -> None:
-    """Nothing that a user types is markup, or reaches the terminal as a control character."""
+    """User input is never parsed as markup or sent to the terminal as control characters."""
     result = ran("The value is gone after a failover", "--setting", "\x1b[31m[red]Port[/red]")
 
     assert "The affected setting is \\u001b[31m[red]Port[/red]." in result.stdout

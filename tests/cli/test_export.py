@@ -30,7 +30,7 @@ def _exported(tmp_path: Path, *inputs: Path) -> Path:
 
 
 def _every_three_seconds(path: Path, times: int) -> Path:
-    """Write the published log as it goes on: its lines repeat every three seconds."""
+    """Write an extended version of the published log, whose lines repeat every three seconds."""
     lines = [line for line in PUBLISHED.read_text().splitlines() if STAMP in line]
     begun = datetime(2005, 4, 27, 9, 54, 13)  # noqa: DTZ001 - as the log writes it
     with path.open("w") as log:
@@ -69,7 +69,7 @@ def test_skipped_log_lines_are_listed_on_stderr() -> None:
 
 
 def test_design_round_trips_through_the_cluster_format(tmp_path: Path) -> None:
-    """What review reads can be written in this program's own format."""
+    """A design that `review` can read can be written in clusckpt's own format."""
     written = tmp_path / "cluster.json"
     result = _run("export", CLUSTER, "--to", "cluster", "--output", written)
 
@@ -105,7 +105,6 @@ def test_export_script_is_written_without_input_files(tmp_path: Path) -> None:
 
 
 def test_export_to_cluster_requires_an_input_file() -> None:
-    """Without a file, the status is 2."""
     result = _run("export", "--to", "cluster")
 
     assert result.exit_code == 2

@@ -34,14 +34,14 @@ def run(*arguments: object) -> Result:
 
 
 def refused(*arguments: object) -> str:
-    """What the command says of arguments that do not fit, on one line."""
+    """Return the error message for invalid arguments, as one line."""
     result = run(*arguments)
     assert result.exit_code == 2
     return " ".join(re.sub("[^ -~]", " ", result.stderr).split())
 
 
 def ends(group: int) -> bool:
-    """Whether every process of a group is gone within half a minute; Python's own ends last."""
+    """Return whether a process group exits within 30 seconds. Python's helper exits last."""
     for _ in range(3_000):
         try:
             os.killpg(group, 0)
@@ -53,7 +53,7 @@ def ends(group: int) -> bool:
 
 @pytest.fixture(scope="module")
 def odd(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A fleet with every kind of odd input, a cluster that collides and one that holds."""
+    """A fleet with every kind of unusual input, a cluster with a collision and one without."""
     folder = written(tmp_path_factory.mktemp("odd") / "fleet", a=colliding("SQL"), z=sound())
     for name, write in ODD.items():
         write(folder / name)
@@ -93,7 +93,7 @@ def test_unreadable_file_gives_status_3(tmp_path: Path) -> None:
 
 
 def test_ctrl_c_ends_every_process(tmp_path: Path) -> None:
-    """An interrupted run says how to go on, and leaves no process behind."""
+    """An interrupted run prints how to resume, and leaves no process behind."""
     write_fleet(tmp_path / "fleet", 400)
     results = tmp_path / "results" / FILE_NAME
     # In the background a shell has Ctrl-C ignored, which whoever it starts inherits.
@@ -157,7 +157,7 @@ def test_empty_file_argument_does_not_conflict_with_fleet() -> None:
 def test_missing_extra_error_names_the_package_to_install(
     odd: Path, monkeypatch: pytest.MonkeyPatch, option: str, package: str
 ) -> None:
-    """Without the extra the message says what to install, before anything is reviewed."""
+    """The error is reported before anything is reviewed."""
     monkeypatch.setattr(module, "find_spec", lambda name: None if name == package else name)
     given = [option, "tcp://127.0.0.1:9"] if option == "--scheduler" else [option, "--output", "a"]
     result = run("--fleet", odd, *given)

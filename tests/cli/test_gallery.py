@@ -14,13 +14,12 @@ FEW = ("--budget", "4", "--jobs", "1")
 
 
 def ran(*arguments: str) -> tuple[int, str]:
-    """The status and the output of a run."""
+    """Run the command and return its exit status and output."""
     result = CliRunner().invoke(app, ["gallery", *arguments])
     return result.exit_code, result.output
 
 
 def test_caught_bug_and_passing_valid_variant_exit_0() -> None:
-    """The report has the detection rate and the false violation rate."""
     status, output = ran(*BUG, *ODD, *FEW)
 
     assert status == 0
@@ -32,7 +31,6 @@ def test_caught_bug_and_passing_valid_variant_exit_0() -> None:
 
 
 def test_a_bug_that_is_not_caught_is_status_1() -> None:
-    """A budget that is too small leaves a bug uncaught, and the output says so."""
     status, output = ran("--only", "give up after the first failure", "--budget", "1")
 
     assert status == 1
@@ -52,7 +50,6 @@ def test_json_has_a_record_for_each_test_case() -> None:
 
 
 def test_list_prints_the_test_cases_without_running_them() -> None:
-    """Each name is printed with its description."""
     status, output = ran("--list")
 
     assert status == 0

@@ -13,7 +13,7 @@ from tests.commands import run
 
 
 def failing(*_: object, **__: object) -> None:
-    """Fail with something from a file in the message."""
+    """Raise an exception whose message contains text from a file."""
     message = "no\x1b[31m\nway"
     raise ArithmeticError(message)
 
@@ -44,7 +44,7 @@ def test_internal_error_is_reported_on_one_line(
     "error", [MemoryError(), Z3Exception(b"out of memory"), RuntimeError("can't start new thread")]
 )
 def test_running_out_of_memory_is_undecided(monkeypatch, error):
-    """It is no refuted proof, and needs no traceback."""
+    """Running out of memory does not refute a proof, and needs no traceback."""
     monkeypatch.setattr("z3.Solver.check", Mock(side_effect=error))
     done = run(
         "prove", "--only", "CKPT-DELETED-WITH-RESOURCE", "--reading", "mscs-page", "--jobs", "1"

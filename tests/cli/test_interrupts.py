@@ -43,7 +43,7 @@ def test_ctrl_c_stops_prove_and_leaves_complete_files(tmp_path: Path, jobs: str)
 
 
 class Ends:
-    """An object that is interrupted as it ends, where Python drops every exception."""
+    """An object that is interrupted in its finalizer, where Python ignores every exception."""
 
     def __del__(self) -> None:
         """Press Ctrl-C."""
@@ -51,7 +51,7 @@ class Ends:
 
 
 def wait_for(_: Ends) -> NoReturn:
-    """Let the object end, and go on until somebody ends that."""
+    """Finalize the object, then keep running until interrupted."""
     del _
     while True:
         time.sleep(0.01)

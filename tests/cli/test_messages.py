@@ -45,7 +45,6 @@ def test_wrong_choice_lists_the_choices(arguments, choices, has_hint):
 
 
 def test_wrong_keyword_argument_lists_the_choices():
-    """The values of an enumeration appear in the exception."""
     with pytest.raises(UnusableInput, match=r'allowed: .*"two-failures"'):
         clusckpt.review(SQL, fail_on="x")
 

@@ -26,12 +26,10 @@ reasons = {A15 = "Seen on our cluster."}
 
 @pytest.mark.parametrize("name", READINGS)
 def test_built_in_reading_is_selected_by_name(name: str) -> None:
-    """The name needs no file."""
     assert resolve_reading(name) is READINGS[name]
 
 
 def test_reading_file_is_selected_by_path(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A file is chosen by its path, absolute or not."""
     monkeypatch.chdir(EXAMPLE.parent)
 
     assert resolve_reading(str(EXAMPLE)).name == "acme-cluster"
@@ -41,7 +39,6 @@ def test_reading_file_is_selected_by_path(monkeypatch: pytest.MonkeyPatch) -> No
 def test_built_in_name_takes_precedence_over_a_file(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A file with the name of a built-in reading is ignored."""
     monkeypatch.chdir(tmp_path)
     (tmp_path / "mscs-page").write_text("not a reading", encoding="utf-8")
 
@@ -65,7 +62,6 @@ def test_unknown_reading_error_lists_the_valid_names(chosen: str) -> None:
 
 @pytest.mark.parametrize("chosen", ["/missing/ours", "none.TOML", "a\0.toml", "z" * 5000 + ".toml"])
 def test_missing_reading_file_is_rejected(chosen: str) -> None:
-    """A path without a file is unusable input."""
     with pytest.raises(UnusableInput):
         resolve_reading(chosen)
 
@@ -113,7 +109,7 @@ def test_invalid_reading_file_exits_2_with_a_message(
 
 @pytest.mark.parametrize("form", ["powershell", "markdown"])
 def test_output_is_utf_8_under_a_legacy_code_page(form: str) -> None:
-    """What goes into a file or a pipe is UTF-8, whatever the code page of the system lacks."""
+    """Files and pipes get UTF-8, even for characters that the system code page lacks."""
     result = run("review", CLUSTER, "--format", form)
 
     assert (result.stderr, result.returncode) == ("", 1)

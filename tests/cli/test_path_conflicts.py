@@ -38,7 +38,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def refusal(command: str) -> str:
-    """Why a command is refused."""
+    """Return the error message of a rejected command."""
     result = CliRunner().invoke(app, command.split())
     assert isinstance(result.exception, UnusableInput), result.output
     return str(result.exception)
@@ -82,7 +82,7 @@ def test_every_path_parameter_is_classified_as_input_or_output() -> None:
 def test_output_path_that_is_an_input_is_rejected(
     folder: Path, command: str, option: str, file: str, what: str
 ) -> None:
-    """It is refused with the file and the option, and nothing is written."""
+    """The error names the file and the option, and nothing is written."""
     before = contents(folder)
 
     assert refusal(f"{command} {option} {file}") == (
@@ -137,7 +137,6 @@ def test_slice_does_not_overwrite_an_input_trace(folder: Path) -> None:
 
 
 def test_output_that_is_not_an_input_is_written(folder: Path) -> None:
-    """An existing output file can be overwritten."""
     (folder / "mscs-page").write_text("old")
     result = CliRunner().invoke(app, ["review", "a.yaml", "--output", str(folder / "old")])
     again = CliRunner().invoke(app, ["review", "a.yaml", "--output", str(folder / "old")])

@@ -63,12 +63,10 @@ def test_full_report_ends_with_the_verdict_on_the_rule() -> None:
 
 
 def test_zero_jobs_is_a_usage_error() -> None:
-    """With no process nothing can be proved."""
     assert _run(*ONE_RULE, "--jobs", "0")[0] == 2
 
 
 def test_explain_prints_a_counterexample_as_a_table() -> None:
-    """A necessary premise is printed with its rule and a table of steps."""
     status, out, _ = _run("--explain", NEEDED)
 
     assert status == 0
@@ -79,7 +77,7 @@ def test_explain_prints_a_counterexample_as_a_table() -> None:
 
 
 def test_a_proof_is_explained_without_a_table() -> None:
-    """Explained, a proof says that it holds for any size."""
+    """The explanation states that the proof holds for any cluster size."""
     status, out, _ = _run("--explain", "mscs-page/calls/initial/passed_means_issued")
 
     assert status == 0
@@ -87,7 +85,6 @@ def test_a_proof_is_explained_without_a_table() -> None:
 
 
 def test_explain_json_lists_the_changes_of_each_step() -> None:
-    """The JSON of an explanation has every step with what it changed."""
     status, out, _ = _run("--explain", NEEDED, "--format", "json")
     told = json.loads(out)
 
@@ -100,7 +97,7 @@ def test_explain_json_lists_the_changes_of_each_step() -> None:
 
 
 def test_an_unknown_name_is_refused() -> None:
-    """A name that no obligation has is a usage error, and the nearest names are listed."""
+    """The usage error lists the closest obligation names."""
     status, _, error = _run("--explain", NEEDED.removesuffix("e"))
 
     assert status == 2
@@ -117,7 +114,6 @@ def test_certificates_need_all_rules(tmp_path: Path) -> None:
 
 
 def test_certificates_go_to_an_empty_folder(tmp_path: Path) -> None:
-    """A folder with something in it is left as it is."""
     (tmp_path / "something").write_text("", encoding="ascii")
     status, _, error = _run("--reading", "mscs-page", "--certificates", str(tmp_path))
 
@@ -127,7 +123,7 @@ def test_certificates_go_to_an_empty_folder(tmp_path: Path) -> None:
 
 
 def test_certificates_are_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """With certificates, the verdicts are printed and the manifest lists them."""
+    """The verdicts are still printed, and the manifest lists the certificates."""
     every = engine.obligations
 
     def calls_only(*arguments: object) -> list[Obligation]:
@@ -146,7 +142,6 @@ def test_certificates_are_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
 def test_unknown_proof_result_writes_no_manifest(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The exit status also reports the unknown result."""
     monkeypatch.setattr("clusckpt_proofs.unbounded.TIMEOUT_MILLISECONDS", 100)
 
     def one_only(*_: object) -> list[Obligation]:
@@ -161,7 +156,6 @@ def test_unknown_proof_result_writes_no_manifest(
 
 
 def test_crashed_worker_gives_status_3(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The command reports that a worker process ended early."""
 
     def crashing(*_: object) -> Iterator[tuple[int, list[object]]]:
         raise WorkerCrashed

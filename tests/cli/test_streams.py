@@ -38,7 +38,7 @@ COMMANDS = (
 
 @contextmanager
 def nobody() -> Iterator[int]:
-    """A pipe that nobody reads any more."""
+    """A pipe whose reader has closed it."""
     reading, writing = os.pipe()
     os.close(reading)
     yield writing
@@ -46,12 +46,12 @@ def nobody() -> Iterator[int]:
 
 
 def write_error(reason: str) -> str:
-    """What is said of standard output."""
+    """Return the error message for a failed write to standard output."""
     return f"clusckpt: standard output: cannot write: {reason}\n"
 
 
 def ended(command: str, stdout: int) -> tuple[int, str]:
-    """The status of a command that writes there, and what it says on standard error."""
+    """Run a command with the given stdout, and return its exit status and standard error."""
     finished = subprocess.run(  # noqa: S603 - our own
         [*PROGRAM, *command.split()],
         stdout=stdout,
@@ -123,7 +123,7 @@ def path(tmp_path: Path) -> Path:
 
 @pytest.mark.parametrize("form", ["markdown", "dot", "text"])
 def test_every_format_is_utf_8(path: Path, form: str) -> None:
-    """Whatever the code page lacks is printed as it is written to a file."""
+    """Characters that the code page lacks are printed with the same bytes as in a file."""
     finished = run("review", path, "--format", form)
 
     assert (finished.stderr, finished.returncode) == ("", 1)
@@ -132,7 +132,7 @@ def test_every_format_is_utf_8(path: Path, form: str) -> None:
 
 @pytest.mark.parametrize("environment", [CODE_PAGE, NO_LANGUAGE])
 def test_every_pipe_gets_utf_8(path: Path, environment: dict[str, str]) -> None:
-    """Whichever encoding Python takes from the environment."""
+    """This holds for any encoding that Python takes from the environment."""
     finished = subprocess.run(  # noqa: S603 - our own
         [*PROGRAM, "review", path],
         capture_output=True,

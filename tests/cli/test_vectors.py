@@ -17,7 +17,7 @@ def run(*arguments: str) -> Result:
 
 @pytest.fixture
 def as_committed(monkeypatch: pytest.MonkeyPatch) -> dict[str, bytes]:
-    """What is generated, without the time that it takes: the committed files themselves."""
+    """Replace the slow generation of vectors with the committed files."""
     names = [*committed(), MANIFEST_NAME]
     files = {name: folder().joinpath(name).read_bytes() for name in names}
     monkeypatch.setattr(command, "generated", lambda: files)
@@ -25,7 +25,6 @@ def as_committed(monkeypatch: pytest.MonkeyPatch) -> dict[str, bytes]:
 
 
 def test_default_output_lists_each_file_with_its_counts() -> None:
-    """Without options every file is listed with its counts."""
     shown = run()
 
     assert shown.exit_code == 0
@@ -33,7 +32,6 @@ def test_default_output_lists_each_file_with_its_counts() -> None:
 
 
 def test_every_case_is_listed() -> None:
-    """With --list there is a line for each case."""
     count = sum(len(file.cases) for file in committed().values())
 
     assert len(run("--list").stdout.splitlines()) == count
@@ -63,7 +61,7 @@ def test_explain_prints_the_events_of_a_case() -> None:
 
 
 def test_an_unknown_case_is_refused() -> None:
-    """An ID that no case has is a usage error with the way to find one."""
+    """The usage error explains how to find a valid ID."""
     refused = run("--explain", "nothing")
 
     assert refused.exit_code == 2
@@ -71,7 +69,6 @@ def test_an_unknown_case_is_refused() -> None:
 
 
 def test_the_committed_files_pass(as_committed: dict[str, bytes]) -> None:
-    """Files that are as generated hold."""
     checked = run("--check")
 
     assert (checked.exit_code, checked.stdout) == (
@@ -81,7 +78,7 @@ def test_the_committed_files_pass(as_committed: dict[str, bytes]) -> None:
 
 
 def test_a_changed_file_fails(as_committed: dict[str, bytes]) -> None:
-    """A file that would be generated otherwise is told, with what to do."""
+    """A file that differs from the generated one is reported, with a hint on how to fix it."""
     as_committed["life.json"] = as_committed["life.json"].replace(b"offline", b"0ffline", 1)
     checked = run("--check")
 
@@ -91,7 +88,6 @@ def test_a_changed_file_fails(as_committed: dict[str, bytes]) -> None:
 
 
 def test_output_option_exports_the_vectors_and_runners(tmp_path: Path) -> None:
-    """With --output the committed files are written to a folder, with the runners."""
     written = run("--output", str(tmp_path))
     made = {path.name: path.read_bytes() for path in tmp_path.iterdir()}
 
@@ -101,7 +97,6 @@ def test_output_option_exports_the_vectors_and_runners(tmp_path: Path) -> None:
 
 
 def test_regenerate_needs_a_folder() -> None:
-    """Files that are generated anew have to go somewhere."""
     told = " ".join(run("--regenerate").stderr.replace("│", " ").split())
     assert "requires --output FOLDER" in told
 
@@ -120,7 +115,7 @@ def test_regenerate_reproduces_the_committed_files(
 
 @pytest.mark.usefixtures("as_committed")
 def test_a_folder_that_cannot_be_written_is_refused(tmp_path: Path) -> None:
-    """A file where the folder should be is unusable input."""
+    """The output path is an existing file."""
     there = tmp_path / "file"
     there.write_text("x")
     refused = run("--output", str(there))

@@ -13,7 +13,6 @@ TREE = {
 
 
 def test_accessors_preserve_case_and_ignore_it_in_lookups():
-    """Names keep their spelling, and are looked up in any case."""
     state = initial_state(SmallCluster(registry={"N1": TREE}).header)
 
     assert state.registry("n1") == {"Software": {}, **TREE}

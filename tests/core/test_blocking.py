@@ -33,12 +33,10 @@ def node() -> Node:
 def test_tree_is_blocked_only_by_its_root_or_subkeys(
     node: Node, root: str, expected: list[FoldedPath]
 ) -> None:
-    """What blocks a tree is its root or lies under it; keys above it do not."""
     assert blocked_keys(node, fold_path(parse_path(root))) == expected
 
 
 def test_open_and_unwritable_keys_are_blocked(node: Node) -> None:
-    """A key is blocked if it is open or unwritable."""
     assert blocked_keys(node, OPEN[:1]) == [OPEN, DENIED]
     assert is_blocked(node, OPEN)
     assert is_blocked(node, DENIED)
@@ -46,6 +44,5 @@ def test_open_and_unwritable_keys_are_blocked(node: Node) -> None:
 
 
 def test_without_blocks_clears_only_the_given_tree(node: Node) -> None:
-    """Only the blocks inside the given tree are removed."""
     assert without_blocks(node, OPEN[:-1]) == replace(node, opened=frozenset())
     assert without_blocks(node, DENIED) == replace(node, denied=frozenset())

@@ -26,7 +26,6 @@ parts = st.text(st.characters(exclude_characters="\\\0"), max_size=5)
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
 @given(types, parts, st.text(st.characters(exclude_characters="\0"), min_size=1, max_size=5))
 def test_container_name_round_trips(number: int, provider: str, key: str) -> None:
-    """Formatting and parsing a name returns its parts, including backslashes in the key."""
     name = ContainerName(number, provider, key)
 
     assert parse_container(str(name)) == name
@@ -54,7 +53,7 @@ def test_container_name_round_trips(number: int, provider: str, key: str) -> Non
     ids=range(13),
 )
 def test_malformed_container_name_is_rejected(text: str) -> None:
-    r"""What is not `Type\Name\Key` with a decimal type of 32 bits is refused, and only itself."""
+    """A valid name has a 32-bit decimal type, a provider and a key, separated by backslashes."""
     with pytest.raises(InvalidContainer) as raised:
         parse_container(text)
 
@@ -66,7 +65,7 @@ def test_malformed_container_name_is_rejected(text: str) -> None:
 
 
 def test_third_backslash_is_part_of_key_or_rejected() -> None:
-    """Only the first two backslashes separate, or a third one is refused (A21)."""
+    """Only the first two backslashes are separators, or a third one is rejected (A21)."""
     assert parse_container(r"1\P\K\L").key == r"K\L"
     with pytest.raises(InvalidContainer):
         parse_container(r"1\P\K\L", key_with_backslash=False)
@@ -75,7 +74,6 @@ def test_third_backslash_is_part_of_key_or_rejected() -> None:
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.parametrize("number", DEFAULT_PROVIDERS)
 def test_omitted_provider_equals_the_default_provider(number: int) -> None:
-    """A container is the same with the default provider named and left out, in any case."""
     named = rf"0{number}\{DEFAULT_PROVIDERS[number].upper()}\key"
 
     assert container_id(named) == container_id(rf"{number}\\Key")
@@ -89,7 +87,7 @@ def test_omitted_provider_without_default_matches_no_provider() -> None:
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_container_aliases_are_distinct_checkpoint_names() -> None:
-    """The two names are two names of checkpoints, compared as given (A20)."""
+    """Checkpoint names are compared as given, so the aliases differ (A20)."""
     one, other = crypto_checkpoint(r"1\\K"), crypto_checkpoint(rf"1\{STRONG}\K")
 
     assert one.name != other.name
@@ -98,7 +96,6 @@ def test_container_aliases_are_distinct_checkpoint_names() -> None:
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_container_is_found_under_both_aliases() -> None:
-    """A node has one container under both names, generated or there from the start."""
     driver = Driver()
     driver.do(CryptGenKey("N1", rf"1\{STRONG}\K", "first"))
     driver.do(CryptGenKey("N1", r"1\\k", "second"))

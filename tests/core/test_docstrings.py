@@ -66,14 +66,12 @@ def in_example(module: ModuleType, name: str) -> bool:
 
 @pytest.mark.parametrize("path", PACKAGES + MODULES)
 def test_public_names_are_documented(path: str) -> None:
-    """Every public function has a docstring with an example, every class at least a docstring."""
     module = import_module(path)
 
     assert [name for name in public_names(module) if not is_documented(module, name)] == []
 
 
 def test_missing_docstring_or_example_is_detected() -> None:
-    """A function without an example does not pass, nor does one without a docstring."""
     module = ModuleType("made_up", "An example of another function.\n\n>>> shown()\n")
 
     def shown() -> None:

@@ -30,7 +30,7 @@ COMING, GOING = ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING
 def test_failed_takes_precedence_over_pending_and_online(
     first: ResourceState, second: ResourceState, expected: GroupState
 ) -> None:
-    """Any failed resource decides, then any pending one, then whether all or some are online."""
+    """A failed resource takes precedence, then a pending one, then the number online."""
     cluster = Driver(MSCS_PAGE_RULES, Resource("A", group="GA"), Resource("C", group="GA"))
     state = cluster.state
     for name, its_state in (("A", first), ("C", second)):
@@ -41,7 +41,6 @@ def test_failed_takes_precedence_over_pending_and_online(
 
 
 def test_an_empty_group_is_offline() -> None:
-    """A group without resources is offline, whatever other groups are."""
     cluster = Driver(MSCS_PAGE_RULES, Resource("A", group="GA"))
 
     assert group_state(cluster.state, fold("GB")) is GroupState.OFFLINE

@@ -43,7 +43,6 @@ def _verdict(lines: list[dict[str, Any]], rules: Rulebook, folder: Path) -> Repo
 
 @pytest.mark.parametrize("name", bundled_names())
 def test_incident_conforms_to_exactly_the_expected_readings(name: str) -> None:
-    """Each incident conforms to the listed readings and to no others."""
     trace = bundled_trace(name)
     judgement = judge(trace.header, trace.lines, WINDOWS_READINGS)
 
@@ -73,7 +72,7 @@ def test_incident_conforms_to_exactly_the_expected_readings(name: str) -> None:
 def test_another_outcome_would_break_a_rule(
     name: str, line: int, observed: dict[str, Any] | None, rule: str, tmp_path: Path
 ) -> None:
-    """Had the key on the node come out otherwise, the oracle would name the broken rule."""
+    """With a different value on the node, the oracle reports the violated rule."""
     lines = _lines(name)
     tree = lines[line]["observed"]["registry"]["NODE1"]
     tree[next(iter(tree))] = observed
@@ -85,7 +84,7 @@ def test_another_outcome_would_break_a_rule(
 
 @pytest.mark.parametrize("name", ["rc05-backup-record-stays", "rc05-checkpoint-added"])
 def test_a_record_follows_only_with_a_checkpoint(name: str, tmp_path: Path) -> None:
-    """RC05: had the record come or stayed against the checkpoint list, a rule would be broken."""
+    """RC05: a record that moves or stays contrary to the checkpoint list violates a rule."""
     lines = _lines(name)
     tree = lines[-1]["observed"]["registry"]["NODE2"]
     key = next(iter(tree))
@@ -98,7 +97,6 @@ def test_a_record_follows_only_with_a_checkpoint(name: str, tmp_path: Path) -> N
 
 @pytest.mark.rule("CKPT-ROOT-DELETED", "CKPT-RESTORE-BEFORE-ONLINE")
 def test_capture_of_recreated_key_violates_windows_observed(tmp_path: Path) -> None:
-    """A move that carries data written to a recreated key violates windows-observed."""
     lines = _lines("knandu-key-made-anew")
     lines[-1]["observed"]["registry"]["NODE2"]["SOFTWARE\\Probe"] = {"Intent": "v6"}
     report = _verdict(lines, WINDOWS_OBSERVED_RULES, tmp_path)
@@ -125,7 +123,7 @@ def test_unrestored_checkpoint_violates_restore_before_online(
 @pytest.mark.parametrize("reading", WINDOWS_READINGS, ids=lambda one: one.name)
 @pytest.mark.rule("CKPT-ROOT-DELETED")
 def test_the_next_online_brings_a_deleted_root_back(reading: Reading, tmp_path: Path) -> None:
-    """RC09 does not report what the next online does: by the rules, the last good copy is back."""
+    """RC09 does not report the next online; the rules require the last good copy to be restored."""
     lines = _lines("rc09-root-deleted-online")
     resource = "Exchange Information Store Instance"
     key = lines[2]["key"]
@@ -150,7 +148,7 @@ def test_the_next_online_brings_a_deleted_root_back(reading: Reading, tmp_path: 
     ],
 )
 def test_event_1024_needs_a_cause(name: str, tmp_path: Path) -> None:
-    """Had nothing kept the key from being restored, event 1024 would break a rule."""
+    """If nothing blocks the restore of the key, event 1024 violates a rule."""
     hinders = ("RegOpenKeyEx", "RegSetKeySecurity")
     lines = [line for line in _lines(name) if line.get("call") not in hinders]
     report = _verdict(lines, rulebook(WINDOWS_OBSERVED), tmp_path)
@@ -169,7 +167,6 @@ def test_every_incident_has_a_trace() -> None:
 
 @pytest.mark.parametrize("name", bundled_names())
 def test_every_trace_has_a_title_and_source(name: str) -> None:
-    """Every trace has a title and a source, and admits an outcome that was not reported."""
     header = bundled_trace(name).header
     record = INCIDENTS.get(header.incident or "")
 

@@ -28,7 +28,6 @@ def _header(*resources: Resource, owner: str | None = None) -> Header:
 
 
 def test_nodes_start_up_and_resources_start_offline() -> None:
-    """At the start every node is up and every resource offline, with nothing restored."""
     state = initial_state(_header(Resource("R", group="g")))
 
     assert all(node.up for node in state.nodes.values())
@@ -38,7 +37,7 @@ def test_nodes_start_up_and_resources_start_offline() -> None:
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD")
 def test_initial_copies_come_from_the_owner() -> None:
-    """A checkpoint has the copy of what its owner has; one whose root is missing has none."""
+    """A checkpoint whose root is missing on the owner has no stored copy."""
     roots = (RegistryCheckpoint("software\\a"), RegistryCheckpoint("Software\\Missing"))
     resource = Resource("R", group="G", registry_checkpoints=roots, crypto_checkpoints=("1\\\\c",))
     state = initial_state(_header(resource))
@@ -57,14 +56,13 @@ def test_initial_copies_come_from_the_owner() -> None:
 def test_groups_have_an_owner(
     owner: str | None, possible: tuple[str, ...] | None, expected: str
 ) -> None:
-    """The owner is the written one, or the first node that can host every resource."""
+    """The owner is the declared one, or else the first node that can host every resource."""
     state = initial_state(_header(Resource("R", "G", possible_owners=possible), owner=owner))
 
     assert state.groups[fold("G")].owner == fold(expected)
 
 
 def test_registries_contain_the_declared_keys() -> None:
-    """A node has the written keys and those above them; other nodes have empty registries."""
     state = initial_state(_header())
 
     assert find(state.nodes[fold("N1")].registry, ("SOFTWARE", "a")) is not None
@@ -73,7 +71,7 @@ def test_registries_contain_the_declared_keys() -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY-32BIT")
 def test_views_name_different_roots() -> None:
-    """The same path in two views is one name and two keys."""
+    """The same path in two views has one name but refers to two keys."""
     plain = registry_checkpoint(RegistryCheckpoint("Software\\A"))
     other = registry_checkpoint(RegistryCheckpoint("Software\\A", "32"))
 

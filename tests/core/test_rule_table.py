@@ -12,14 +12,14 @@ from clusckpt_spec.register import RuleID
 
 
 def test_no_cell_is_empty_without_a_reason() -> None:
-    """Properties, incidents and planted bugs are there for each rule and reading, or explained."""
+    """Each rule and reading has properties, incidents and planted bugs, or a reason for the gap."""
     assert [
         (cell.rule, cell.reading, cell.unexplained) for cell in table() if cell.unexplained
     ] == []
 
 
 def test_every_rule_and_reading_has_a_cell() -> None:
-    """The table is complete, and what is there has no reason for not being there."""
+    """No cell has both entries and a reason for having none."""
     assert [(cell.rule, cell.reading) for cell in table()] == [
         (rule, reading) for rule in RuleID for reading in READINGS
     ]
@@ -28,7 +28,7 @@ def test_every_rule_and_reading_has_a_cell() -> None:
 
 
 def test_every_rule_is_checked_in_runs() -> None:
-    """Monitors or the agreement with the transition system check each rule, and both are there."""
+    """Each rule is checked by a monitor or the agreement check, and every listed check exists."""
     checked = {rule for _, rules in properties() for rule in rules}
 
     assert checked == set(RuleID)
@@ -36,7 +36,7 @@ def test_every_rule_is_checked_in_runs() -> None:
 
 
 def test_a_missing_property_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A rule that no property decides has an unexplained cell, and so has one without a bug."""
+    """A rule without a property, or without a planted bug, has an unexplained cell."""
     monkeypatch.setattr(rule_table, "properties", lambda: iter(()))
     monkeypatch.setattr(rule_table, "GALLERY", ())
     table.cache_clear()
@@ -54,7 +54,7 @@ def test_a_cell_without_entries_is_unexplained() -> None:
 
 
 def test_rule_can_be_inapplicable_under_a_reading() -> None:
-    """No capture at the add, or no restore before online: the reading does not have the rule."""
+    """For example, a reading may have no capture at the add, or no restore before online."""
     later = Reading(
         "later",
         "",
@@ -72,7 +72,6 @@ def test_rule_can_be_inapplicable_under_a_reading() -> None:
 
 
 def test_violating_trace_is_listed_against_the_reading() -> None:
-    """A trace that violates a reading is listed in the cell of the violated rule."""
     cells = {(cell.rule, cell.reading): cell for cell in table()}
     cell = cells[RuleID.RESTORE_BEFORE_ONLINE, MSCS_PAGE.name]
 

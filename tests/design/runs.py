@@ -52,7 +52,7 @@ def random_design(rng: random.Random) -> Cluster:
 
 @dataclass
 class Seen:
-    """What the runs showed. A pair is an online resource and another with an overlapping root."""
+    """The results of the runs. A pair is an online resource and one whose root overlaps."""
 
     online: set[tuple[str, str]] = field(default_factory=set)
     """Each resource with each node on which it was online."""

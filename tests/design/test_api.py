@@ -14,7 +14,6 @@ PATH = Path(__file__).parents[2] / "docs/examples/cluster.yaml"
 
 
 def test_review_accepts_paths_and_cluster_objects():
-    """All three forms have the command's findings."""
     printed = msgspec.json.decode(
         run("review", PATH, "--format", "json").stdout, type=ReviewDocument
     )
@@ -27,6 +26,6 @@ def test_review_accepts_paths_and_cluster_objects():
 @pytest.mark.parametrize("function", [clusckpt.review, clusckpt.collision_graph])
 @pytest.mark.parametrize("argument", [7, [], {"nodes": []}, "missing.yaml"])
 def test_review_rejects_other_arguments(function, argument):
-    """They are refused like a bad file."""
+    """The functions raise `UnusableInput`, as for an invalid file."""
     with pytest.raises(UnusableInput):
         function(argument)

@@ -52,7 +52,6 @@ COMMON_OPTIONS = {
 
 @pytest.mark.parametrize("name", DOCUMENTS)
 def test_commands_and_options_exist(name: str) -> None:
-    """Every command and option in a code block or code span exists."""
     text = "\n".join(CODE.findall((REPOSITORY / name).read_text(encoding="utf-8")))
     unknown = [
         f"{command} {option}"
@@ -84,7 +83,6 @@ def test_the_reference_lists_every_option(command: str) -> None:
 
 @pytest.mark.parametrize("name", DOCUMENTS)
 def test_links_and_paths_exist(name: str) -> None:
-    """Every link target, heading anchor and repository path exists."""
     document = REPOSITORY / name
     text = re.sub(
         r"^```.*?^```$", "", document.read_text(encoding="utf-8"), flags=re.MULTILINE | re.DOTALL

@@ -67,7 +67,6 @@ LIMITS = {
 
 
 def test_documented_limits_match_the_code():
-    """Every row with a number has the value of its constant."""
     rows = re.findall(r"^\| (.+?) \| ([\d,]+) \|", PAGE.read_text(encoding="utf-8"), re.MULTILINE)
 
     assert {label: int(number.replace(",", "")) for label, number in rows} == LIMITS

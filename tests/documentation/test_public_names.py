@@ -72,7 +72,6 @@ def test_no_other_module_is_listed():
 
 
 def test_every_fixture_marker_and_option_is_listed(pytester: pytest.Pytester) -> None:
-    """The page lists everything that pytest reports for the plugin."""
     output = "\n".join(
         pytester.runpytest_inprocess(flag).stdout.str()
         for flag in ("--fixtures", "--markers", "--help")

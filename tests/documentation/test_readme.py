@@ -66,7 +66,7 @@ def test_the_state_machine_is_the_example_file():
 
 @pytest.mark.parametrize("block", blocks("console"), ids=lambda block: block.split()[2])
 def test_commands_print_what_is_shown(block, monkeypatch):
-    """Each finds a problem, and prints the quoted lines in their order."""
+    """Each command finds a problem, and prints the quoted lines in order."""
     monkeypatch.chdir(REPOSITORY)
     command, *shown = (line.strip() for line in block.splitlines() if line != "…")
     _, program, *words = [sys.executable if w == "python" else w for w in shlex.split(command)]

@@ -44,7 +44,7 @@ COMBINATIONS = list(product(HISTORIES, KEYS, ("", "Ledger", "Stock", "SQL"), FIL
 
 
 def ask(options, key="", service="", files=()):
-    """Return the JSON answer."""
+    """Return the JSON result."""
     paths = (word for path in files for word in ("--file", path))
     return printed(*options.split(), "--key", key, "--service", service, *paths)
 
@@ -78,7 +78,7 @@ def write(folder, design):
 
 
 def test_the_only_checkpoint_is_not_assumed_to_hold_the_setting():
-    """The answer asks for the key instead."""
+    """The result asks for the key instead."""
     answer = ask(f"--setting pw {BOUND}", files=[BIRCH])
 
     assert changes(answer) == []

@@ -26,7 +26,7 @@ BASE = "I changed the port while the service was stopped. Then I started it. The
 
 
 def run(*arguments):
-    """Return the JSON answer, and check that the exit status matches its verdict."""
+    """Return the JSON result, and check that the exit status matches its verdict."""
     result = CliRunner().invoke(app, ["explain", *map(str, arguments), "--format", "json"])
     answer = json.loads(result.stdout)
     assert result.exit_code == (3 if answer["verdict"] == "open" else 0)
@@ -67,7 +67,6 @@ def run(*arguments):
     ],
 )
 def test_only_established_faults_get_a_verified_plan(options, expected):
-    """Every established fault comes with a verified plan, and nothing else does."""
     answer = run(*options.split())
     decided = answer["verdict"] != "open" and answer["causes"]
     commands = " ".join(command for step in answer["now"] for command in step["commands"])
@@ -134,7 +133,7 @@ def test_a_terminal_asks_even_if_the_text_is_clear(monkeypatch, capsys, typed, v
 )
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
 def test_trace_confirms_its_cause(tmp_path, name, cause, encoding):
-    """A trace confirms its cause, also as Windows PowerShell saves it."""
+    """This also holds for a trace saved by Windows PowerShell."""
     path = tmp_path / "trace.jsonl"
     path.write_text((INCIDENTS / f"{name}.jsonl").read_text(encoding="utf-8"), encoding=encoding)
     answer = run("--file", path)
@@ -161,7 +160,7 @@ def test_a_violation_is_no_evidence_for_a_cause(path):
     ],
 )
 def test_check_explains_only_a_lost_setting(path):
-    """A damaged tree is a bug of the implementation, and no modelled incident."""
+    """A damaged tree is a bug in the implementation, not a modelled incident."""
     output = CliRunner().invoke(app, ["check", str(path)]).stdout
 
     assert output.startswith(("conforms", "violates"))

@@ -40,7 +40,7 @@ def planned(facts, names, design=None):
 
 
 def printed(*arguments):
-    """Return the JSON answer."""
+    """Return the JSON result."""
     result = CliRunner().invoke(app, ["explain", *map(str, arguments), "--format", "json"])
     return json.loads(result.stdout)
 

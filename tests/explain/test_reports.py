@@ -27,7 +27,7 @@ def labelled(name):
 
 
 def answer_to(text):
-    """Explain a report, and check what holds for every answer to text alone."""
+    """Explain a report, and check the properties that every result for free text must have."""
     answer = explain(Incident(Facts(), Names(), locate(Names()), text))
     assert not answer.confirmed
     assert all(READ_ONLY.match(command) for step in answer.now for command in step.commands)
@@ -43,7 +43,6 @@ def result(answer):
 
 @pytest.mark.parametrize("call", load("published.yaml"), ids=lambda call: call["asked"][:40])
 def test_published_reports_get_expected_verdict_and_advice(call):
-    """Each gets its verdict and the advice of its source."""
     answer = answer_to(call["asked"])
     text = " ".join(format_answer(answer).split())
 
@@ -59,7 +58,7 @@ def test_misleading_wording_does_not_mislead_the_verdict(expected, text):
 
 @pytest.mark.parametrize("name", ["unseen.yaml", "more.yaml"])
 def test_free_wording_never_gets_a_wrong_verdict(name):
-    """The labels of what is no checkpoint name the real cause, such as `writer`."""
+    """A report that is not about a checkpoint is labelled with its real cause, such as `writer`."""
     elsewhere = {"writer", "cluster service", "share", "certificate"}
     results = [(label, result(answer_to(text)), text) for label, text in labelled(name)]
     wrong = [

@@ -119,7 +119,6 @@ def test_pipe_is_written_in_place(tmp_path: Path) -> None:
     ],
 )
 def test_write_error_names_file_reason_and_option(tmp_path: Path, name: str, reason: str) -> None:
-    """The message names the file, the reason and the option."""
     path = tmp_path / name
     with pytest.raises(UnusableInput) as refusal:
         write_file(path, b"new", "--reg")
@@ -132,7 +131,6 @@ def test_write_error_names_file_reason_and_option(tmp_path: Path, name: str, rea
 
 
 def test_file_in_place_of_folder_is_rejected(tmp_path: Path) -> None:
-    """A file where the folder should be is refused."""
     path = tmp_path / "a"
     path.write_text("old")
     with pytest.raises(UnusableInput) as refusal:

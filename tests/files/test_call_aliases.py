@@ -35,7 +35,6 @@ NAMES = ClusterNames.of(
     ],
 )
 def test_cmdlet_name_is_an_alias_for_its_event(fields: dict[str, object], event: AnyEvent) -> None:
-    """A cmdlet that corresponds to one event is parsed as that event."""
     assert parse_line(json.dumps(fields), "a trace", 2, NAMES).event == event
 
 
@@ -63,7 +62,6 @@ def test_cmdlet_name_is_an_alias_for_its_event(fields: dict[str, object], event:
     ],
 )
 def test_unsupported_call_error_suggests_events(call: str, advice: str) -> None:
-    """A call with no single matching event is rejected with the events to use."""
     with pytest.raises(UnusableInput) as refused:
         parse_line(json.dumps({"call": call, "node": "N1"}), "a trace", 2, NAMES)
 

@@ -9,7 +9,7 @@ from clusckpt_spec.register.record import RuleID
 
 
 def resource_with(*keys: tuple[str, View], crypto: tuple[str, ...] = ()) -> Resource:
-    """Give a resource with registry and crypto checkpoints."""
+    """Return a resource with registry and crypto checkpoints."""
     checkpoints = tuple(RegistryCheckpoint(key, view) for key, view in keys)
     return Resource("R", "G", registry_checkpoints=checkpoints, crypto_checkpoints=crypto)
 
@@ -29,7 +29,7 @@ def test_distinct_checkpoints_are_accepted() -> None:
 @pytest.mark.rule(RuleID.ADD_REGISTRY)
 @pytest.mark.parametrize("view", ["native", "32", "64"])
 def test_duplicate_key_is_rejected(view: View) -> None:
-    """The same key a second time is refused in any spelling and any view."""
+    """The second key is rejected in any case and any view."""
     resource = resource_with((r"Software\A", "native"), (r"SOFTWARE\a", view))
 
     assert list(checkpoint_faults(resource, ("resources", 4))) == [
@@ -46,7 +46,6 @@ def test_duplicate_key_is_rejected(view: View) -> None:
 
 
 def test_duplicate_crypto_checkpoint_is_rejected() -> None:
-    """Exactly the same crypto checkpoint a second time is refused."""
     resource = resource_with(crypto=(r"1\P\K", r"1\P\K"))
 
     assert list(checkpoint_faults(resource, ("resources", 0))) == [

@@ -10,17 +10,17 @@ def cluster_of(
     nodes: tuple[str, ...] = ("N1", "N2"),
     groups: tuple[Group, ...] = (Group("G", "n1"), Group("H")),
 ) -> Cluster:
-    """Give a cluster with two nodes and two groups, unless others are named."""
+    """Return a cluster with two nodes and two groups, unless others are given."""
     return Cluster("clusckpt-cluster/1", nodes, groups, resources)
 
 
 def faults_of(cluster: Cluster) -> dict[Location, str]:
-    """What came, by location."""
+    """Return the invalid values, by location."""
     return {location: fault.came for location, fault in cluster_faults(cluster)}
 
 
 def test_valid_cluster_is_accepted() -> None:
-    """References in any spelling are resolved, and an unknown owner is no fault."""
+    """References are resolved case-insensitively, and an unknown owner is not an error."""
     cluster = cluster_of(
         Resource("Disk", "g", id="1"),
         Resource("Server", "G", id="2", possible_owners=("n2", "N1"), dependencies=("DISK",)),
@@ -32,7 +32,7 @@ def test_valid_cluster_is_accepted() -> None:
 
 
 def test_cluster_without_nodes_is_rejected() -> None:
-    """A cluster without nodes is refused: nothing could ever collide in it."""
+    """Nothing could ever collide in such a cluster."""
     assert list(cluster_faults(cluster_of(nodes=(), groups=()))) == [
         (
             ("nodes",),
@@ -46,7 +46,7 @@ def test_cluster_without_nodes_is_rejected() -> None:
 
 
 def test_duplicate_names_are_rejected() -> None:
-    """Nodes, groups, resources and IDs must be unique in any spelling."""
+    """Nodes, groups, resources and IDs must be unique, ignoring case."""
     cluster = cluster_of(
         Resource("R", "G", id="ab"),
         Resource("r", "G", id="AB"),
@@ -63,7 +63,6 @@ def test_duplicate_names_are_rejected() -> None:
 
 
 def test_empty_names_are_rejected() -> None:
-    """Nodes, groups and resources have names."""
     cluster = cluster_of(Resource("", "G"), nodes=("N1", ""), groups=(Group("G"), Group("")))
 
     assert faults_of(cluster) == {
@@ -74,7 +73,7 @@ def test_empty_names_are_rejected() -> None:
 
 
 def test_undefined_references_are_rejected() -> None:
-    """Owners, groups, possible owners and dependencies are in the cluster."""
+    """Owners, groups, possible owners and dependencies must exist in the cluster."""
     cluster = cluster_of(
         Resource("R", "X", possible_owners=("N1", "N9"), dependencies=("Y",)),
         groups=(Group("G", "N8"),),
@@ -89,7 +88,6 @@ def test_undefined_references_are_rejected() -> None:
 
 
 def test_preferred_owners_must_be_known_and_unique() -> None:
-    """The nodes to which a group fails back are in the cluster, each once."""
     cluster = cluster_of(groups=(Group("G", preferred_owners=("n2", "N9", "N2")),))
 
     assert faults_of(cluster) == {
@@ -101,7 +99,6 @@ def test_preferred_owners_must_be_known_and_unique() -> None:
 
 
 def test_possible_owners_must_be_nonempty_and_unique() -> None:
-    """If possible owners are given, there is at least one, and each once."""
     cluster = cluster_of(
         Resource("R", "G", possible_owners=()), Resource("Q", "G", possible_owners=("N1", "n1"))
     )
@@ -115,7 +112,6 @@ def test_possible_owners_must_be_nonempty_and_unique() -> None:
 
 
 def test_dependencies_stay_in_the_group() -> None:
-    """A dependency in another group is refused."""
     cluster = cluster_of(Resource("R", "G"), Resource("Q", "H", dependencies=("r",)))
 
     assert list(cluster_faults(cluster)) == [
@@ -131,7 +127,6 @@ def test_dependencies_stay_in_the_group() -> None:
 
 
 def test_duplicate_dependency_is_rejected() -> None:
-    """A dependency is named once."""
     cluster = cluster_of(Resource("R", "G"), Resource("Q", "G", dependencies=("R", "r")))
 
     assert faults_of(cluster) == {
@@ -140,7 +135,7 @@ def test_duplicate_dependency_is_rejected() -> None:
 
 
 def test_dependencies_form_no_cycle() -> None:
-    """Resources that wait for each other are refused, and one that waits for itself."""
+    """Resources that depend on each other are rejected, as is one that depends on itself."""
     pair = cluster_of(
         Resource("R", "G", dependencies=("q",)), Resource("Q", "G", dependencies=("R",))
     )
@@ -161,7 +156,7 @@ def test_dependencies_form_no_cycle() -> None:
 
 
 def test_long_dependency_chain_is_checked_without_recursion() -> None:
-    """Ten thousand resources in a row are checked without recursion."""
+    """The chain has 10,000 resources."""
     chain = [Resource(f"R{place}", "G", dependencies=(f"R{place + 1}",)) for place in range(10_000)]
 
     assert faults_of(cluster_of(*chain, Resource("R10000", "G"))) == {}

@@ -49,7 +49,7 @@ SEE = "see docs/reference/formats.md for the format"
 
 
 def message_of(tmp_path: Path, raw: bytes) -> str:
-    """Read a file that is not a cluster and give the message, with the file called FILE."""
+    """Read an invalid cluster file and return the message, with the file name replaced by FILE."""
     path = tmp_path / "a"
     path.write_bytes(raw)
     with pytest.raises(UnusableInput) as refused:
@@ -71,7 +71,7 @@ def test_yaml_and_json_give_the_same_cluster(tmp_path: Path, encoding: str) -> N
 
 
 def test_dump_leaves_defaults_out() -> None:
-    """A written cluster has only the fields that say something, on readable lines."""
+    """A written cluster has only the fields that differ from their defaults, on readable lines."""
     small = Cluster("clusckpt-cluster/1", ("N1",), (Group("G"),), (Resource("R", "G"),))
 
     assert dump_cluster(small) == (
@@ -89,7 +89,6 @@ NAMES = st.text("aäß \\'\"#:-1", min_size=1, max_size=4)
 
 @given(st.lists(NAMES, min_size=1, unique_by=str.upper), NAMES, NAMES)
 def test_dump_and_parse_round_trip(nodes: list[str], group: str, resource: str) -> None:
-    """Reading what was written gives the same cluster, whatever the names."""
     resources = (Resource(resource, group, possible_owners=tuple(nodes)),)
     cluster = Cluster("clusckpt-cluster/1", tuple(nodes), (Group(group, nodes[0]),), resources)
     document = parse_document(dump_cluster(cluster), "a")

@@ -22,7 +22,7 @@ def parsed(**fields: object) -> object:
 
 
 def test_every_field_is_read() -> None:
-    """A line can say everything about a call."""
+    """The line sets every field of a call."""
     fields = {
         "input_bytes": "4100",
         "output_size": 30,

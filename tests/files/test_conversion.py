@@ -14,7 +14,7 @@ VALUE = 'text or an integer from 0 to 4294967295 or an object with the fields "t
 
 
 def cluster_with(**fields: object) -> dict[str, object]:
-    """Give a plain cluster with some fields replaced."""
+    """Return a plain cluster with some fields replaced."""
     plain: dict[str, object] = {
         "format": "clusckpt-cluster/1",
         "nodes": ["N1"],
@@ -25,14 +25,13 @@ def cluster_with(**fields: object) -> dict[str, object]:
 
 
 def message_of(content: object, kind: type) -> str:
-    """Convert a document that does not fit and give the message."""
+    """Convert an invalid document and return the error message."""
     with pytest.raises(UnusableInput) as refused:
         to_struct(content, kind, FileLine("a"))
     return str(refused.value)
 
 
 def test_valid_document_is_converted() -> None:
-    """A valid document is converted to the structure."""
     assert to_struct(cluster_with(), Cluster, FileLine("a")).nodes == ("N1",)
 
 
@@ -113,7 +112,6 @@ def test_valid_document_is_converted() -> None:
     ],
 )
 def test_cluster_type_error_names_location_and_value(content: object, message: str) -> None:
-    """The message gives the location, the value and the expected type."""
     assert message_of(content, Cluster) == f"a: {message}"
 
 
@@ -181,7 +179,6 @@ def test_invalid_entry_in_large_object_is_located() -> None:
 
 
 def test_error_in_embedded_document_has_full_location() -> None:
-    """The place inside a larger document is complete."""
     content = {
         "format": "clusckpt-trace/1",
         "cluster": cluster_with(),

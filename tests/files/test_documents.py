@@ -12,7 +12,7 @@ from clusckpt.files.locations import Fault
 @pytest.mark.parametrize("text", ['{"nodes": ["N1"]}', ' \n{"nodes": ["N1"]}', "nodes: [N1]"])
 @pytest.mark.parametrize("name", ["a.json", "a.yaml", "a.txt"])
 def test_syntax_is_detected_from_content(tmp_path: Path, text: str, name: str) -> None:
-    """JSON and YAML are told apart by the first character, whatever the file is called."""
+    """The first character distinguishes JSON from YAML, regardless of the file name."""
     path = tmp_path / name
     path.write_text(text)
 
@@ -57,7 +57,6 @@ def test_error_has_line_number(text: str) -> None:
     ],
 )
 def test_malformed_file_raises_unusable_input(tmp_path: Path, raw: bytes) -> None:
-    """Every malformed file is refused as unusable input, and in no other way."""
     path = tmp_path / "a"
     path.write_bytes(raw)
     with pytest.raises(UnusableInput) as refused:

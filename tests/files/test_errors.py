@@ -6,14 +6,14 @@ from clusckpt.files.errors import UnusableInput
 
 
 def test_message_with_a_line() -> None:
-    """The message gives file, line, what came, what is allowed and what to do next."""
+    """The message has the file, the line, the value, the allowed values and the next step."""
     error = UnusableInput("a.json", 3, "the number 7", "text", "put it in quotes")
 
     assert str(error) == "a.json:3: got the number 7; allowed: text; next: put it in quotes"
 
 
 def test_message_without_a_line() -> None:
-    """When the whole file is meant, the message gives no line."""
+    """An error about the whole file has no line number."""
     error = UnusableInput("a.json", None, "empty file", "text", "export it again")
 
     assert str(error) == "a.json: got empty file; allowed: text; next: export it again"

@@ -44,7 +44,6 @@ def test_expected_type_is_found_for_location(kind: type, location: Location, exp
 
 @pytest.mark.parametrize("location", [("foo",), (0,), ("nodes", "a"), ("nodes", 0, "a")])
 def test_unknown_location_uses_nearest_parent_type(location: Location) -> None:
-    """Beyond the structure, the type of the nearest place above is given."""
     assert expectation(type_at(Cluster, location)) in {
         "text",
         "a list",
@@ -53,7 +52,7 @@ def test_unknown_location_uses_nearest_parent_type(location: Location) -> None:
 
 
 def test_event_fields_start_with_call_field() -> None:
-    """The fields of an event begin with the one that names its call; text has none."""
+    """The first field of an event names its call. A string has no fields."""
     fields = ["call", "node", "key", "name", "value", "view"]
 
     assert fields_of(type_at(RegSetValueEx, ())) == fields

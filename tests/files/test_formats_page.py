@@ -25,7 +25,6 @@ def test_documented_error_matches_output(tmp_path):
 
 
 def test_documented_cmdlet_aliases_match_parser():
-    """Each listed cmdlet is read as the call in its row."""
     rows = re.findall(r"^\| (`[A-Z]\w+-[A-Z].*`) \| `(\w+)` \|$", PAGE, re.MULTILINE)
     calls = {cmdlet: call for cell, call in rows for cmdlet in re.findall(r"`(.*?)`", cell)}
 

@@ -73,7 +73,6 @@ def test_prefix_is_removed_in_traces(hive: str) -> None:
 
 
 def test_prefix_is_kept_in_control_code_input_and_output() -> None:
-    """The input buffer and the observed checkpoint list are not normalized."""
     sent = {"call": "ClusterResourceControl", "resource": "SQL", "code": 1, "input": "HKLM\\A"}
     seen = {"checkpoints": {"SQL": ["HKLM\\A"]}}
     (line,) = parse_trace(trace(KEY, sent | {"observed": seen}), "a trace").lines

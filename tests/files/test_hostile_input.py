@@ -79,7 +79,7 @@ PIECES_OR_NONE = PIECES | st.none()
 
 @st.composite
 def spoilt_files(draw: st.DrawFn) -> bytes:
-    """Draw a good file with a few pieces replaced, doubled or put in."""
+    """Draw a valid file with a few pieces replaced, duplicated or inserted."""
     raw = draw(st.sampled_from(list(GOOD.values())))
     for _ in range(draw(st.integers(1, 4))):
         start = draw(st.integers(0, len(raw)))
@@ -90,7 +90,7 @@ def spoilt_files(draw: st.DrawFn) -> bytes:
 
 
 def survives(reader: Callable[[Path], object], path: Path) -> bool:
-    """Whether a reader ends with its product or with a message on one line."""
+    """Return whether a reader returns a result or raises an error with a one-line message."""
     try:
         reader(path)
     except UnusableInput as error:
@@ -100,7 +100,7 @@ def survives(reader: Callable[[Path], object], path: Path) -> bool:
 
 @pytest.fixture(scope="module")
 def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Give a file that every example writes anew."""
+    """Return a path that every example overwrites."""
     return tmp_path_factory.mktemp("hostile") / "input"
 
 
@@ -114,7 +114,6 @@ def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_random_input_never_crashes_a_reader(
     path: Path, reader: Callable[[Path], object], raw: bytes
 ) -> None:
-    """Random bytes and random text never raise anything else."""
     path.write_bytes(raw)
 
     assert survives(reader, path)
@@ -126,7 +125,6 @@ def test_random_input_never_crashes_a_reader(
 def test_corrupted_files_never_crash_a_reader(
     path: Path, reader: Callable[[Path], object], raw: bytes
 ) -> None:
-    """Valid files with corrupted bytes raise nothing but `UnusableInput`."""
     path.write_bytes(raw)
 
     assert survives(reader, path)

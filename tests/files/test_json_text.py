@@ -23,7 +23,7 @@ NUMBERS = (
 
 
 def message_of(text: str, first_line: int = 1) -> str:
-    """Read JSON that is not allowed and give the message."""
+    """Parse invalid JSON and return the error message."""
     with pytest.raises(UnusableInput) as refused:
         parse_json(text, "a.json", first_line)
     return str(refused.value)
@@ -46,7 +46,7 @@ def test_tokenizer_agrees_with_standard_library(
     ascii_only: bool,  # noqa: FBT001
     indent: int | None,
 ) -> None:
-    """The standard library and our own tokens read the same from every document."""
+    """The standard library and our tokenizer parse every document to the same value."""
     text = json.dumps(content, ensure_ascii=ascii_only, indent=indent)
 
     assert parse_json(text, "a.json") == content
@@ -56,24 +56,22 @@ def test_tokenizer_agrees_with_standard_library(
 @pytest.mark.parametrize("levels", [33, 100, 100_000])
 @pytest.mark.parametrize("opening", ["[", '{"a":', '[{"a":'])
 def test_nesting_beyond_the_limit_is_rejected(levels: int, opening: str) -> None:
-    """Nesting of any depth beyond the limit gives the same message, and no recursion."""
+    """Any depth beyond the limit gives the same message, and no recursion error."""
     assert message_of(opening * levels) == f"a.json:1: {DEEP}"
 
 
 def test_nesting_at_the_limit_is_accepted() -> None:
-    """Thirty-two levels are read, and brackets inside text do not count."""
+    """The limit is 32 levels, and brackets inside strings do not count."""
     text = '["[[[[{{{{\\"[[", ' * 31 + "[]" + "]" * 31
 
     assert str(parse_json(text, "a.json")).count("[[[[") == 31
 
 
 def test_many_shallow_lists_are_accepted() -> None:
-    """Only depth is limited, not the number of lists."""
     assert parse_json("[" + "[]," * 100 + "[]]", "a.json") == [[]] * 101
 
 
 def test_depth_error_names_the_line() -> None:
-    """The line of the first bracket that is too deep is named."""
     assert message_of("[\n" * 100) == f"a.json:33: {DEEP}"
 
 
@@ -104,7 +102,6 @@ def test_depth_error_names_the_line() -> None:
     ],
 )
 def test_unsupported_json_is_rejected_with_its_line(text: str, message: str) -> None:
-    """Input that JSON or Python accepts but the formats forbid is rejected."""
     assert message_of(text) == f"a.json:{message}"
 
 
@@ -167,7 +164,6 @@ def nearly_json(draw):
 @given(nearly_json() | st.lists(LEXEMES, max_size=12).map("".join))
 @settings(max_examples=1000)
 def test_accepted_text_is_standard_json(text: str) -> None:
-    """The standard library parses every accepted text to the same value."""
     try:
         content = parse_json(text, "a.json")
     except UnusableInput:
@@ -177,7 +173,7 @@ def test_accepted_text_is_standard_json(text: str) -> None:
 
 
 def test_number_of_values_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A document with too many commas is refused before it takes too much memory."""
+    """A document with too many commas is rejected before it uses too much memory."""
     monkeypatch.setattr(json_text, "COMMA_LIMIT", 3)
 
     assert parse_json("[1,2,3,4]", "a.json") == [1, 2, 3, 4]
@@ -188,7 +184,6 @@ def test_number_of_values_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_surrogate_pair_is_one_character() -> None:
-    """A complete pair of escapes is one character."""
     assert parse_json('"\\ud83d\\ude00"', "a.json") == "\N{GRINNING FACE}"
 
 
@@ -239,12 +234,11 @@ def test_invalid_json_is_rejected(text: str, message: str) -> None:
 
 @pytest.mark.parametrize("text", ["[1,\nNaN]", '{"a": 1,\n"a": 2}', "[1,\nx]", "[" * 32 + "\n["])
 def test_line_numbers_start_at_the_given_line(text: str) -> None:
-    """Lines count on from the line of the file on which the text starts."""
     assert message_of(text, first_line=7).startswith("a.json:8: ")
 
 
 @pytest.mark.parametrize("text", ['"' + '\\"' * 1_000_000, '["' + "\\" * 2_000_001, "[" + '"' * 99])
 def test_unterminated_string_is_scanned_once(text: str) -> None:
-    """Quotes and backslashes without end are read once, not again from every quote."""
+    """Unterminated quotes and backslashes are scanned once, not again from every quote."""
     assert message_of("[" * 40 + text).startswith("a.json:1: ")
     assert message_of(text).startswith("a.json:1: ")

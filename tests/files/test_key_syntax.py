@@ -24,7 +24,7 @@ CRYPTO = r"Type\Name\Key with a decimal provider type (CKPT-ADD-CRYPTO)"
     ],
 )
 def test_valid_keys_are_accepted(key: str) -> None:
-    """Keys that products checkpoint are accepted."""
+    """The keys are ones that real products checkpoint."""
     assert key_fault(key) is None
 
 
@@ -128,7 +128,7 @@ def test_valid_crypto_checkpoints_are_accepted(checkpoint: str) -> None:
     ],
 )
 def test_malformed_crypto_checkpoints_are_rejected(checkpoint: str) -> None:
-    """A missing part and a type that is not decimal are refused."""
+    """The cases are a missing part and a type that is not decimal."""
     assert crypto_fault(checkpoint) == Fault(
         f'invalid crypto checkpoint "{checkpoint}"',
         CRYPTO,
@@ -137,7 +137,7 @@ def test_malformed_crypto_checkpoints_are_rejected(checkpoint: str) -> None:
 
 
 def test_control_character_in_key_container_is_explained() -> None:
-    """A backslash that became a line break is explained, with the word of the caller."""
+    """The error explains that a backslash became a line break, using the caller's term."""
     assert crypto_fault("1\\Provider\new", "key container") == Fault(
         r'invalid key container "1\Provider\u000aew"',
         CRYPTO,

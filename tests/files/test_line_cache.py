@@ -31,7 +31,7 @@ def test_repeated_line_reuses_the_cached_event() -> None:
 
 
 def test_rejected_line_is_not_cached() -> None:
-    """A line that was refused before its resource was created is read again after that."""
+    """A line that was rejected before its resource was created is parsed again afterwards."""
     lines = _lines()
     with pytest.raises(UnusableInput):
         lines.parsed(ONLINE, 2)

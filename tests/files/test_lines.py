@@ -50,13 +50,11 @@ JSON = """
 def test_location_maps_to_its_line_or_nearest_parent(
     location: Location, in_yaml: int, in_json: int
 ) -> None:
-    """A location has the line of its name, or of the nearest place above that exists."""
     assert line_at(yaml_tokens(YAML, "a"), location) == in_yaml
     assert line_at(json_tokens(JSON, "a"), location) == in_json
 
 
 def test_empty_document_has_no_line() -> None:
-    """A document without contents has no lines to name."""
     assert line_at(yaml_tokens("# only a comment", "a"), ("nodes",)) is None
 
 

@@ -17,7 +17,6 @@ CONTENT = {"resources": [{"name": "R"}]}
     ],
 )
 def test_location_is_formatted_with_dots_and_brackets(location: Location, expected: str) -> None:
-    """Fields are joined by dots, indexes are in brackets, and the result is one line."""
     assert format_location(location) == expected
 
 
@@ -32,12 +31,10 @@ def test_location_is_formatted_with_dots_and_brackets(location: Location, expect
     ],
 )
 def test_value_at(location: Location, expected: object) -> None:
-    """The value at a location is found; a location that does not exist has none."""
     assert value_at(CONTENT, location) == expected
 
 
 def test_embedded_document_error_has_full_location() -> None:
-    """A fault inside an embedded document is reported with its whole location."""
     source = FileLine("a.jsonl", 1, ("cluster",))
 
     assert str(source.refusal(("nodes",), Fault("null", "a list", "correct it"))) == (
@@ -46,7 +43,6 @@ def test_embedded_document_error_has_full_location() -> None:
 
 
 def test_document_level_error_has_no_location() -> None:
-    """A fault of the whole document is reported without a location."""
     assert str(FileLine("a.json").refusal((), Fault("null", "an object", "correct it"))) == (
         "a.json: got null; allowed: an object; next: correct it"
     )

@@ -24,12 +24,11 @@ from clusckpt.files.messages import (
     ],
 )
 def test_unprintable_characters_are_escaped(text: str, expected: str) -> None:
-    """Printable text stays as it is, and everything else is written out."""
     assert escaped(text) == expected
 
 
 def test_long_text_is_truncated() -> None:
-    """Text of any length takes little room, and the message says how long it was."""
+    """The message gives the original length."""
     assert cut("x" * 81) == "x" * 80 + "…"
     assert quoted("x" * 10_000_000) == '"' + "x" * 80 + '…" (10000000 characters)'
     assert quoted("x" * 80) == '"' + "x" * 80 + '"'
@@ -48,19 +47,17 @@ def test_long_text_is_truncated() -> None:
     ],
 )
 def test_scalars_are_shown_as_json_and_containers_by_size(value: object, expected: str) -> None:
-    """Single values are shown in the notation of JSON, and others by their size."""
     assert format_value(value) == expected
 
 
 def test_name_list_is_truncated_after_twelve() -> None:
-    """Twelve names are listed, and only counted after that."""
     assert listed([]) == "none"
     assert listed(["a"] * 12).count('"a"') == 12
     assert listed(["a"] * 14).endswith('"a" and 2 more')
 
 
 def test_closest_name_matches_only_misspellings() -> None:
-    """A misspelt name is recognised, a different one and a huge one are not."""
+    """A misspelled name matches; an unrelated name and a huge one do not."""
     known = ["OnlineClusterResource", "NodeCrash"]
 
     assert closest("onlineClusterResourse", known) == "OnlineClusterResource"
@@ -69,7 +66,6 @@ def test_closest_name_matches_only_misspellings() -> None:
 
 
 def test_hint_suggests_closest_name_or_fallback() -> None:
-    """The advice names the closest name, or else what the caller says."""
     assert did_you_mean("NodeCrsh", ["NodeCrash"], "x") == 'did you mean "NodeCrash"?'
     assert did_you_mean("Backup", ["NodeCrash"], "look it up") == "look it up"
 
@@ -84,7 +80,7 @@ def test_hint_suggests_closest_name_or_fallback() -> None:
 def test_commands_are_quoted_for_the_platform_shell(
     monkeypatch: pytest.MonkeyPatch, platform: str, expected: str
 ) -> None:
-    """A command that is printed can be typed as it is."""
+    """A printed command can be typed as it is."""
     monkeypatch.setattr("sys.platform", platform)
 
     assert shell_command(["clusckpt", "check", r"C:\my traces\a.jsonl"]) == expected

@@ -5,12 +5,11 @@ from clusckpt.files.locations import Fault, LocatedFault
 
 
 def of_nodes(names: list[str]) -> list[tuple[tuple[str | int, ...], str]]:
-    """Give names the locations that they have in a list of nodes."""
+    """Pair names with their locations in a list of nodes."""
     return [(("nodes", place), name) for place, name in enumerate(names)]
 
 
 def test_duplicate_name_is_reported_with_the_first() -> None:
-    """Each further spelling of a name is reported with the first one."""
     fault = Fault(
         'duplicate node "n1" (first defined as "N1")',
         "each node at most once; names are case-insensitive (CKPT-NAMES-CASELESS)",
@@ -23,7 +22,6 @@ def test_duplicate_name_is_reported_with_the_first() -> None:
 
 
 def test_empty_names_and_control_characters_are_rejected() -> None:
-    """A name is not empty and holds no control characters."""
     found = list(invalid_name_faults("node", of_nodes(["N1", "", "N\n2", "N\x7f"])))
 
     assert [location for location, _ in found] == [("nodes", 1), ("nodes", 2), ("nodes", 3)]
@@ -35,7 +33,6 @@ def test_empty_names_and_control_characters_are_rejected() -> None:
 
 
 def test_only_known_names_are_accepted() -> None:
-    """A known name is accepted in any spelling, and an unknown one is reported."""
     known = KnownNames("node", ["N1", "Größe"])
 
     assert "n1" in known

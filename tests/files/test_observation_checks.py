@@ -10,7 +10,6 @@ NAMES = ClusterNames.of(CLUSTER)
 
 
 def test_valid_observation_is_accepted() -> None:
-    """Everything that can be observed of known names is accepted."""
     observation = Observation(
         states={"r": "OnlinePending"},
         owners={"g": "n2"},
@@ -29,7 +28,6 @@ def test_valid_observation_is_accepted() -> None:
 
 
 def test_unknown_names_in_observation_are_reported() -> None:
-    """Unknown names are found in every field of an observation."""
     observation = Observation(
         states={"Q": "Online", "R": "ONLINE"},
         owners={"H": "N1", "G": "N3"},
@@ -68,7 +66,6 @@ def test_unknown_names_in_observation_are_reported() -> None:
 
 
 def test_resource_state_must_be_an_api_state_name() -> None:
-    """A state is spelled as the labels of the API states are."""
     ((_, fault),) = observation_faults(Observation(states={"R": "Pendin"}), NAMES)
 
     assert fault == Fault(
@@ -80,7 +77,6 @@ def test_resource_state_must_be_an_api_state_name() -> None:
 
 
 def test_group_state_must_be_an_api_state_name() -> None:
-    """A state of a group is spelled as the labels of the API states are."""
     ((_, fault),) = observation_faults(Observation(groups={"G": "Partial Online"}), NAMES)
 
     assert fault == Fault(

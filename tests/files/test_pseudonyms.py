@@ -29,7 +29,7 @@ DESIGNS = [
 
 
 def _outcome(given: ReviewInput) -> tuple[int, list[tuple[str, int]], int]:
-    """What a review comes to, without any name."""
+    """Return the result of a review without any names."""
     found = document_of(review_design(given, ReviewOptions(rules=MSCS_PAGE_RULES)))
     kinds = sorted((one.severity, len(one.resources)) for one in found.findings)
     return found.status, kinds, len(found.advice)
@@ -47,7 +47,7 @@ def test_pseudonyms_preserve_review_findings(design: Path) -> None:
 
 @pytest.mark.parametrize("incident", sorted(INCIDENTS.glob("*.jsonl")), ids=lambda one: one.stem)
 def test_pseudonyms_preserve_trace_verdicts(incident: Path) -> None:
-    """Every reading judges a trace of an incident as before, at the same line, by the same rule."""
+    """Under every reading, an incident's trace keeps its verdict, line and rule."""
     trace = load_trace(incident)
     stand_ins = Pseudonyms()
     written = dump_trace(stand_ins.whole_trace(trace, str(incident)))

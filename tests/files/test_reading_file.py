@@ -37,7 +37,7 @@ exclude-keys = ['Software\\Acme\\Cache']
 
 
 def message_of(tmp_path: Path, raw: str | bytes) -> str:
-    """The message for a file that is refused, with the file called FILE."""
+    """Return the error message for an invalid file, with the file name replaced by FILE."""
     path = tmp_path / "a.toml"
     path.write_bytes(raw if isinstance(raw, bytes) else raw.encode())
     with pytest.raises(UnusableInput) as refused:
@@ -51,7 +51,7 @@ def plain(**changed: object) -> dict[str, Any]:
 
 
 def reads(content: object) -> bool:
-    """Whether the reader takes a plain document."""
+    """Return whether the reader accepts a plain document."""
     try:
         parse_reading(content, FileLine("FILE"))
     except UnusableInput:
@@ -72,7 +72,6 @@ def test_older_reading_file_keeps_its_meaning(decided: dict[str, str], choice: s
 
 
 def test_overrides_are_applied_to_the_base_reading(tmp_path: Path) -> None:
-    """The reading is its base with the choices, reasons and product of the file."""
     path = tmp_path / "ours.toml"
     path.write_text(TEXT, encoding="utf-8")
     reading = load_reading(path)
@@ -87,7 +86,6 @@ def test_overrides_are_applied_to_the_base_reading(tmp_path: Path) -> None:
 
 
 def test_file_without_overrides_is_accepted(tmp_path: Path) -> None:
-    """A file may take every choice of its base."""
     path = tmp_path / "ours.toml"
     path.write_text('format="clusckpt-reading/1"\nname="o"\nsummary="S."\nbase="mscs-page"\n')
     reading = load_reading(path)
@@ -97,7 +95,6 @@ def test_file_without_overrides_is_accepted(tmp_path: Path) -> None:
 
 
 def test_bundled_example_is_valid() -> None:
-    """The bundled example matches the schema and loads with its settings."""
     text = EXAMPLE.read_text(encoding="utf-8")
     shown = text.partition("#   [product]\n")[2]
     product = tomllib.loads("\n".join(line[4:] for line in shown.splitlines()))
@@ -115,7 +112,7 @@ def test_bundled_example_is_valid() -> None:
 
 
 def read_or_refused(path: Path) -> bool:
-    """Whether a file is read as a whole reading, or refused with a message on one line."""
+    """Return whether a file is read as a complete reading, or rejected with a one-line message."""
     try:
         reading = load_reading(path)
     except UnusableInput as error:
@@ -125,7 +122,7 @@ def read_or_refused(path: Path) -> bool:
 
 @pytest.mark.parametrize("ambiguity", AMBIGUITIES.values(), ids=lambda one: one.id)
 def test_every_choice_can_be_made(ambiguity: Ambiguity) -> None:
-    """Schema and reader know every choice of every ambiguity; only contradictions are refused."""
+    """The schema and the reader accept every choice, and reject only contradictions."""
     for choice in ambiguity.choices:
         name = ambiguity.id.value
         document = plain(
@@ -400,13 +397,11 @@ def test_missing_file_and_directory_are_rejected(tmp_path: Path) -> None:
     ],
 )
 def test_schema_and_reader_reject_invalid_structure(document: object) -> None:
-    """Schema and reader both refuse a document of the wrong shape."""
     assert not VALIDATOR.is_valid(document)
     assert not reads(document)
 
 
 def test_schema_and_reader_accept_valid_structure() -> None:
-    """Schema and reader both take the document that the others above are made from."""
     assert VALIDATOR.is_valid(plain())
     assert reads(plain())
 
@@ -422,7 +417,6 @@ def test_schema_and_reader_accept_valid_structure() -> None:
     ],
 )
 def test_reader_rejects_what_the_schema_cannot_express(document: dict[str, Any]) -> None:
-    """What the description calls beyond the schema is refused by the reader alone."""
     assert VALIDATOR.is_valid(document)
     assert not reads(document)
 
@@ -432,7 +426,6 @@ def test_reader_rejects_what_the_schema_cannot_express(document: dict[str, Any])
 def test_corrupted_file_never_crashes_the_reader(
     tmp_path_factory: pytest.TempPathFactory, data: st.DataObject
 ) -> None:
-    """A corrupted file is either read or rejected with a one-line message."""
     raw = TEXT.encode()
     start = data.draw(st.integers(0, len(raw)))
     end = data.draw(st.integers(start, min(len(raw), start + 20)))

@@ -25,7 +25,6 @@ def test_valid_tree_is_accepted() -> None:
 
 
 def test_tree_errors_are_reported_with_location() -> None:
-    """Each error in a tree is reported with its location."""
     tree: Tree = {
         r"Software\A": {"Mode": 1, "MODE": 2, "Raw": RawValue("REG_BINARY", "0")},
         r"SOFTWARE\a": {},
@@ -47,13 +46,11 @@ def test_tree_errors_are_reported_with_location() -> None:
 
 @pytest.mark.parametrize("registry_type", RegistryType.__members__)
 def test_every_type_can_be_written_raw(registry_type: str) -> None:
-    """Each registry type is known by its name."""
     assert value_fault(RawValue(registry_type, "")) is None
 
 
 @pytest.mark.parametrize("digits", ["0", "zz", "00 11", "00\n", "0x00"])
 def test_bytes_must_be_pairs_of_hex_digits(digits: str) -> None:
-    """Bytes are pairs of hexadecimal digits and nothing else."""
     fault = value_fault(RawValue("REG_BINARY", digits))
 
     assert fault is not None
@@ -61,7 +58,6 @@ def test_bytes_must_be_pairs_of_hex_digits(digits: str) -> None:
 
 
 def test_unknown_type_error_lists_valid_types() -> None:
-    """A type with another name is refused with all names."""
     fault = value_fault(RawValue("REG_SZ\n", "00"))
 
     assert fault == Fault(
@@ -73,12 +69,10 @@ def test_unknown_type_error_lists_valid_types() -> None:
 
 @pytest.mark.parametrize("value", ["text", "", 0, None])
 def test_plain_values_are_accepted(value: str | int | None) -> None:
-    """Text, numbers and missing values have nothing to check."""
     assert value_fault(value) is None
 
 
 def test_containers_use_crypto_checkpoint_syntax() -> None:
-    """Containers are written like crypto checkpoints."""
     found = list(container_faults(("containers", "N1"), [r"1\P\K", r"1\\K", "K"]))
 
     assert [location for location, _ in found] == [("containers", "N1", "K")]
@@ -87,7 +81,7 @@ def test_containers_use_crypto_checkpoint_syntax() -> None:
 
 
 def test_stored_copies_are_validated() -> None:
-    """Roots are keys or containers, keys are there once, and copies are checked like any tree."""
+    """Roots must be keys or containers, keys must be unique, and copies are validated as trees."""
     found = {
         location: fault.came
         for location, fault in stored_faults(
@@ -127,7 +121,7 @@ def test_same_key_in_two_control_sets_is_rejected() -> None:
 
 
 def test_duplicate_container_is_rejected_in_any_spelling() -> None:
-    """A container is there once, in whatever case and with or without its default provider."""
+    """Spellings may differ in case, and in whether they name the default provider."""
     named = r"1\Microsoft Strong Cryptographic Provider\K"
     found = list(container_faults(("containers", "N1"), [r"1\\K", r"1\\k", named, r"1\P\K"]))
 

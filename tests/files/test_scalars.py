@@ -10,13 +10,12 @@ from clusckpt.files.syntax import checked_number, checked_text, fits_64_bits
 
 @pytest.mark.parametrize("number", [0, -(2**63), 2**64 - 1, 2.5, -0.0])
 def test_finite_64_bit_numbers_are_accepted(number: float) -> None:
-    """Finite numbers that fit 64 bits are passed on."""
     assert checked_number(number, str(number), "a.json", 1) == number
 
 
 @pytest.mark.parametrize("number", [-(2**63) - 1, 2**64, math.inf, -math.inf, math.nan])
 def test_unrepresentable_numbers_are_rejected(number: float) -> None:
-    """Other numbers are refused as they were written."""
+    """The error quotes the number as it was written."""
     with pytest.raises(UnusableInput) as refused:
         checked_number(number, "1e999", "a.json", 4)
 
@@ -28,13 +27,11 @@ def test_unrepresentable_numbers_are_rejected(number: float) -> None:
 
 
 def test_integer_range_is_inclusive() -> None:
-    """Both ends of the range belong to it."""
     assert fits_64_bits(2**64 - 1)
     assert not fits_64_bits(2**64)
 
 
 def test_lone_surrogate_is_rejected() -> None:
-    """Complete characters are passed on, half a surrogate pair is refused."""
     with pytest.raises(UnusableInput) as refused:
         checked_text("a\ud800", "a.json", 2)
 

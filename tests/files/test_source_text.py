@@ -32,7 +32,6 @@ def test_accepted_encodings(tmp_path: Path, encoding: str) -> None:
 
 
 def test_utf_16_with_the_other_byte_order(tmp_path: Path) -> None:
-    """The byte order mark decides in which order the bytes are read."""
     path = tmp_path / "a.yaml"
     path.write_bytes(b"\xfe\xff" + TEXT.encode("utf-16-be"))
 
@@ -40,7 +39,6 @@ def test_utf_16_with_the_other_byte_order(tmp_path: Path) -> None:
 
 
 def test_code_page_declared_in_xml_is_used(tmp_path: Path) -> None:
-    """The letters of a code page of Windows are known where XML declares it."""
     path = tmp_path / "a.xml"
     text = '<?xml version="1.0" encoding="Windows-1252"?><a>Größe</a>'
     path.write_bytes(text.encode("cp1252"))
@@ -66,7 +64,6 @@ def test_code_page_declared_in_xml_is_used(tmp_path: Path) -> None:
 def test_undecodable_bytes_are_rejected_with_their_line(
     tmp_path: Path, raw: bytes, message: str
 ) -> None:
-    """The error names the line of the invalid bytes."""
     path = tmp_path / "a.yaml"
     path.write_bytes(raw)
     with pytest.raises(UnusableInput) as refused:
@@ -77,7 +74,6 @@ def test_undecodable_bytes_are_rejected_with_their_line(
 
 @pytest.mark.parametrize("raw", [b"", b"\xef\xbb\xbf", b" \r\n\t\n", b"\xff\xfe"])
 def test_empty_file_is_rejected(tmp_path: Path, raw: bytes) -> None:
-    """A file without contents is called empty."""
     path = tmp_path / "a.yaml"
     path.write_bytes(raw)
     with pytest.raises(UnusableInput) as refused:
@@ -90,7 +86,6 @@ def test_empty_file_is_rejected(tmp_path: Path, raw: bytes) -> None:
 
 
 def test_missing_file_is_named_in_the_error(tmp_path: Path) -> None:
-    """A missing file is named."""
     with pytest.raises(UnusableInput) as refused:
         read_source_text(tmp_path / "none")
 
@@ -98,7 +93,6 @@ def test_missing_file_is_named_in_the_error(tmp_path: Path) -> None:
 
 
 def test_directory_is_rejected(tmp_path: Path) -> None:
-    """The error states that the path is a directory."""
     with pytest.raises(UnusableInput) as refused:
         read_source_text(tmp_path)
 
@@ -107,26 +101,24 @@ def test_directory_is_rejected(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("name", ["a\0b", "x" * 5000])
 def test_invalid_file_name_is_rejected(name: str) -> None:
-    """A name that no file can have is refused like any unreadable file."""
     with pytest.raises(UnusableInput, match="cannot read the file"):
         opened(name)
 
 
 def test_permission_error_is_reported() -> None:
-    """The reason of the operating system is passed on."""
     error = unreadable("a.yaml", PermissionError(13, "Permission denied"))
 
     assert str(error) == "a.yaml: cannot read the file: Permission denied"
 
 
 def test_file_that_opens_but_cannot_be_read() -> None:
-    """An error of the operating system while reading is reported like one while opening."""
+    """An OS error while reading is reported like one while opening."""
     with pytest.raises(UnusableInput, match="cannot read the file"):
         read_source_text("/proc/self/mem")
 
 
 def test_size_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """One byte more than the limit is refused, and the limit itself is not."""
+    """A file at the limit is accepted, and one byte more is rejected."""
     path = tmp_path / "a.yaml"
     path.write_bytes(b"12345678")
     monkeypatch.setattr(source_text, "FILE_LIMIT", 8)
@@ -140,7 +132,6 @@ def test_size_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Non
 
 
 def test_archives_and_workbooks_are_identified() -> None:
-    """The error states that the file is an archive or a workbook."""
     with pytest.raises(UnusableInput, match=r"got a ZIP archive .*; next: extract the archive"):
         decoded_text(b"PK\3\4\x14\0", "a.zip")
 

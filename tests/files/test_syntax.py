@@ -7,7 +7,6 @@ from clusckpt.files.syntax import DEPTH_LIMIT, Token, assemble
 
 
 def test_tokens_are_assembled_into_objects_and_lists() -> None:
-    """Objects and lists match the token sequence."""
     steps = [
         Token("mapping", 1),
         Token("scalar", 1, "nodes"),
@@ -24,12 +23,11 @@ def test_tokens_are_assembled_into_objects_and_lists() -> None:
 
 
 def test_empty_token_stream_gives_null() -> None:
-    """A document without tokens is null."""
     assert assemble([], "a.yaml") is None
 
 
 def test_duplicate_key_is_rejected() -> None:
-    """The second of two equal keys is refused on its own line."""
+    """The error has the line of the second key."""
     steps = [
         Token("mapping", 1),
         Token("scalar", 2, "name"),
@@ -47,7 +45,7 @@ def test_duplicate_key_is_rejected() -> None:
 
 @pytest.mark.parametrize("key", [Token("scalar", 2, 7), Token("scalar", 2), Token("mapping", 2)])
 def test_non_string_key_is_rejected(key: Token) -> None:
-    """A number, null or an object is no key."""
+    """A number, null or an object is not a valid key."""
     with pytest.raises(UnusableInput) as refused:
         assemble([Token("mapping", 1), key], "a.yaml")
 
@@ -58,7 +56,7 @@ def test_non_string_key_is_rejected(key: Token) -> None:
 
 
 def test_nesting_depth_is_limited() -> None:
-    """The limit is reached without harm, and one level more is refused."""
+    """Nesting at the limit is accepted, and one more level is rejected."""
     deep = [Token("sequence", 1)] * DEPTH_LIMIT
     with pytest.raises(UnusableInput) as refused:
         assemble([*deep, Token("mapping", 9)], "a.yaml")

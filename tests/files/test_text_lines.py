@@ -19,14 +19,13 @@ def lines_of(path: Path, raw: bytes) -> list[tuple[int, str]]:
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 def test_lines_are_stripped_and_numbered_from_one(tmp_path: Path, encoding: str) -> None:
-    """Lines come without their breaks, counted from 1, in each accepted encoding."""
+    """This holds for each accepted encoding."""
     lines = lines_of(tmp_path / "a", "ä\r\n\nb\u2028c\n".encode(encoding))
 
     assert lines == [(1, "ä"), (2, ""), (3, "b\u2028c")]
 
 
 def test_last_line_without_a_break(tmp_path: Path) -> None:
-    """The last line needs no break."""
     assert lines_of(tmp_path / "a", b"a\nb") == [(1, "a"), (2, "b")]
 
 
@@ -40,7 +39,6 @@ def test_last_line_without_a_break(tmp_path: Path) -> None:
     ],
 )
 def test_undecodable_line_is_named_in_the_error(tmp_path: Path, raw: bytes, message: str) -> None:
-    """The error gives the number of the line that cannot be decoded."""
     with pytest.raises(UnusableInput) as refused:
         lines_of(tmp_path / "a", raw)
 
@@ -48,7 +46,6 @@ def test_undecodable_line_is_named_in_the_error(tmp_path: Path, raw: bytes, mess
 
 
 def test_lines_before_an_invalid_one_are_yielded(tmp_path: Path) -> None:
-    """The lines before an invalid line can be read."""
     path = tmp_path / "a"
     path.write_bytes(b"good\nb\xff\n")
     with text_lines(path) as numbered:
@@ -60,7 +57,7 @@ def test_lines_before_an_invalid_one_are_yielded(tmp_path: Path) -> None:
 
 
 def test_line_length_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """One character more than the limit is refused, and the limit itself is not."""
+    """A line at the limit is accepted, and one character more is rejected."""
     monkeypatch.setattr(module, "LINE_LIMIT", 4)
     accepted = lines_of(tmp_path / "a", b"1234\r\n1234")
     with pytest.raises(UnusableInput, match=":2: got a line longer than 4 characters"):
@@ -71,7 +68,7 @@ def test_line_length_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
 
 
 def test_endless_line_is_refused_at_once() -> None:
-    """A device that never ends a line is refused after the limit, not read for ever."""
+    """A device that never ends a line is rejected at the limit instead of being read forever."""
     with (
         text_lines("/dev/zero") as numbered,
         pytest.raises(UnusableInput, match=":1: got a line longer than 16777216 characters"),
@@ -80,21 +77,20 @@ def test_endless_line_is_refused_at_once() -> None:
 
 
 class FailingStream(io.BytesIO):
-    """A file on a disk that fails after the first piece."""
+    """A stream that fails after its first chunk."""
 
     def read1(self, size: int | None = -1) -> bytes:
-        """Give the first piece, and fail after it."""
+        """Return the first chunk, and fail on later calls."""
         if self.tell() > 0:
             raise OSError(5, "Input/output error")
         return super().read1(min(size or 0, 8))
 
     def peek(self, _size: int = 0) -> bytes:
-        """Give the first bytes without moving on."""
+        """Return the first bytes without advancing."""
         return self.getvalue()[:2]
 
 
 def test_io_error_is_reported_with_its_line(monkeypatch: pytest.MonkeyPatch) -> None:
-    """An error of the operating system is reported on whichever line it comes."""
     monkeypatch.setattr(module, "opened", lambda _path: FailingStream(b"12345\n78" * 9))
     with text_lines("a") as numbered:
         first = next(numbered)
@@ -106,7 +102,6 @@ def test_io_error_is_reported_with_its_line(monkeypatch: pytest.MonkeyPatch) -> 
 
 
 def test_io_error_on_first_read_is_reported() -> None:
-    """A file that opens but cannot be read is refused before its first line."""
     with (
         pytest.raises(UnusableInput, match="cannot read the file"),
         text_lines("/proc/self/mem"),
@@ -115,6 +110,5 @@ def test_io_error_on_first_read_is_reported() -> None:
 
 
 def test_directory_is_rejected(tmp_path: Path) -> None:
-    """A directory is refused like in any other reader."""
     with pytest.raises(UnusableInput, match="is a directory"), text_lines(tmp_path):
         pass

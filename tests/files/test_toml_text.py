@@ -24,14 +24,14 @@ z = [
 
 
 def message_of(text: str) -> str:
-    """The message for a text that is refused."""
+    """Return the error message for an invalid text."""
     with pytest.raises(UnusableInput) as refused:
         parse_toml(text, "FILE")
     return str(refused.value)
 
 
 def read_or_refused(text: str) -> bool:
-    """Whether a text is read, or refused with a message on one line."""
+    """Return whether a text is parsed, or rejected with a one-line message."""
     try:
         document = parse_toml(text, "FILE")
     except UnusableInput as error:
@@ -41,7 +41,6 @@ def read_or_refused(text: str) -> bool:
 
 
 def test_result_matches_the_standard_parser() -> None:
-    """A document is what the standard parser makes of it."""
     assert parse_toml(TEXT, "FILE").content == {
         "name": "a",
         "x": {"y": 1},
@@ -65,12 +64,10 @@ def test_result_matches_the_standard_parser() -> None:
     ],
 )
 def test_field_maps_to_its_line_or_its_table(location: Location, line: int | None) -> None:
-    """A field is found on its line, and one that is missing on the line of its table."""
     assert parse_toml(TEXT, "FILE").line_of(location) == line
 
 
 def test_multiline_string_disables_line_numbers() -> None:
-    """No line is reported for a document with a multiline string."""
     text = 'reason = """\nA1 = "no field"\n"""\nA1 = "field"\n'
 
     assert parse_toml(text, "FILE").line_of(("A1",)) is None
@@ -106,7 +103,7 @@ def test_error_includes_next_step() -> None:
 
 
 def test_long_dotted_keys_are_bounded() -> None:
-    """The costliest document within bounds is read: as many long dotted keys as fit."""
+    """The most expensive valid document, with as many long dotted keys as fit, is parsed."""
     key = ".a" * ((LINE_LIMIT - 10) // 2)
     lines = [f"k{number}{key} = 1" for number in range(TEXT_LIMIT // LINE_LIMIT)]
 
@@ -115,5 +112,4 @@ def test_long_dotted_keys_are_bounded() -> None:
 
 @given(st.text(max_size=60) | st.text("[]{}=.'\"\n\\a1 #", max_size=60))
 def test_random_text_never_crashes_the_parser(text: str) -> None:
-    """Any text is read, or refused with a message on one line."""
     assert read_or_refused(text)

@@ -59,7 +59,7 @@ NAMES = ClusterNames.of(CLUSTER)
     ],
 )
 def test_valid_events_are_accepted(event: AnyEvent) -> None:
-    """Known names in any spelling are accepted, and arguments of calls are not judged."""
+    """Known names are accepted in any case, and the arguments of calls are not validated."""
     assert list(event_faults(event, NAMES)) == []
 
 
@@ -115,14 +115,12 @@ def test_valid_events_are_accepted(event: AnyEvent) -> None:
     ],
 )
 def test_invalid_event_field_is_reported(event: AnyEvent, field: str, came: str) -> None:
-    """The field with the unknown name or the badly written key is reported."""
     assert [(place, fault.came) for place, fault in event_faults(event, NAMES)] == [
         ((field,), came)
     ]
 
 
 def test_valid_header_is_accepted() -> None:
-    """A header with contents for known nodes is accepted."""
     header = Header(
         "clusckpt-trace/1",
         CLUSTER,
@@ -134,7 +132,7 @@ def test_valid_header_is_accepted() -> None:
 
 
 def test_invalid_header_is_reported() -> None:
-    """Faults of the cluster, of the nodes, of keys and of containers are found."""
+    """Errors in the cluster, the nodes, the keys and the containers are reported."""
     cluster = Cluster("clusckpt-cluster/1", ("N1",), (), (Resource("R", "X"),))
     header = Header(
         "clusckpt-trace/1",

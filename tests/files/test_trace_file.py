@@ -60,7 +60,7 @@ HEADER = TEXT.splitlines()[0]
 
 
 def message_of(tmp_path: Path, raw: bytes) -> str:
-    """Read a file that is not a trace and give the message, with the file called FILE."""
+    """Read an invalid trace and return the message, with the file name replaced by FILE."""
     path = tmp_path / "a"
     path.write_bytes(raw)
     with pytest.raises(UnusableInput) as refused:
@@ -71,7 +71,7 @@ def message_of(tmp_path: Path, raw: bytes) -> str:
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le"])
 @pytest.mark.parametrize("line_break", ["\n", "\r\n"])
 def test_dump_and_load_round_trip(tmp_path: Path, encoding: str, line_break: str) -> None:
-    """Reading what was written gives the same trace, in each accepted encoding."""
+    """This holds for each accepted encoding."""
     path = tmp_path / "a"
     path.write_bytes(TEXT.replace("\n", line_break).encode(encoding))
 
@@ -79,7 +79,6 @@ def test_dump_and_load_round_trip(tmp_path: Path, encoding: str, line_break: str
 
 
 def test_last_line_without_a_break(tmp_path: Path) -> None:
-    """The break after the last line may be missing."""
     path = tmp_path / "a"
     path.write_text(TEXT.removesuffix("\n"))
 
@@ -101,7 +100,6 @@ LINES = st.builds(
 def test_arbitrary_trace_round_trips(
     tmp_path_factory: pytest.TempPathFactory, lines: list[tuple[RegSetValueEx, int]], title: str
 ) -> None:
-    """Any values, names and statuses come back as they were written."""
     numbered = tuple(
         TraceLine(number, event, returned) for number, (event, returned) in enumerate(lines, 2)
     )
@@ -113,7 +111,6 @@ def test_arbitrary_trace_round_trips(
 
 
 def test_dump_leaves_defaults_out() -> None:
-    """A written line has only the fields that say something."""
     assert TEXT.splitlines()[1:3] == [
         '{"call":"NodeCrash","node":"N2"}',
         (
@@ -124,7 +121,7 @@ def test_dump_leaves_defaults_out() -> None:
 
 
 def test_lines_are_read_lazily(tmp_path: Path) -> None:
-    """A fault on a later line does not keep the lines before it from being read."""
+    """An error on a later line does not prevent earlier lines from being read."""
     path = tmp_path / "a"
     path.write_text(f'{HEADER}\n{{"call": "NodeCrash", "node": "N1"}}\nbroken')
     with open_trace(path) as trace:

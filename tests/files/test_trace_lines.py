@@ -34,7 +34,7 @@ ALL_CALLS = (
 
 
 def message_of(text: str) -> str:
-    """Read a line that is not allowed, the fifth of its file, and give the message."""
+    """Parse an invalid line as the fifth of its file, and return the error message."""
     with pytest.raises(UnusableInput) as refused:
         parse_line(text, "a.jsonl", 5, NAMES)
     return str(refused.value)
@@ -46,12 +46,10 @@ def crash(**fields: object) -> str:
 
 
 def test_status_and_observation_are_optional() -> None:
-    """A line may contain only an event."""
     assert parse_line(crash(), "a.jsonl", 5, NAMES) == TraceLine(5, NodeCrash("N1"))
 
 
 def test_event_status_and_observation_are_parsed() -> None:
-    """The fields of the event, the status and the observation are kept apart."""
     line = json.dumps(
         {
             "call": "RegSetValueEx",
@@ -73,7 +71,6 @@ def test_event_status_and_observation_are_parsed() -> None:
 
 
 def test_null_field_is_treated_as_absent() -> None:
-    """A null status or observation is the same as none."""
     assert parse_line(crash(returned=None, observed=None), "a.jsonl", 5, NAMES) == TraceLine(
         5, NodeCrash("N1")
     )
@@ -81,13 +78,12 @@ def test_null_field_is_treated_as_absent() -> None:
 
 @pytest.mark.parametrize("returned", [0, 183, -1, 2**32 - 1, -(2**31), "NTE_BAD_KEY"])
 def test_status_is_kept_as_written(returned: int | str) -> None:
-    """A status is kept as it was written: a number of 32 bits or a known name."""
+    """A status is a 32-bit number or a known name."""
     assert parse_line(crash(returned=returned), "a.jsonl", 5, NAMES).returned == returned
 
 
 @pytest.mark.parametrize("returned", [2**32, -(2**31) - 1, True, 1.0, [], "ERROR_UNKNOWN", ""])
 def test_invalid_status_error_lists_valid_names(returned: object) -> None:
-    """Anything else is no status, and the message lists the names."""
     message = message_of(crash(returned=returned))
 
     assert message.startswith("a.jsonl:5: got ")
@@ -99,14 +95,12 @@ def test_invalid_status_error_lists_valid_names(returned: object) -> None:
 
 
 def test_misspelled_status_gets_a_suggestion() -> None:
-    """A status that is nearly right is recognised."""
     message = message_of(crash(returned="ERROR_ALREADY_EXIST"))
 
     assert message.endswith('; next: did you mean "ERROR_ALREADY_EXISTS"?')
 
 
 def test_status_name_and_number_are_equivalent() -> None:
-    """Names and numbers of the same status are one number."""
     assert status_number("NTE_BAD_KEYSET") == 0x80090016
     assert status_number(-1) == status_number("UNSPECIFIED_FAILURE") == -1
     assert status_number(-2147024891) == status_number(2147942405) == 0x80070005
@@ -194,7 +188,7 @@ def test_invalid_line_gets_a_complete_error(text: str, message: str) -> None:
 
 
 def test_created_resource_can_be_referenced() -> None:
-    """A resource that an event creates is known on its line and on those after it, in any case."""
+    """The resource is known from the line that creates it onwards, in any case."""
     names = ClusterNames.of(
         Cluster("clusckpt-cluster/1", ("N1",), (Group("G", "N1"),), (Resource("R", "G"),))
     )
@@ -209,5 +203,4 @@ def test_created_resource_can_be_referenced() -> None:
 
 
 def test_call_names_match_the_event_types() -> None:
-    """A trace can name each event, and nothing else."""
     assert ", ".join(CALLS) == ALL_CALLS.removeprefix("one of ")

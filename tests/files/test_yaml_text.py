@@ -25,7 +25,7 @@ DEEP = (
 
 
 def message_of(text: str) -> str:
-    """Read YAML that is not allowed and give the message."""
+    """Parse invalid YAML and return the error message."""
     with pytest.raises(UnusableInput) as refused:
         parse_yaml(text, "a.yaml")
     return str(refused.value)
@@ -48,7 +48,6 @@ def message_of(text: str) -> str:
     ],
 )
 def test_scalars_follow_yaml_1_1_except_dates(text: str, expected: object) -> None:
-    """Values are what YAML 1.1 takes them for, but dates stay text."""
     assert parse_yaml(text, "a.yaml") == expected
 
 
@@ -123,30 +122,28 @@ def test_scalars_follow_yaml_1_1_except_dates(text: str, expected: object) -> No
     ],
 )
 def test_unsupported_yaml_is_rejected_with_its_line(text: str, message: str) -> None:
-    """YAML features beyond plain values are rejected."""
     assert message_of(text) == f"a.yaml:{message}"
 
 
 @pytest.mark.parametrize("text", ["a: \x01", "a: [", "a: 'b", "\t- a", "%YAML 9.0\n---\na"])
 def test_invalid_yaml_is_rejected(text: str) -> None:
-    """Other text that is not YAML is refused as such."""
     assert "got invalid JSON or YAML (" in message_of(text)
 
 
 @pytest.mark.parametrize("levels", [100, 100_000])
 @pytest.mark.parametrize("opening", ["[", "- ", "{a: "])
 def test_nesting_beyond_the_limit_is_rejected(levels: int, opening: str) -> None:
-    """Nesting of any depth beyond the limit gives the same message, and no recursion."""
+    """Any depth beyond the limit gives the same message, and no recursion error."""
     assert message_of(opening * levels) == f"a.yaml:1: {DEEP}"
 
 
 def test_nesting_at_the_limit_is_accepted() -> None:
-    """Thirty-two levels are read."""
+    """The limit is 32 levels."""
     assert str(parse_yaml("- " * 32 + "x", "a.yaml")) == "[" * 32 + "'x'" + "]" * 32
 
 
 def test_number_of_values_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A document with too many values is refused before it takes too long."""
+    """A document with too many values is rejected before parsing takes too long."""
     monkeypatch.setattr(yaml_text, "VALUE_LIMIT", 1000)
 
     assert message_of("- a\n" * 1001) == (
@@ -165,5 +162,4 @@ PLAIN = st.recursive(
 
 @given(PLAIN)
 def test_json_is_read_as_yaml(content: object) -> None:
-    """A document in the notation of JSON says the same when it is read as YAML."""
     assert parse_yaml(json.dumps(content), "a.yaml") == content

@@ -34,7 +34,7 @@ any_names = names()
 
 
 def usual_values(*, ascii_only: bool = False) -> st.SearchStrategy[Value]:
-    """Values whose bytes are what their type promises."""
+    """Values whose bytes are valid for their type."""
     name = names(ascii_only=ascii_only)
     text = name.map(lambda written: f"{written}\0".encode("utf-16-le"))
     return st.one_of(

@@ -41,7 +41,7 @@ function Get-WinEvent {{
 
 
 def advised(cmdlet):
-    """Return the commands that begin with a cmdlet in an open answer of `explain`."""
+    """Return the commands that begin with a cmdlet in an inconclusive result of `explain`."""
     answer = json.loads(run("explain", "--then", "failover", "--format", "json").stdout)
     commands = (command for step in answer["now"] for command in step["commands"])
     return [command for command in commands if command.startswith(cmdlet)]
@@ -84,7 +84,6 @@ def test_long_owner_list_is_read_completely(tmp_path, command):
 
 
 def test_event_output_gives_resource_and_full_key(tmp_path):
-    """The resource and the whole key are shown."""
     commands = advised("Get-WinEvent")
     assert commands
     for command in commands:

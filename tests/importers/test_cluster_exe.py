@@ -20,7 +20,7 @@ def read(text: str) -> Facts:
 
 
 def of_sql(*keys: str, containers: tuple[str, ...] = ()) -> ResourceFacts:
-    """What is said of the resource of these tests."""
+    """Return the facts about the resource that these tests use."""
     return ResourceFacts(
         "SQL Server",
         registry_checkpoints=tuple(map(RegistryCheckpoint, keys)),
@@ -88,7 +88,7 @@ def test_commands_are_applied_in_order() -> None:
     ],
 )
 def test_ambiguous_commands_are_reported(command: str, reason: str) -> None:
-    """A command that does not say by itself what it does is reported."""
+    """A command whose effect cannot be determined from its own text is reported."""
     first = r'cluster C1 res "SQL Server" /addcheck:Software\A'
 
     assert read(f"{first}\n{command}\n") == Facts(
@@ -108,12 +108,11 @@ def test_ambiguous_commands_are_reported(command: str, reason: str) -> None:
     ],
 )
 def test_other_commands_and_prose_are_not_recognized(text: str) -> None:
-    """Other commands, and text about commands, are left to other readers."""
     assert not CLUSTER_EXE.recognises(FileContents("a.cmd", f"rem\n{text}".encode()))
 
 
 def test_listing_without_commands_is_rejected() -> None:
-    """A saved listing alone is refused, with another way to the same facts."""
+    """The error suggests another way to collect the same facts."""
     with pytest.raises(UnusableInput) as refused:
         read("C:\\>cluster res /checkpoints\n\nListing\n")
 
@@ -141,7 +140,6 @@ def test_listing_and_edit_in_one_transcript_are_both_read() -> None:
 
 
 def test_typographic_quotes_are_accepted() -> None:
-    """Typographic quotes around a name are quotes."""
     command = ADDED.replace('res "', "res \u201c").replace('r" /', "r\u201d /")
 
     assert command != ADDED

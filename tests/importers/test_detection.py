@@ -16,7 +16,7 @@ NEXT = "next: pass a file in one of these formats; see docs/reference/formats.md
 
 
 def refused(path: Path, text: str) -> str:
-    """The message with which a text is refused, without the path."""
+    """Return the error message for a rejected text, without the path."""
     path.write_text(text, encoding="utf-8")
     with pytest.raises(UnusableInput) as refusal:
         read_facts(path)
@@ -41,7 +41,6 @@ def test_cluster_file_is_detected(tmp_path: Path, text: str, encoding: str) -> N
 
 
 def test_microsoft_example_is_detected() -> None:
-    """Microsoft's own example is recognised."""
     assert {one.name.lower() for one in read_facts(PUBLISHED).resources} == {"cluster name"}
 
 
@@ -56,7 +55,6 @@ def test_microsoft_example_is_detected() -> None:
     ],
 )
 def test_in_memory_contents_give_same_facts_as_file(name: str) -> None:
-    """Contents that are in memory say the same as the file that they come from."""
     path = DATA / name
 
     assert read_contents(FileContents(str(path), path.read_bytes())) == read_facts(path)
@@ -64,7 +62,6 @@ def test_in_memory_contents_give_same_facts_as_file(name: str) -> None:
 
 @pytest.mark.parametrize("text", [HEADER, f'{HEADER}\n{{"call": "NodeCrash", "node": "N1"}}\n'])
 def test_trace_is_rejected_with_the_command_to_use(tmp_path: Path, text: str) -> None:
-    """A trace has nothing to review; the message names the command that reads it."""
     path = tmp_path / "a"
 
     assert refused(path, text) == (
@@ -75,14 +72,13 @@ def test_trace_is_rejected_with_the_command_to_use(tmp_path: Path, text: str) ->
 
 @pytest.mark.parametrize("text", ['{"nodes": ["N1"]}', "just some text", "Hello: this: is\n\tnot"])
 def test_unknown_format_error_lists_supported_formats(tmp_path: Path, text: str) -> None:
-    """What no reader recognises is refused with the formats that can be read."""
     assert refused(tmp_path / "a", text) == (
         f": got unrecognized file format; allowed: {format_names()}; {NEXT}"
     )
 
 
 def test_other_clusckpt_format_is_rejected(tmp_path: Path) -> None:
-    """Another format of the project is refused where it is named."""
+    """The error points to the field that names the format."""
     assert refused(tmp_path / "a", '{\n"format": "clusckpt-vectors/1"}') == (
         ':2: got unexpected format "clusckpt-vectors/1" at format; allowed: "clusckpt-cluster/1"; '
         "next: check the file name and the format version; example: format: clusckpt-cluster/1"
@@ -90,7 +86,6 @@ def test_other_clusckpt_format_is_rejected(tmp_path: Path) -> None:
 
 
 def test_empty_file_is_rejected(tmp_path: Path) -> None:
-    """An empty file is refused as such."""
     assert refused(tmp_path / "a", " \n").startswith(": got empty file; allowed: ")
 
 

@@ -1,4 +1,4 @@
-"""One odd line costs one line: it neither ends the review nor hides a collision."""
+"""A malformed line neither ends the review nor hides a collision."""
 
 from pathlib import Path
 
@@ -109,12 +109,11 @@ def test_wrapped_list_is_joined():
     ],
 )
 def test_dropped_checkpoint_field_blocks_clean_verdict(tmp_path, text):
-    """It blocks a clean verdict, although the design lists the resource completely."""
+    """This holds although the design lists the resource completely."""
     assert review(BIRCH, saved(tmp_path, text))[0] == 3
 
 
 def test_invalid_key_after_listing_has_its_own_reason():
-    """The line with the invalid key is listed with its own reason."""
     status, _, unreadable = review(BIRCH, DESIGNS / "list-then-add.txt")
 
     assert status == 3
@@ -126,7 +125,6 @@ def test_invalid_key_after_listing_has_its_own_reason():
 )
 @pytest.mark.parametrize("name", ["table", "csv", "list", "batch", "wmi-list-wrapped.txt"])
 def test_every_reader_removes_the_hive_prefix(tmp_path, name, prefix):
-    """Every reader removes the hive from a key."""
     text = SAMPLES[name].replace("SOFTWARE", f"{prefix}SOFTWARE")
 
     assert review(BIRCH, saved(tmp_path, text))[0] == 1

@@ -52,7 +52,6 @@ def keys(text: str) -> set[tuple[str, str]]:
     ids=["nothing", "fence", "fence and prose"],
 )
 def test_every_format_is_read_from_fences_and_email_quotes(text: str, around: str) -> None:
-    """Each format is read from a code fence, an email quote and a nested quote."""
     pasted = around.format(text)
 
     for one in (pasted, quoted(pasted), quoted(f"Anna wrote:\n{quoted(pasted)}")):
@@ -60,7 +59,7 @@ def test_every_format_is_read_from_fences_and_email_quotes(text: str, around: st
 
 
 def test_lines_keep_their_numbers() -> None:
-    """What is taken away leaves blank lines."""
+    """Removed text is replaced by blank lines."""
     text = f"Hello\n```\n{TABLE}T         {'x' * 20}...\n```\nBye"
 
     assert [one.line for one in read_contents(FileContents("a", quoted(text).encode())).unread] == [
@@ -77,14 +76,12 @@ def test_tables_outside_or_in_several_fences_are_read() -> None:
 
 
 def test_quote_like_script_line_hides_no_commands() -> None:
-    """A line of a script that only begins like a quote hides nothing."""
     assert keys('cluster res R /addcheck:"SOFTWARE\\A"\n> log.txt echo done\n') == {
         ("R", r"SOFTWARE\A")
     }
 
 
 def test_continuation_prompt_is_not_an_email_quote() -> None:
-    """The console's continuation prompt is not treated as an email quote marker."""
     console = "PS C:\\> Get-ClusterGroup |\n>> Get-ClusterOwnerNode\n"
 
     assert strip_markup(console) == console
@@ -92,7 +89,7 @@ def test_continuation_prompt_is_not_an_email_quote() -> None:
 
 
 def test_indented_quote_markers_are_removed() -> None:
-    """The mark of a quote may be indented, on some lines or on all."""
+    """The quote marker may be indented on some lines or on all."""
     assert strip_markup("> a\n > b\n  >c\n") == "a\nb\nc\n"
 
 
@@ -109,12 +106,11 @@ def test_unicode_spaces_are_normalized() -> None:
 
 @pytest.mark.parametrize("text", [TABLE, CSV, JSON], ids=["table", "CSV", "JSON"])
 def test_no_break_space_in_export_is_read_as_space(text: str) -> None:
-    """A no-break space in an export is a blank."""
     assert keys(text.replace("A B", "A\u00a0B", 1)) == keys(text)
 
 
 def own(text: str) -> Facts:
-    """What a cluster in our format says."""
+    """Return the facts from a design in clusckpt's own format."""
     return read_contents(FileContents("a.yaml", text.encode()))
 
 
@@ -123,7 +119,6 @@ def own(text: str) -> Facts:
     [("- key: SOFTWARE\\A\u00a0B", 8), ('[{key: "SOFTWARE\\\\A\\u00a0B"}]', 11)],
 )
 def test_no_break_space_in_design_is_normalized_and_reported(written: str, line: int) -> None:
-    """The key is read with a plain space, and the assumption is reported."""
     plainly = written.replace("\u00a0", " ").replace("\\u00a0", " ")
     facts = own(OWN.replace(plainly, written))
 
@@ -135,7 +130,7 @@ def test_no_break_space_in_design_is_normalized_and_reported(written: str, line:
 
 
 def test_keys_differing_only_in_space_type_are_merged() -> None:
-    """A resource with both spellings of a key has it once; such a file is not refused."""
+    """A resource with both spellings of a key has it once, and the file is not rejected."""
     both = OWN.replace(
         "  - key: SOFTWARE\\A B\n", "  - key: SOFTWARE\\A B\n  - key: SOFTWARE\\A\u00a0B\n"
     )
@@ -145,5 +140,4 @@ def test_keys_differing_only_in_space_type_are_merged() -> None:
 
 
 def test_legacy_line_endings_are_accepted() -> None:
-    """Lines may end as they did on old systems."""
     assert keys(CSV.replace("\n", "\r")) == keys(CSV)

@@ -55,7 +55,6 @@ def status_of(folder, script, design=APART, name="install.ps1"):
     ],
 )
 def test_sample_script(row, design, status, message):
-    """Each sample gives its expected result."""
     actual, text, _ = review(SCRIPTS / f"design{design}.yaml", *SCRIPTS.glob(f"{row}-*"))
 
     assert actual == status
@@ -394,7 +393,7 @@ def test_recreated_root_gets_a_warning(tmp_path, lines, warns):
     ids=["blocks", "values", "passes"],
 )
 def test_script_past_a_limit_is_not_known(tmp_path, script):
-    """The answer comes quickly."""
+    """The review finishes quickly."""
     start = time.process_time()
 
     assert status_of(tmp_path, script) == 3

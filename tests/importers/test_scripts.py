@@ -41,7 +41,6 @@ def status_of(folder, script):
     ],
 )
 def test_sample_script_is_read_completely(name, status, message):
-    """Each sample is read completely."""
     actual, text, unreadable = review(BIRCH, DESIGNS / name)
 
     assert (actual, unreadable) == (status, [])
@@ -113,7 +112,6 @@ def test_addition_is_read(tmp_path, script):
     ],
 )
 def test_conditional_removal_hides_no_collision(tmp_path, add, remove, form):
-    """A removal that does not always run hides no collision."""
     assert status_of(tmp_path, f"{add}\n{form % remove}") == 1
 
 
@@ -203,7 +201,6 @@ def test_script_without_collision_passes(tmp_path, script):
     ],
 )
 def test_unresolved_script_is_reported_as_unknown(tmp_path, script):
-    """What the text does not determine is reported as not known."""
     assert status_of(tmp_path, script) == 3
 
 
@@ -229,7 +226,6 @@ def test_checkpoint_key_parameter_adds_keys_to_new_role(tmp_path, cmdlet, prompt
 
 
 def test_oversized_script_hides_no_collision(tmp_path):
-    """A file that is too large for the parser still hides no collision."""
     padding = "x" * MAX_SCRIPT_BYTES
 
     assert status_of(tmp_path, f"{ADD}\nif ($a) {{\n{REMOVE}\n}}\n\n{padding}") == 1

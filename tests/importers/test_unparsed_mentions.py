@@ -58,7 +58,6 @@ def test_possible_checkpoint_edit_blocks_clean_verdict(tmp_path, host, line):
 @pytest.mark.parametrize("host", HOSTS)
 @pytest.mark.parametrize("line", ["The checkpoint did not help", "VM checkpoint created"])
 def test_harmless_mention_is_reported_without_blocking(tmp_path, host, line):
-    """It is reported and leaves the verdict as it is."""
     status, _, unreadable = review_beside_complete_lists(tmp_path, filled(host, line))
 
     assert status == 0
@@ -82,7 +81,6 @@ def test_mention_directly_below_an_object_is_reported(tmp_path, text):
 
 
 def test_unrecognized_file_with_a_mention_never_passes(tmp_path):
-    """A file of which only a mention is known never passes."""
     status, _, unreadable = review(DESIGN, saved(tmp_path, "Hello,\nour checkpoint is odd.\n"))
 
     assert (status, [part["line"] for part in unreadable]) == (3, [2])
@@ -108,7 +106,6 @@ def test_valid_input_has_no_unparsed_mentions(tmp_path, text):
 
 
 def test_unknown_checkpoint_property_is_not_dropped(tmp_path):
-    """A property that may list checkpoints is not dropped with the other unknown ones."""
     resource = {"Name": "App Service", "OwnerGroup": "App", "Checkpoints": ["Software\\B"]}
 
     status, _, unreadable = review(DESIGN, saved(tmp_path, json.dumps([resource])))
@@ -126,7 +123,6 @@ def test_unknown_checkpoint_property_is_not_dropped(tmp_path):
     ],
 )
 def test_only_checkpoint_like_database_data_blocks_verdict(tmp_path, data, status):
-    """Only data that may list checkpoints leaves the lists unknown."""
     blocks = (EVIDENCE / "27-checkpoints-key.reg").read_text().split("\n\n")
     text = "\n\n".join(block for block in blocks if "Checkpoints" not in block)
     text += f"\n[HKEY_LOCAL_MACHINE\\Cluster{data.format('1111111-1111-1111-1111-111111111111')}\n"

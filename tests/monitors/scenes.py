@@ -46,7 +46,7 @@ def code(name: str, given: str = KEY, resource: str = "A") -> ClusterResourceCon
 
 
 def run_of(*program: AnyEvent | tuple[AnyEvent, Status], rules: Rulebook = MSCS_PAGE_RULES) -> Run:
-    """A run of the model through events, each with its answer, by default success."""
+    """Run the model through events, each with its status, which defaults to success."""
     run = start_run(rules, cluster())
     for one in program:
         event, status = one if isinstance(one, tuple) else (one, Status.ERROR_SUCCESS)
@@ -55,15 +55,15 @@ def run_of(*program: AnyEvent | tuple[AnyEvent, Status], rules: Rulebook = MSCS_
 
 
 def outcome_of(run: Run, event: AnyEvent, status: Status) -> Outcome:
-    """The first outcome of an event with this answer."""
+    """Return the first outcome of an event with this status."""
     return next(one for one in run.outcomes(event) if one.status is status)
 
 
 @dataclass(frozen=True)
 class Control:
-    """A step that a monitor must not accuse, and the same step doctored, which it must.
+    """A step that a monitor must accept, and an altered version that it must reject.
 
-    `status` picks the undoctored outcome. `program` comes before the step.
+    `status` picks the unaltered outcome. `program` comes before the step.
     """
 
     name: str
@@ -76,7 +76,7 @@ class Control:
     rules: Rulebook = MSCS_PAGE_RULES
 
     def accused(self, *, doctored: bool) -> list[RuleID]:
-        """The rules that the monitor says the step breaks."""
+        """Return the rules that the monitor reports as violated by the step."""
         run = run_of(*self.program, rules=self.rules)
         outcome = outcome_of(run, self.event, self.status)
         outcome = self.doctor(outcome) if doctored else outcome
@@ -99,12 +99,12 @@ MORE = RegSetValueEx("N1", KEY, "v", 2)
 
 
 def answer(status: Status) -> Doctor:
-    """Answer something else."""
+    """Change the status of the outcome."""
     return lambda outcome: replace(outcome, status=status)
 
 
 def listing(*output: str) -> Doctor:
-    """List something else."""
+    """Change the listing of the outcome."""
     return lambda outcome: replace(outcome, output=frozenset(output))
 
 
@@ -187,7 +187,7 @@ def owned_by(group: str, node: str) -> Doctor:
 
 
 def both(*doctors: Doctor) -> Doctor:
-    """Doctor in several ways."""
+    """Apply several alterations."""
 
     def doctor(outcome: Outcome) -> Outcome:
         for one in doctors:

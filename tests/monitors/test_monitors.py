@@ -33,7 +33,6 @@ def named(control: Control) -> str:
 )
 @pytest.mark.parametrize("control", CODE_CONTROLS, ids=named)
 def test_wrong_control_code_result_is_reported(control: Control) -> None:
-    """A wrong result or effect of a control code violates exactly the expected rule."""
     assert control.accused(doctored=True) == [control.rule]
 
 
@@ -46,7 +45,6 @@ def test_wrong_control_code_result_is_reported(control: Control) -> None:
 )
 @pytest.mark.parametrize("control", GROUP_CONTROLS, ids=named)
 def test_wrong_group_transition_is_reported(control: Control) -> None:
-    """A wrong status, order or owner violates exactly the expected rule."""
     assert control.accused(doctored=True) == [control.rule]
 
 
@@ -58,13 +56,11 @@ def test_wrong_group_transition_is_reported(control: Control) -> None:
 )
 @pytest.mark.parametrize("control", SERVICE_CONTROLS, ids=named)
 def test_wrong_service_behaviour_is_reported(control: Control) -> None:
-    """A wrong container, event log or quorum breaks exactly the rule it should."""
     assert control.accused(doctored=True) == [control.rule]
 
 
 @pytest.mark.parametrize("control", CONTROLS, ids=named)
 def test_correct_model_step_has_no_violation(control: Control) -> None:
-    """The same step, as executed by the model, violates no rule."""
     assert control.accused(doctored=False) == []
 
 

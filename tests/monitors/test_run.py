@@ -57,14 +57,14 @@ def happened(*events: AnyEvent) -> tuple[RecordedEvent, ...]:
 
 
 def begun() -> Run:
-    """The start of a run of a model that minds the case of names."""
+    """Start a run of a model that compares names case-sensitively."""
     return start_run(MINDS_CASE.rulebook, cluster(), MINDS_CASE.judged_by, MINDS_CASE.behaviour)
 
 
 def stays_without_checkpoints(
     state: ClusterState, event: AnyEvent, rules: Rulebook
 ) -> frozenset[Outcome]:
-    """A faulty step: a group whose resources have no checkpoint is moved nowhere."""
+    """A faulty step that does not move a group whose resources have no checkpoints."""
     outcomes = step(state, event, rules)
     if isinstance(event, MoveClusterGroup) and not state.resources[fold("A")].checkpoints:
         return frozenset(replace(outcome, state=state) for outcome in outcomes)
@@ -72,7 +72,7 @@ def stays_without_checkpoints(
 
 
 def test_program_shrinks_to_the_required_events() -> None:
-    """Of seven events three are needed; a node does not join that did not stop."""
+    """Three of seven events are needed; a node cannot join unless it has stopped."""
     run, violation = shrink_run(begun(), happened(*LONG))
 
     assert violation.rule is RuleID.NAMES_CASELESS
@@ -80,7 +80,6 @@ def test_program_shrinks_to_the_required_events() -> None:
 
 
 def test_shrunk_program_violates_the_same_rule() -> None:
-    """Shrinking rejects a shorter program that violates a different rule."""
     stuck = replace(begun(), behaviour=stays_without_checkpoints)
     other, same = first_violation(stuck, happened(MOVE)), shrink_run(stuck, happened(*MOVED))
 
@@ -91,7 +90,6 @@ def test_shrunk_program_violates_the_same_rule() -> None:
 
 
 def test_program_ends_with_its_first_violation() -> None:
-    """What comes after the first violation is not run."""
     found = first_violation(begun(), happened(*LONG, NodeCrash("N1")))
 
     assert found is not None
@@ -99,7 +97,6 @@ def test_program_ends_with_its_first_violation() -> None:
 
 
 def test_shrinking_a_passing_program_is_rejected() -> None:
-    """A program that violates no rule cannot be shrunk, and the error says so."""
     with pytest.raises(ValueError, match="violates no rule") as refused:
         shrink_run(start_run(MSCS_PAGE_RULES, cluster()), happened(*LONG))
 

@@ -128,7 +128,7 @@ def sample_mutations(
 ) -> list[Mutation]:
     """Return a random sample of the mutants that pass the type checker.
 
-    The others mostly crash before they give a wrong answer, and a developer who runs a type checker
+    The others mostly crash before they give a wrong result, and a developer who runs a type checker
     would not make those mistakes.
 
     Each mutant is ranked by its own hash, so editing one function does not change which mutants are

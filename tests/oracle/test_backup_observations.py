@@ -35,7 +35,7 @@ GUID = "3f0d9f0e-6b0e-4f0e-9b3c-0a6a3f1d2c11"
 def test_backup_folder_must_match_the_resource_guid(
     known: str, folder: str, expected: VerdictKind
 ) -> None:
-    """The folder of a resource is its GUID; where the design gives none, it may have any name."""
+    """The folder is named after the resource's GUID; without a GUID, it may have any name."""
     roots = (RegistryCheckpoint(KEY),)
     resource = Resource("R", group="G", id=known, registry_checkpoints=roots)
     cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), (resource,))

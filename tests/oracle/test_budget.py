@@ -163,7 +163,7 @@ def test_slow_traces_are_decided_within_the_default(path, kind, explained, share
 
 
 def test_a_long_trace_needs_a_fraction_of_its_allowance(tmp_path):
-    """So a cheap trace of any length stays decided."""
+    """A cheap trace of any length is therefore still decided."""
     write_trace(tmp_path / "long.jsonl", 2000, NEW, 8, later=True)
     work = partial(check, load_trace(tmp_path / "long.jsonl"))
 

@@ -46,7 +46,6 @@ def output(*keys: str, ending: Ending = Ending.DOUBLE) -> str:
 @pytest.mark.rule("CKPT-GET-REGISTRY")
 @pytest.mark.parametrize("order", [KEYS, KEYS[::-1]])
 def test_correct_list_conforms_in_any_order(order: tuple[str, ...]) -> None:
-    """The list in any order, with its size, conforms."""
     seen = Observation(output=output(*order), bytes_returned=SIZE)
 
     assert judged(0, seen).kind is VerdictKind.CONFORMS
@@ -79,7 +78,6 @@ def test_wrong_size_or_terminator_violates(seen: Observation, got: str, allowed:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
 def test_missing_root_violates_the_add_contract() -> None:
-    """A list without a root that was added breaks the contract of the code that added it."""
     violation = judged(0, Observation(output=output(KEYS[0]))).violation
 
     assert violation is not None
@@ -106,7 +104,7 @@ def test_wrong_order_violates_if_the_reading_requires_order() -> None:
     [(234, SIZE, True), (234, 8, False), (0, SIZE, False), (0, 8, False)],
 )
 def test_small_buffer_must_return_the_required_size(returned: int, told: int, right: bool) -> None:  # noqa: FBT001
-    """A buffer of eight bytes is answered with the required size, and with nothing else."""
+    """For a buffer of eight bytes, only the required size is an allowed result."""
     event = ClusterResourceControl("A", GET, output_size=8)
     report = judged(returned, Observation(bytes_returned=told), event)
 
@@ -125,7 +123,7 @@ def test_unknown_buffer_size_allows_success_and_more_data() -> None:
 @pytest.mark.rule("CKPT-GET-REGISTRY")
 @pytest.mark.parametrize("size", [0, 2, 4])
 def test_allowed_empty_list_encodings_depend_on_the_reading(size: int) -> None:
-    """Every form of an empty list conforms; under one reading only its own does (A16)."""
+    """Every encoding of an empty list conforms, unless the reading requires one of them (A16)."""
     seen = Observation(output=bytes(size).hex(), bytes_returned=size)
     one_form = {AmbiguityID.A16: "one-terminator"}
 
@@ -144,7 +142,7 @@ def test_byte_count_must_match_the_output_length() -> None:
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
 def test_nothing_is_written_without_a_buffer() -> None:
-    """NULL and zero may be answered with success, and then nothing can be in the buffer (A17)."""
+    """A NULL buffer of size zero may return success, but then has no contents (A17)."""
     event = ClusterResourceControl("A", GET, output_size=0, output_null=True)
     violation = judged(0, Observation(output=output(*KEYS)), event).violation
 
@@ -155,7 +153,7 @@ def test_nothing_is_written_without_a_buffer() -> None:
 
 
 def test_buffer_of_a_failed_call_is_ignored() -> None:
-    """What a call that fails leaves in the buffer and in lpcbBytesReturned is unreliable."""
+    """After a failed call, the buffer and lpcbBytesReturned are unreliable."""
     event = ClusterResourceControl("A", GET, output_size=8, output_null=True)
 
     assert judged(87, Observation(output="00", bytes_returned=7), event).violation is None

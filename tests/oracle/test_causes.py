@@ -63,7 +63,7 @@ NOT_SAVED = CaptureDelayPasses(), _logs(1080, KEY)
 
 
 def test_a_failed_restore_is_explained_by_an_open_key_and_an_online() -> None:
-    """Event 1024 in a log without handles and requests is no violation, and its cause is told."""
+    """Event 1024 conforms in a log without handles and requests, and its cause is reported."""
     report = _replayed(EVERY, NOT_RESTORED)
 
     assert report.kind is VerdictKind.CONFORMS
@@ -73,7 +73,7 @@ def test_a_failed_restore_is_explained_by_an_open_key_and_an_online() -> None:
 
 
 def test_later_failed_restore_implies_another_online() -> None:
-    """A restore that fails later on is explained by another online, if there was no move."""
+    """This applies if the group did not move in between."""
     report = _replayed(EVERY, (OnlineClusterResource("A"), None), NOT_SAVED, NOT_RESTORED)
 
     assert report.kind is VerdictKind.CONFORMS
@@ -100,7 +100,7 @@ def test_failed_container_restore_is_explained_by_a_lock() -> None:
 
 
 def test_a_failed_save_is_explained_by_a_deleted_root() -> None:
-    """Event 1080 is explained once, and then holds for every further try (KB897666)."""
+    """Event 1080 is explained once, and the cause covers every further attempt (KB897666)."""
     report = _replayed(EVERY, NOT_SAVED, NOT_SAVED)
 
     assert report.kind is VerdictKind.CONFORMS
@@ -110,7 +110,7 @@ def test_a_failed_save_is_explained_by_a_deleted_root() -> None:
 
 
 def test_a_capture_is_explained_by_a_change() -> None:
-    """Each save that a log shows was due to a write, of a value that nobody knows."""
+    """Each save in a log is attributed to a write of an unknown value."""
     captured = CaptureCheckpoint("A", KEY), None
     report = _replayed(EVERY, captured, captured)
 
@@ -127,7 +127,7 @@ def test_a_capture_is_explained_by_a_change() -> None:
 def test_cause_is_not_inferred_if_the_log_would_show_it(
     step: tuple[AnyEvent, Observation], needed: Missing
 ) -> None:
-    """The positive control: where the log would show the cause and does not, a rule is broken."""
+    """Positive control: if the log would show the cause but does not, a rule is violated."""
     missing = tuple(kind for kind in EVERY if kind != needed)
 
     assert _replayed(missing, step).kind is VerdictKind.VIOLATES
@@ -135,7 +135,6 @@ def test_cause_is_not_inferred_if_the_log_would_show_it(
 
 @pytest.mark.parametrize("about", ["Software\\Other", "\\\\", ""])
 def test_entry_about_a_key_without_a_checkpoint_violates(about: str) -> None:
-    """An entry about a key that the resource does not have is not explained."""
     report = _replayed(EVERY, (CaptureDelayPasses(), _logs(1024, about)))
 
     assert report.kind is VerdictKind.VIOLATES

@@ -31,7 +31,7 @@ SEEN = Observation(registry={"N2": {KEY: {"v": "new"}}})
 
 
 def _replayed(skew: float | None, *moments: tuple[AnyEvent, float, str]) -> Report:
-    """A comes online; then lines with their moments; after a move, N2 has the new value."""
+    """Replay a trace in which A comes online, timed lines follow, and a move shows the value."""
     header = Header(TRACE_FORMAT, CLUSTER, registry={"N1": {KEY: {"v": "old"}}}, skew=skew)
     lines = [TraceLine(2, OnlineClusterResource("A"), 0, None, 0.0, "N1")]
     for number, (event, at, clock) in enumerate(moments, start=3):
@@ -49,7 +49,7 @@ def test_lines_within_the_skew_may_be_reordered() -> None:
 
 
 def test_lines_far_apart_are_in_order() -> None:
-    """The positive control: five seconds are more than the clocks may disagree."""
+    """Positive control: five seconds exceed the allowed clock skew."""
     report = _replayed(2.0, (MOVE, 10.0, "N2"), (WRITE, 15.0, "N1"))
 
     assert report.kind is VerdictKind.VIOLATES
@@ -58,14 +58,13 @@ def test_lines_far_apart_are_in_order() -> None:
 
 
 def test_lines_of_one_clock_are_in_order() -> None:
-    """A node does not disagree with itself."""
+    """Clock skew applies only between different nodes."""
     report = _replayed(2.0, (MOVE, 10.0, "N1"), (WRITE, 10.5, "N1"))
 
     assert report.kind is VerdictKind.VIOLATES
 
 
 def test_file_order_applies_without_a_skew() -> None:
-    """Timestamps alone do not allow reordering."""
     assert _replayed(None, (MOVE, 10.0, "N2"), (WRITE, 11.0, "N1")).kind is VerdictKind.VIOLATES
     assert _replayed(None, (WRITE, 11.0, "N1"), (MOVE, 10.0, "N2")).kind is VerdictKind.CONFORMS
 

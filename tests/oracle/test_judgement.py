@@ -19,14 +19,12 @@ from clusckpt_spec.readings import LIVE_PAIR, MS_CMRP, MSCS_PAGE, READINGS, WIND
 def test_verdict_depends_on_how_many_readings_allow_the_trace(
     name: str, kind: JudgementKind
 ) -> None:
-    """All, some or none of the Windows readings allow the trace."""
     trace = bundled_trace(name)
 
     assert judge(trace.header, trace.lines, tuple(READINGS.values())).kind is kind
 
 
 def test_judge_stops_once_every_reading_rejects_the_trace() -> None:
-    """With `keep_going=False`, the remaining lines are not consumed."""
     trace = bundled_trace("rc11-login-mode-flips")
     lines = iter((*trace.lines, *trace.lines))
     judge(trace.header, lines, WINDOWS_READINGS, keep_going=False)
@@ -45,7 +43,6 @@ def test_undecided_reading_gives_an_undecided_judgement(monkeypatch: pytest.Monk
 
 
 def test_only_the_deciding_readings_make_the_verdict() -> None:
-    """A reading that was asked for and does not decide is reported, and changes no verdict."""
     trace = bundled_trace("rc11-login-mode-flips")
     judgement = judge(trace.header, trace.lines, (MSCS_PAGE, LIVE_PAIR), (MSCS_PAGE,))
 
@@ -54,7 +51,6 @@ def test_only_the_deciding_readings_make_the_verdict() -> None:
 
 
 def test_deciding_report_has_the_latest_violation() -> None:
-    """The reading that accepts the most lines is reported."""
     early = Report(MS_CMRP.name, VerdictKind.VIOLATES, 1)
     late = Report(WINDOWS_OBSERVED.name, VerdictKind.VIOLATES, 5)
     judgement = Judgement({early.reading: early, late.reading: late}, (early.reading, late.reading))

@@ -48,7 +48,6 @@ def test_x86_does_not_redirect_to_wow6432node() -> None:
 
 
 def test_keys_are_visible_under_an_equivalent_container_name() -> None:
-    """Keys generated under one name of a container are seen under the other."""
     event = CryptGenKey("N1", r"1\\K", "keys")
     seen, other = (
         Observation(containers={"N1": {rf"1\{name}\k": "keys"}}) for name in (STRONG, "P")

@@ -54,7 +54,7 @@ def _header(names: Sequence[str] = NAMES, *, are_tied: bool = False) -> Header:
 
 
 def _moved(states: dict[str, str]) -> Report:
-    """Four resources that were seen online are moved; then N2 has a value that nobody wrote."""
+    """Move four resources that were seen online; N2 then has a value that was never written."""
     lines = [
         TraceLine(at, OnlineClusterResource(name), None, Observation({name: "Online"}))
         for at, name in enumerate(NAMES, 2)

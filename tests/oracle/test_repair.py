@@ -49,7 +49,7 @@ def _broken(judgement: Judgement) -> list[tuple[int, RuleID]]:
 
 
 def test_every_violation_of_a_trace_is_reported() -> None:
-    """Two restores that bring the wrong data are two violations, and what is right is none."""
+    """Two restores of wrong data are two violations, and the correct lines add none."""
     judgement = _judged(
         (OnlineClusterResource("A"), 0, _sees("N1", "old")),
         (RegSetValueEx("N1", KEY, "v", "new"), 0, None),
@@ -64,7 +64,6 @@ def test_every_violation_of_a_trace_is_reported() -> None:
 
 
 def test_violating_data_becomes_the_current_state() -> None:
-    """Later lines are checked against the observed data."""
     wrong = (OnlineClusterResource("A"), 0, _sees("N1", "foreign"))
     same = _judged(wrong, (OfflineClusterResource("A"), 0, _sees("N1", "foreign")))
     other = _judged(wrong, (OfflineClusterResource("A"), 0, _sees("N1", "old")))
@@ -74,7 +73,7 @@ def test_violating_data_becomes_the_current_state() -> None:
 
 
 def test_a_wrong_status_is_one_violation() -> None:
-    """A call that fails against the rules is reported once; nothing has changed by it."""
+    """A call that fails contrary to the rules is reported once, and changes nothing."""
     judgement = _judged(
         (OnlineClusterResource("A"), 5, None),
         (OnlineClusterResource("A"), 0, Observation(states={"A": "Online"})),
@@ -110,7 +109,7 @@ def test_repeated_wrong_observation_is_reported_once() -> None:
 
 
 def test_a_trace_that_conforms_has_no_violation() -> None:
-    """The positive control: nothing is repaired where nothing is wrong."""
+    """Positive control: a conforming trace needs no repair."""
     judgement = _judged((OnlineClusterResource("A"), 0, _sees("N1", "old")))
 
     assert judgement.deciding_report.kind is VerdictKind.CONFORMS

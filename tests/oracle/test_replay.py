@@ -77,7 +77,6 @@ def test_unlogged_service_steps_are_considered() -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_online_without_a_restore_violates() -> None:
-    """A resource that is online on a node whose tree was not restored breaks that rule."""
     seen = Observation(states={"A": "Online"}, registry={"N2": {KEY: None}})
     report = _checked(
         _header(KEY),
@@ -93,7 +92,6 @@ def test_online_without_a_restore_violates() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_stale_copy_violates_the_capture_rule() -> None:
-    """A copy that is older than a change made while online breaks the rule about capture."""
     stale = Observation(stored={"A": {KEY: {KEY: {"v": "old"}}}})
     report = _checked(
         _header(KEY),
@@ -110,7 +108,6 @@ def test_stale_copy_violates_the_capture_rule() -> None:
 
 @pytest.mark.rule("CKPT-OFFLINE-OVERWRITTEN")
 def test_captured_offline_change_violates() -> None:
-    """A copy that follows a change made while offline breaks the rule about offline changes."""
     followed = Observation(stored={"A": {KEY: {KEY: {"v": "new"}}}})
     report = _checked(_header(KEY), (RegSetValueEx("N1", KEY, "v", "new"), 0, followed))
 
@@ -120,7 +117,6 @@ def test_captured_offline_change_violates() -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
 def test_successful_duplicate_add_violates() -> None:
-    """A second add that succeeds breaks the contract of the control code."""
     report = _checked(_header(KEY), (ClusterResourceControl("A", ADD, KEY), 0, None))
 
     assert report.violation is not None
@@ -130,7 +126,7 @@ def test_successful_duplicate_add_violates() -> None:
 
 
 def test_any_failing_status_is_an_unspecified_failure() -> None:
-    """Where the documents give no status, any failing one conforms, and success does not."""
+    """If the documents give no status, any failure conforms, but success does not."""
     event = ClusterResourceControl("A", ADD, "\\" + KEY)
     kinds = [_checked(_header(KEY), (event, status, None)).kind for status in (2, 161, 0)]
 
@@ -139,7 +135,7 @@ def test_any_failing_status_is_an_unspecified_failure() -> None:
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
 def test_lists_are_compared_as_sets() -> None:
-    """GET may answer in any order, but must answer everything, once, in the case as added."""
+    """GET may list the checkpoints in any order, but each exactly once and in its original case."""
     header = _header(KEY, "Software\\Other")
     get = ClusterResourceControl("A", GET)
 
@@ -153,7 +149,6 @@ def test_lists_are_compared_as_sets() -> None:
 
 
 def test_dll_online_before_the_restore_violates() -> None:
-    """The resource DLL's Online before the restore is an event that cannot happen."""
     report = _checked(
         _header(KEY), (OnlineClusterResource("A"), 997, None), (DllOnline("A"), None, None)
     )
@@ -199,7 +194,7 @@ def test_wrong_observation_of_any_kind_is_reported(seen: Observation, what: str)
 
 
 def test_allowed_values_are_sorted_and_truncated() -> None:
-    """Under a delayed reading many values are possible: the first are listed, the rest counted."""
+    """Delayed capture allows many values; the first are listed and the rest are counted."""
     numbers = [*range(7, 12), 1, 2, 3, 4, 5]
     steps: list[tuple[AnyEvent, int | None, Observation | None]] = [
         (OnlineClusterResource("A"), 0, Observation(states={"A": "Online"}))
@@ -216,7 +211,7 @@ def test_allowed_values_are_sorted_and_truncated() -> None:
 
 
 def test_too_many_states_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Where too much is possible even so, shorter steps or fewer resources are asked for."""
+    """The advice suggests shorter steps or fewer resources."""
     monkeypatch.setattr(candidates, "MAX_CANDIDATES", 2)
     report = Follower(_header(KEY, "Software\\Other"), MSCS_PAGE_RULES).follow_all(
         [TraceLine(2, OnlineClusterResource("A"))]
@@ -229,7 +224,6 @@ def test_too_many_states_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_closure_keeps_each_state_once() -> None:
-    """The closure of a state without automatic steps is that state."""
     state = initial_state(_header(KEY))
     only = [Candidate(state, NO_PROVENANCE)]
 

@@ -41,7 +41,6 @@ ONLINE = [(OnlineClusterResource(name), None) for name in NAMES]
 
 
 def test_one_matching_run_shows_conformance_past_the_limit(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A trace with too many states conforms if a sampled run matches it."""
     monkeypatch.setattr(candidates, "MAX_CANDIDATES", 10)
     monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 1)
     last = Observation(states=dict.fromkeys(NAMES, "Online"), owners={"G": "N2"})

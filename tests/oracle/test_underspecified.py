@@ -46,12 +46,11 @@ def test_trace_allowed_only_by_an_open_choice_is_unspecified() -> None:
 
 
 def test_trace_that_no_choice_allows_violates() -> None:
-    """The positive control: a trace that no choice explains violates a rule all the same."""
+    """Positive control: open choices do not excuse every trace."""
     assert _judged(IMPOSSIBLE) is JudgementKind.VIOLATES
 
 
 def test_conforming_trace_is_unaffected_by_open_choices() -> None:
-    """The verdict is still conforms."""
     assert _judged(_trace(TraceLine(2, OnlineClusterResource("A"), 0))) is JudgementKind.CONFORMS
 
 

@@ -48,7 +48,7 @@ MOVED: Step = (MoveClusterGroup("G", "N2"), 0, _sees("N2", "new"))
 
 @pytest.mark.parametrize("rules", [MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES])
 def test_a_write_that_was_not_logged_is_assumed(rules: Rulebook) -> None:
-    """Data that moved with the resource were written before the move, and that is told."""
+    """Data that moved with the resource implies a write before the move, which is reported."""
     report = _replayed(("registry",), ONLINE, MOVED, rules=rules)
 
     assert report.kind is VerdictKind.CONFORMS
@@ -58,13 +58,13 @@ def test_a_write_that_was_not_logged_is_assumed(rules: Rulebook) -> None:
 
 
 def test_fully_logged_event_type_is_not_assumed() -> None:
-    """The positive control: where the log has every write, the same trace violates."""
+    """Positive control: if the log has every write, the same trace violates."""
     assert _replayed((), ONLINE, MOVED).kind is VerdictKind.VIOLATES
     assert _replayed(("lifecycle", "ownership"), ONLINE, MOVED).kind is VerdictKind.VIOLATES
 
 
 def test_a_move_and_an_online_are_assumed() -> None:
-    """Owners and states that changed unlogged are explained by the requests for it."""
+    """Unlogged changes of owner and state are explained by the requests that cause them."""
     seen = Observation(states={"A": "Online"}, owners={"G": "N2"})
     step: Step = (RegSetValueEx("N1", "Software\\Other", "v", "1"), 0, seen)
 
@@ -81,7 +81,6 @@ def test_trace_that_no_missing_event_explains_violates() -> None:
 
 
 def test_conforming_trace_needs_no_assumed_events() -> None:
-    """No event is assumed if none is missing."""
     report = _replayed(("registry",), ONLINE, (MoveClusterGroup("G", "N2"), 0, _sees("N2", "old")))
 
     assert report.kind is VerdictKind.CONFORMS

@@ -14,14 +14,14 @@ from tests.pages.traces import judged, render_page, unrestored
 
 @pytest.fixture(scope="module")
 def browser() -> Iterator[webdriver.Chrome]:
-    """A browser without a window, which can reach nothing but files."""
+    """A headless browser that can access only local files."""
     with chromium() as driver:
         yield driver
 
 
 @pytest.fixture
 def opened(browser: webdriver.Chrome, tmp_path: Path) -> webdriver.Chrome:
-    """The page about a violation, opened from a file."""
+    """The HTML report of a violation, opened from a file."""
     file = tmp_path / "report.html"
     file.write_text(render_page([judged(unrestored())]), encoding="utf-8")
     browser.get(file.as_uri())
@@ -29,7 +29,7 @@ def opened(browser: webdriver.Chrome, tmp_path: Path) -> webdriver.Chrome:
 
 
 def panel(driver: webdriver.Chrome) -> str:
-    """The text about the chosen step."""
+    """Return the text about the selected step."""
     return driver.find_element(By.CSS_SELECTOR, ".panel").text
 
 
@@ -51,12 +51,11 @@ def test_clicking_a_step_shows_its_details(opened: webdriver.Chrome) -> None:
 
 
 def test_violating_step_is_selected_initially(opened: webdriver.Chrome) -> None:
-    """The report shows the violating step until the user selects another."""
     assert panel(opened).startswith("Step 2")
 
 
 def test_keyboard_selects_steps(opened: webdriver.Chrome) -> None:
-    """An arrow key goes to the next step; the space bar chooses the one that has the focus."""
+    """An arrow key moves to the next step, and the space bar selects the focused step."""
     first, broken = opened.find_elements(By.CSS_SELECTOR, "a.step")
     opened.execute_script("arguments[0].focus()", first)
 

@@ -37,18 +37,18 @@ OWNER = Place("owner", R)
 
 
 def shown(step: DiagramStep, *places: Place) -> tuple[str, ...]:
-    """What a step shows at some places."""
+    """Return the cells that a step shows at the given locations."""
     assert step.cells is not None
     return tuple(step.cells[place] for place in places)
 
 
 def moved(step: DiagramStep) -> list[tuple[str, str, str]]:
-    """The moves of a step: what, from or to which node, which data."""
+    """Return the data movements of a step: the kind, the node and the data."""
     return [(move.kind.value, move.node, move.label) for move in step.moves]
 
 
 def test_the_start_shows_contents_and_copies() -> None:
-    """Before the first step the copy is what the owner has, and each node has its own data."""
+    """Initially, the stored copy equals the owner's tree, and each node has its own data."""
     drawn = diagram(trace(ONLINE))
 
     assert [drawn.start[place] for place in (ON_N1, ON_N2, COPY)] == ["A", "B", "A"]
@@ -67,7 +67,7 @@ def test_a_change_while_online_is_captured() -> None:
 
 
 def test_a_change_while_offline_is_lost() -> None:
-    """What was written while the resource was offline is replaced, and nothing else has it."""
+    """Data written while the resource was offline is overwritten, and has no other copy."""
     *_, written, online = steps(MSCS_PAGE_RULES, ONLINE, OFFLINE, write("newer"), ONLINE)
 
     assert moved(written) == []
@@ -82,7 +82,6 @@ def test_data_that_another_node_has_is_not_lost() -> None:
 
 
 def test_a_move_restores_on_the_new_owner() -> None:
-    """The new owner gets the copy; what it had before is lost."""
     _, moving = steps(MSCS_PAGE_RULES, ONLINE, MOVE)
 
     assert shown(moving, OWNER, ON_N2) == ("N2", "A")
@@ -90,7 +89,7 @@ def test_a_move_restores_on_the_new_owner() -> None:
 
 
 def test_a_lost_copy_is_marked() -> None:
-    """A copy that goes away, while no node has the same any more, is lost."""
+    """A stored copy is lost if it is removed while no node has the same data."""
     *_, gone = steps(MSCS_PAGE_RULES, write("newer"), LoseStoredCopy("R", ROOT))
 
     assert shown(gone, COPY) == (ABSENT,)
@@ -107,14 +106,13 @@ def test_undetermined_copy_is_a_question_mark() -> None:
 
 
 def test_crashed_node_is_shown_as_down() -> None:
-    """After a crash, the node is down and the group's owner is undetermined."""
     _, crashed = steps(MSCS_PAGE_RULES, ONLINE, CRASH)
 
     assert shown(crashed, Place("node", fold("N1")), OWNER) == ("down", UNCERTAIN)
 
 
 def test_violation_shows_observed_and_allowed_data() -> None:
-    """The step that breaks a rule has the data that was seen, and beside it what is allowed."""
+    """The violating step shows the observed data next to the allowed data."""
     _, broken = diagram(unrestored()).steps
 
     assert broken.violation is not None
@@ -124,7 +122,7 @@ def test_violation_shows_observed_and_allowed_data() -> None:
 
 
 def test_steps_after_a_violation_are_drawn() -> None:
-    """The trace is followed on from what was seen."""
+    """The diagram continues from the observed state."""
     example = trace((ONLINE, Observation(states={"R": "Failed"})), OFFLINE, ONLINE)
     broken, _, online = diagram(example).steps
 
@@ -134,7 +132,7 @@ def test_steps_after_a_violation_are_drawn() -> None:
 
 
 def test_long_traces_are_drawn_around_the_violation() -> None:
-    """No more steps are drawn than fit; the first violation is one of them."""
+    """The number of steps is limited, and the first violation is among them."""
     many = [write(str(number)) for number in range(300)]
     example = trace(*many, (ONLINE, Observation(states={"R": "Failed"})), *many[:40])
     drawn = diagram(example)
@@ -168,7 +166,6 @@ def test_undrawable_step_is_blank_with_a_reason(monkeypatch: pytest.MonkeyPatch)
 
 
 def test_every_bundled_trace_is_drawn() -> None:
-    """Every line of every bundled trace is a step with cells."""
     for name in bundled_names():
         example = bundled_trace(name)
         drawn = diagram(example, WINDOWS_OBSERVED_RULES)

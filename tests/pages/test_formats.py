@@ -11,7 +11,7 @@ from tests.pages.traces import MOVE, ONLINE, holding, trace, unrestored, write
 
 
 def check(*arguments: str | Path) -> tuple[int, str]:
-    """Run `clusckpt check`; its status and what it writes."""
+    """Run `clusckpt check`, and return its exit status and output."""
     done = run("check", *arguments)
     return done.returncode, done.stdout
 
@@ -34,7 +34,7 @@ def test_html_is_written_to_the_output_file(tmp_path: Path) -> None:
 
 
 def test_html_of_long_trace_draws_only_relevant_lines(tmp_path: Path) -> None:
-    """Of hundreds of lines only those are drawn that contradict the rule, with their numbers."""
+    """Of hundreds of lines, only those behind the violation are drawn, with their numbers."""
     many = [write(str(at)) for at in range(MAX_STEPS)]
     long = trace(ONLINE, *many, (MOVE, holding("N2", "new")))
     path = written(tmp_path, "long.jsonl", long)
@@ -45,7 +45,7 @@ def test_html_of_long_trace_draws_only_relevant_lines(tmp_path: Path) -> None:
 
 
 def test_html_counts_omitted_lines_of_a_long_trace(tmp_path: Path) -> None:
-    """Of a trace that conforms the first lines are drawn, and all others are counted."""
+    """For a conforming trace, the first lines are drawn and the rest are counted."""
     long = trace(*(write(str(at)) for at in range(MAX_STEPS + 300)))
 
     assert (
@@ -67,7 +67,6 @@ def test_html_shows_only_the_selected_reading(tmp_path: Path) -> None:
 
 
 def test_html_includes_evidence_on_request(tmp_path: Path) -> None:
-    """With --evidence, the report shows what the trace implies about open choices."""
     path = written(tmp_path, "good.jsonl", trace(ONLINE, MOVE))
 
     assert "Evidence on ambiguous rules" in check(path, "--format", "html", "--evidence")[1]

@@ -56,7 +56,7 @@ def test_a_violation_fails_and_says_why() -> None:
 
 
 def test_conforming_trace_passes() -> None:
-    """A trace that follows the rules is a case without failure, and every reading is listed."""
+    """The test case has no failure, and lists every reading."""
     found = suite(judged(trace(ONLINE, MOVE), "t.jsonl"))
 
     assert [one.tag for one in found.iter()] == ["testsuite", "testcase", "system-out"]
@@ -75,7 +75,7 @@ def test_undecided_or_unspecified_trace_is_an_error(kind: JudgementKind) -> None
 
 
 def test_hostile_names_are_escaped() -> None:
-    """Names that look like markup, and characters that XML has no way to write, do no harm."""
+    """The names contain markup, and characters that XML cannot represent."""
     path = f"{HOSTILE}\x00"
     found = suite(judged(unrestored(), path))
     case = found.find("testcase")
@@ -86,7 +86,6 @@ def test_hostile_names_are_escaped() -> None:
 
 
 def test_suite_lists_readings_that_explain_all_traces() -> None:
-    """The suite of several traces has the readings that explain every one."""
     found = suite(judged(trace(ONLINE, MOVE)), judged(unrestored()))
     (together,) = found.findall("properties/property")
 

@@ -6,7 +6,7 @@ from tests.pages.traces import CRASH, MOVE, ONLINE, diagram, trace, unrestored, 
 
 
 def picture(*events: AnyEvent) -> Chart:
-    """The picture of a trace."""
+    """Return the SVG diagram of a trace."""
     return chart(diagram(trace(*events)))
 
 
@@ -34,7 +34,6 @@ def test_rows_are_contiguous() -> None:
 
 
 def test_bar_is_in_the_lane_of_the_owner() -> None:
-    """After a move the bar is in the other lane."""
     drawn = picture(ONLINE, MOVE)
     lanes = [
         lane.title
@@ -48,7 +47,6 @@ def test_bar_is_in_the_lane_of_the_owner() -> None:
 
 
 def test_unknown_owner_is_a_question_mark_in_every_lane() -> None:
-    """If the host of the resource is undetermined, each lane has a question mark."""
     *_, last = picture(ONLINE, CRASH).rows
 
     assert [bar.label for bar in last.bars] == ["?", "?"]
@@ -67,7 +65,6 @@ def test_arrows_point_where_the_data_goes() -> None:
 
 
 def test_violation_row_shows_rule_and_allowed_data() -> None:
-    """The row of the violation names the rule, and the block has what is allowed beside it."""
     *_, last = chart(diagram(unrestored())).rows
 
     assert last.text[-1] == "✖ CKPT-RESTORE-BEFORE-ONLINE"

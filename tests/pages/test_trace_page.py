@@ -33,7 +33,7 @@ from tests.pages.traces import (
 
 @cache
 def violating() -> HtmlReader:
-    """The page about a trace that breaks a rule."""
+    """The HTML report of a trace that violates a rule."""
     return HtmlReader(render_page([judged(unrestored())]))
 
 
@@ -130,7 +130,7 @@ def test_steps_are_buttons_linked_to_their_details() -> None:
 
 
 def test_report_loads_no_external_resources() -> None:
-    """Nothing is loaded: no element names another file, and the policy forbids it."""
+    """No element refers to another file, and the content security policy forbids loading one."""
     reader = violating()
     sources = [one[name] for _, one in reader.elements for name in ("src", "data") if name in one]
     links = [one["href"] or "" for _, one in reader.elements if "href" in one]
@@ -144,7 +144,7 @@ def test_report_loads_no_external_resources() -> None:
 
 
 def test_ids_are_unique_and_elements_closed() -> None:
-    """Two traces on one page do not share an id, and every reference has its target."""
+    """Two traces in one report share no ID, and every reference has a target."""
     reader = HtmlReader(render_page([judged(unrestored()), judged(unrestored())]))
     ids = [one["id"] for _, one in reader.elements if "id" in one]
     labels = [one["aria-labelledby"] for _, one in reader.elements if "aria-labelledby" in one]
@@ -155,7 +155,7 @@ def test_ids_are_unique_and_elements_closed() -> None:
 
 
 def test_hostile_names_are_escaped() -> None:
-    """Names that look like markup, script or template come out as the text that they are."""
+    """Names that look like markup, scripts or templates are rendered as plain text."""
     path = f"{HOSTILE}.jsonl"
     reader = HtmlReader(render_page([judged(hostile(), path)]))
 
@@ -183,7 +183,7 @@ def test_report_has_no_unprintable_characters() -> None:
     ],
 )
 def test_undecided_or_unspecified_verdict_is_explained(kind: JudgementKind, told: str) -> None:
-    """The verdict says that the documents are silent, or what would decide."""
+    """The report says that the documents are silent, or what would decide the trace."""
     found = judged(unrestored())
     reader = HtmlReader(render_page([replace(found, judgement=not_judged(kind))]))
 
@@ -201,7 +201,6 @@ def test_minimal_violating_lines_are_listed() -> None:
 
 
 def test_assumed_events_are_listed() -> None:
-    """Events that are assumed in order to explain the trace appear beside the verdict."""
     told = trace((ONLINE, holding("N1", "newer")))
     lacking = msgspec.structs.replace(told.header, missing=("registry",))
     text = render_page([check_trace(TraceFile("t", lacking, told.lines), CheckOptions())])
@@ -229,7 +228,6 @@ def test_long_values_are_truncated() -> None:
 
 
 def test_omitted_steps_are_counted() -> None:
-    """A long trace has a note of how many steps are left out."""
     long = trace(*(write(str(number)) for number in range(210)))
 
     assert "Not drawn: 10 steps." in render_page([judged(long)])
@@ -238,7 +236,6 @@ def test_omitted_steps_are_counted() -> None:
 
 @pytest.mark.parametrize("name", bundled_names())
 def test_every_bundled_trace_has_a_page(name: str) -> None:
-    """Each bundled trace makes a page with a button a step."""
     told = bundled_trace(name)
     reader = HtmlReader(render_page([judged(told, name)]))
 

@@ -49,7 +49,7 @@ CRASH = NodeCrash("N1")
 
 
 def write(text: str, node: str = "N1") -> RegSetValueEx:
-    """Somebody writes the value `v` under the root."""
+    """Return a write of the value `v` under the root."""
     return RegSetValueEx(node, ROOT, "v", text)
 
 
@@ -82,7 +82,7 @@ def unrestored() -> Trace:
 def steps(
     rules: Rulebook, *events: AnyEvent | tuple[AnyEvent, Observation]
 ) -> tuple[DiagramStep, ...]:
-    """The steps that are drawn of a trace."""
+    """Return the diagram steps of a trace."""
     return diagram(trace(*events), rules).steps
 
 

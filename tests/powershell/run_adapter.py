@@ -109,7 +109,6 @@ def talk(
 
 
 def test_initialize_returns_identity_and_capabilities() -> None:
-    """The response names the protocol, the implementation and what it can observe."""
     _, (capabilities,) = talk("initialize")
 
     assert set(capabilities) == {
@@ -244,7 +243,7 @@ def test_key_and_value_names_are_literal() -> None:
 
 
 def test_no_name_reaches_outside_the_allowed_roots() -> None:
-    """A key that only resembles a root is refused."""
+    """A key that only resembles a root is rejected."""
     keys = [KEY + end for end in (" ", ".", "*", "/a", "/../Else", "\u200b")]
     keys += [r"Software\*", r"Software\Acm?", r"Software\[A]cme", "Software/Acme", "Software"]
     calls = [
@@ -281,7 +280,6 @@ def test_key_container_is_removed_only_if_unambiguous() -> None:
 
 
 def test_registry_calls_use_the_view_and_return_a_status() -> None:
-    """Each call returns its status, in the view that it names."""
     left, answers = talk(
         RegCreateKeyEx("N1", SUB, "32"),
         RegSetValueEx("N1", SUB, "a", 0xFFFFFFFF, "32"),
@@ -330,7 +328,7 @@ def test_crashed_node_fails_over_and_rejoins() -> None:
 
 
 def test_all_nodes_are_up_after_a_reset() -> None:
-    """A node that has crashed joins before the cluster is set up anew."""
+    """A crashed node rejoins before the cluster is set up again."""
     left, answers = talk(NodeCrash("N2"), START)
 
     assert answers == [{"returned": None}, None]

@@ -54,7 +54,7 @@ def typed(name: str, *events: AnyEvent, wildcards: bool = True) -> RunResult:
 @pytest.mark.parametrize("wildcards", [True, False])
 @pytest.mark.parametrize("name", ["R", "[R] 'it''s' *"])
 def test_value_follows_its_resource_to_another_node(name: str, *, wildcards: bool) -> None:
-    """A value follows its resource to another node, whatever they are called."""
+    """This holds for any names."""
     left = typed(
         name,
         OnlineClusterResource(name),
@@ -101,7 +101,6 @@ def test_only_an_unambiguous_checkpoint_is_removed(name: str, *, wildcards: bool
 
 
 def test_registry_commands_use_the_requested_view() -> None:
-    """Keys and values are written and deleted in the requested view."""
     left = typed(
         "R",
         RegCreateKeyEx("N1", OTHER, "32"),

@@ -97,7 +97,6 @@ def test_export_is_complete_and_changes_nothing(tmp_path: Path, *, wildcards: bo
 
 
 def test_review_reads_the_exported_file(tmp_path: Path) -> None:
-    """The review interprets the file as the script intends."""
     path = tmp_path / "design.json"
     export(CLUSTER, path)
     (_, server) = read_design([path]).cluster.resources
@@ -109,7 +108,6 @@ def test_review_reads_the_exported_file(tmp_path: Path) -> None:
 
 
 def test_empty_cluster_exports_empty_lists(tmp_path: Path) -> None:
-    """Each kind of object that the cluster lacks is exported as an empty list."""
     path = tmp_path / "design.json"
     result = export(Cluster(CLUSTER_FORMAT, ("N1",), (), ()), path)
 
@@ -125,7 +123,6 @@ def test_empty_cluster_exports_empty_lists(tmp_path: Path) -> None:
 
 
 def test_existing_file_is_not_overwritten(tmp_path: Path) -> None:
-    """The script refuses to write over a file."""
     path = tmp_path / "design.json"
     path.write_text("mine")
     result = export(CLUSTER, path)

@@ -166,7 +166,7 @@ def test_the_undo_copies_recent_values_back() -> None:
 
 
 def test_the_undo_does_not_overwrite_an_online_resource() -> None:
-    """No answer can allow it."""
+    """No answer to a prompt can override this."""
     result = ran("& $repair -Apply", "& $back -Apply", answers=("yes",) * 7)
 
     assert (result.status, states(result)) == (1, {"Online"})

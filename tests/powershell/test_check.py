@@ -85,7 +85,6 @@ REMOVE = "Remove-ClusterCheckpoint -ResourceName 'R' -Force"
     ],
 )
 def test_faults_are_reported_with_line_and_cmdlet(source: str, fault: str) -> None:
-    """Each fault is reported with its line, its cmdlet and a description."""
     assert faults(f"# A comment.\n{source}") == [f"line 2: {fault}"]
 
 

@@ -10,7 +10,7 @@ from tests.powershell.harness import HERE, mock_functions, mocked_cmdlets
 
 
 def syntax_errors(source: str) -> list[str]:
-    """What PowerShell could not even read."""
+    """Return the syntax errors in PowerShell code."""
     return [one for one in faults(source) if one.endswith("a syntax error")]
 
 
@@ -24,7 +24,6 @@ def test_mock_cluster_has_no_syntax_error(name: str) -> None:
 
 
 def test_mock_cmdlets_have_the_published_parameters() -> None:
-    """Each mocked cmdlet is a function with typed parameters."""
     source = mock_functions()
 
     assert syntax_errors(source) == []
@@ -36,7 +35,6 @@ def test_mock_cmdlets_have_the_published_parameters() -> None:
 def test_missing_powershell_is_reported_as_a_failure(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Without PowerShell, the command reports that nothing ran and does not succeed."""
     monkeypatch.setattr(shutil, "which", lambda _: None)
 
     assert main() == 2

@@ -66,7 +66,7 @@ REPAIRED = {
 
 @pytest.mark.parametrize("script", SCRIPTS, ids=lambda script: script.name)
 def test_shipped_scripts_are_ascii_and_valid(script: Path) -> None:
-    """A script is ASCII, which every PowerShell reads alike, and has no fault."""
+    """Every PowerShell version decodes ASCII in the same way."""
     source = script.read_text(encoding="ascii")
 
     assert faults(source) == []
@@ -99,7 +99,6 @@ def test_printed_commands_are_valid(name: str) -> None:
 
 @pytest.mark.parametrize("design", REPAIRED)
 def test_repair_scripts_are_valid(tmp_path: Path, design: str) -> None:
-    """The script that `clusckpt review --format powershell` prints has no fault."""
     path = tmp_path / "cluster.json"
     path.write_text(dump_cluster(REPAIRED[design]), encoding="utf-8")
     printed = CliRunner().invoke(app, ["review", str(path), "--format", "powershell"]).stdout
@@ -109,7 +108,6 @@ def test_repair_scripts_are_valid(tmp_path: Path, design: str) -> None:
 
 
 def test_mentioned_cmdlets_and_parameters_exist() -> None:
-    """Cmdlets in messages, advice and documents exist and accept the given parameters."""
     folders = ("model", "proofs", "spec")
     paths = [path for folder in folders for path in (REPOSITORY / folder).rglob("*")]
     paths += REPOSITORY.glob("*.md")

@@ -1,4 +1,4 @@
-"""The benchmarks measure what they say; nothing is asserted about time."""
+"""Tests that the benchmarks measure what they claim. They assert nothing about time."""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -14,7 +14,6 @@ SMALL = enumerated(Scope(node=1, resource=1, key=1, data=2))
 
 
 def test_finite_and_unbounded_runs_sample_same_obligations() -> None:
-    """The obligations that are measured at a finite size are those for any size."""
     anywhere = proofs.sampled(MSCS_PAGE, unbounded(), 5)
     finite = proofs.sampled(MSCS_PAGE, SMALL, 5)
 
@@ -23,7 +22,6 @@ def test_finite_and_unbounded_runs_sample_same_obligations() -> None:
 
 
 def test_measured_obligations_are_counted_as_proved() -> None:
-    """The table counts the measured obligations and the proved ones."""
     anywhere = proofs.measured(proofs.sampled(MSCS_PAGE, unbounded(), 2), 20_000)
     finite = proofs.measured(proofs.sampled(MSCS_PAGE, SMALL, 2), 20_000, grounded=True)
 
@@ -31,7 +29,6 @@ def test_measured_obligations_are_counted_as_proved() -> None:
 
 
 def test_timeout_is_not_counted_as_proved() -> None:
-    """An obligation for which the solver gets no time is not counted as proved."""
     chosen = [
         one
         for one in proofs.sampled(MSCS_PAGE, unbounded(), 10_000)
@@ -48,7 +45,7 @@ def test_both_tables_are_printed(
     result: Result,
     status: int,
 ) -> None:
-    """The command prints the proofs and the finite sizes; status 1 if something is not proved."""
+    """The tables cover the proofs and the finite sizes. An unproved obligation gives status 1."""
     verdict = Verdict("a/b/step/c/d", Kind.STEP, (), result, 0.5, ())
     monkeypatch.setattr(proofs, "prove", lambda *_, **__: iter([verdict]))
     arguments = ["--reading", "mscs-page", "--size", "1", "--sample", "1", "--jobs", "1"]
@@ -68,7 +65,7 @@ def test_every_log_kind_is_measured(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_registry_readers_are_measured(capsys: pytest.CaptureFixture[str]) -> None:
-    """Both readers of hives and that of `.reg` files are measured on one tree."""
+    """Both hive readers and the `.reg` reader are measured on the same tree."""
     hives.main(["--values", "100"])
     told = capsys.readouterr().out
 
@@ -78,7 +75,6 @@ def test_registry_readers_are_measured(capsys: pytest.CaptureFixture[str]) -> No
 def test_fleet_review_is_measured_on_first_and_repeat_run(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The command is measured with a folder of clusters, and again with its own results."""
     commands: list[Sequence[str]] = []
 
     def measured(command: Sequence[str]) -> tuple[float, float, int]:

@@ -13,7 +13,6 @@ SMALL = ["--reading", "mscs-page", "--runs", "20", "--steps", "20", "--jobs", "1
 
 
 def test_runs_are_split_into_batches_with_distinct_seeds() -> None:
-    """Every run of every reading is in one batch, and each batch has its own seed."""
     planned = campaign.portions(["mscs-page", "kb174070"], 450, 50, 5, 1)
     alone = [one for one in planned if not one.agreement]
 
@@ -23,7 +22,7 @@ def test_runs_are_split_into_batches_with_distinct_seeds() -> None:
 
 
 def test_correct_model_exits_with_0(capsys: pytest.CaptureFixture[str]) -> None:
-    """Given the model as it is, a campaign ends with status 0 and a table."""
+    """The campaign also prints its table."""
     status = campaign.main([*SMALL, "--agreement", "1"])
     told = capsys.readouterr().out
 

@@ -20,12 +20,10 @@ def reader(raised: Exception) -> Reader:
 
 
 def test_one_line_rejection_is_not_a_failure() -> None:
-    """A reader may reject input with a one-line message."""
     assert survives(reader(UnusableInput("input", 1, "nothing", "something", "go on")), INPUT)
 
 
 def test_multiline_error_or_other_exception_is_a_failure() -> None:
-    """A multiline message fails the check, and other exceptions propagate."""
     assert not survives(reader(UnusableInput("input", 1, "two\nlines", "one", "go on")), INPUT)
     with pytest.raises(KeyError):
         survives(reader(KeyError("name")), INPUT)

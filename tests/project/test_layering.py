@@ -117,7 +117,7 @@ class Name:
 
     @property
     def layer(self) -> str | None:
-        """The layer of that package that the name lies in; None for the package itself.
+        """The layer of that package that contains the name; None for the package itself.
 
         >>> Name("clusckpt.design.review.html").layer
         'design'
@@ -138,7 +138,7 @@ class Module(Name):
 
 @dataclass(frozen=True, slots=True)
 class Import(Name):
-    """An imported name, with its line, and whether it waits for a function's call."""
+    """An imported name, with its line and whether the import is inside a function."""
 
     line: int
     in_function: bool
@@ -232,7 +232,6 @@ def wrong_layers(module: Module) -> list[str]:
 
 @pytest.mark.parametrize("package", PACKAGES)
 def test_packages_import_one_way(package: str) -> None:
-    """Each package imports only the packages that it may."""
     faults = [fault for module in modules_of(package) for fault in wrong_packages(module)]
 
     assert faults == []
@@ -240,7 +239,6 @@ def test_packages_import_one_way(package: str) -> None:
 
 @pytest.mark.parametrize("package", PACKAGES)
 def test_layers_import_downward(package: str) -> None:
-    """Each layer is in the table and imports only itself and the layers before it."""
     faults = [fault for module in modules_of(package) for fault in wrong_layers(module)]
 
     assert faults == []
@@ -263,7 +261,7 @@ def test_no_modules_import_each_other() -> None:
 
 @pytest.mark.parametrize("package", PACKAGES)
 def test_packages_are_found(package: str) -> None:
-    """The checks above have something to check: each package has its `__init__` and more."""
+    """The other checks are not vacuous: each package has its `__init__` and more modules."""
     names = [module.name for module in modules_of(package)]
 
     assert package in names
@@ -301,7 +299,7 @@ def test_packages_are_found(package: str) -> None:
     ],
 )
 def test_wrong_package_is_flagged(name: str, source: str, fault: str) -> None:
-    """A made-up import of a package that is out of bounds is flagged with its line."""
+    """The report has the line of the forbidden import."""
     assert wrong_packages(Module(name, source)) == [fault]
 
 
@@ -320,7 +318,6 @@ def test_wrong_package_is_flagged(name: str, source: str, fault: str) -> None:
     ],
 )
 def test_allowed_package_is_not_flagged(name: str, source: str) -> None:
-    """A made-up import that is within bounds is not flagged."""
     assert wrong_packages(Module(name, source)) == []
 
 
@@ -346,7 +343,7 @@ def test_allowed_package_is_not_flagged(name: str, source: str) -> None:
     ],
 )
 def test_upward_import_is_flagged(source: str, fault: str) -> None:
-    """A made-up import of a higher layer is flagged, in whichever way it is written."""
+    """This holds for every syntax of the import."""
     assert wrong_layers(Module("clusckpt_spec.register.record", source)) == [
         f"clusckpt_spec.register.record:{fault}, which is not at or below it in SPEC_LAYERS"
     ]
@@ -360,7 +357,7 @@ def test_the_pytest_plugin_may_not_import_the_test_kit():
 
 
 def test_unknown_layer_is_flagged() -> None:
-    """A made-up sub-package that no table names is flagged with the place to add it."""
+    """The message says where to add the new sub-package."""
     fault = (
         "clusckpt_proofs.novelty.news: layer 'novelty' is in no table; add it to PROOFS_LAYERS "
         "in tests/project/test_layering.py, after all it imports"
@@ -384,5 +381,4 @@ def test_unknown_layer_is_flagged() -> None:
     ids=lambda module: module.name,
 )
 def test_downward_import_is_not_flagged(module: Module) -> None:
-    """A made-up import of the same layer or a lower one is not flagged."""
     assert wrong_layers(module) == []

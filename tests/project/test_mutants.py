@@ -40,7 +40,6 @@ def folder(tmp_path: Path) -> Path:
 
 
 def test_mutants_change_only_executable_code(folder: Path) -> None:
-    """Every mutant changes one place, and none is in a docstring or an annotation."""
     possible = [one.mutant() for one in possible_mutations(folder)]
 
     assert possible == [
@@ -83,7 +82,6 @@ def test_adapter_startup_failure_kills_the_mutant() -> None:
 
 
 def test_timed_out_mutant_counts_as_survived() -> None:
-    """A run that takes too long has found nothing."""
     trial = run_conform(mutants.SMALL_CLUSTER, {}, limit_s=0.1)
 
     assert trial == Trial(Outcome.SURVIVED, "nothing was found in 0.1 s")
@@ -139,7 +137,6 @@ def test_campaign_aborts_if_unmodified_cluster_fails(
 
 
 def test_harmless_mutants_have_reasons_and_match_the_source() -> None:
-    """Every mutant listed as harmless has a reason, and its lines are in its file."""
     known = mutants.harmless_mutants()
     gone = [
         mutant

@@ -99,7 +99,6 @@ def test_event_without_its_own_traits_cannot_be_defined(base):
 
 
 def test_every_trait_is_required():
-    """A declaration cannot leave a trait out."""
     assert [field.default for field in fields(events.Traits)] == [MISSING] * 6
 
 
@@ -310,7 +309,6 @@ def _is_held_back(event):
     ],
 )
 def test_classification_follows_the_traits(consumer, yes, no):
-    """The result for a new event depends on what it declares."""
     assert consumer(new_event(**yes))
     assert not consumer(new_event(**no))
 

@@ -9,7 +9,6 @@ from tests.programs import program
     ("required", "outcome"), [("", pytest.skip.Exception), ("1", pytest.fail.Exception)]
 )
 def test_missing_program_message_names_the_package(monkeypatch, tmp_path, required, outcome):
-    """The reason names the package to install."""
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setenv("CLUSCKPT_REQUIRE_PROGRAMS", required)
     with pytest.raises((pytest.skip.Exception, pytest.fail.Exception)) as caught:

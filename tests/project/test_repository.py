@@ -38,7 +38,7 @@ PINNED = re.compile(r"^(?P<name>[a-z0-9-]+)==(?P<version>[^ ]+)", re.MULTILINE)
 
 
 def project() -> dict[str, Any]:
-    """What pyproject.toml states."""
+    """The contents of pyproject.toml."""
     return tomllib.loads((REPOSITORY / "pyproject.toml").read_text(encoding="utf-8"))
 
 
@@ -61,7 +61,6 @@ def unexplained(configuration: str) -> list[str]:
 
 
 def test_top_level_has_exactly_the_allowed_entries() -> None:
-    """The top level holds the names that are allowed there, all of them and no other."""
     ignored = [
         line.strip("/")
         for line in (REPOSITORY / ".gitignore").read_text(encoding="utf-8").splitlines()
@@ -77,7 +76,6 @@ def test_top_level_has_exactly_the_allowed_entries() -> None:
 
 
 def test_modules_are_short() -> None:
-    """No Python module is longer than one concept should be."""
     lengths = {
         str(path.relative_to(REPOSITORY)): len(path.read_text(encoding="utf-8").splitlines())
         for path in python_modules()
@@ -87,7 +85,7 @@ def test_modules_are_short() -> None:
 
 
 def test_ignored_rules_have_reasons() -> None:
-    """Every lint rule that pyproject.toml ignores stands on a line with the reason."""
+    """Every lint rule that pyproject.toml ignores has the reason on the same line."""
     lint = project()["tool"]["ruff"]["lint"]
     ignored = [
         *lint["ignore"],
@@ -102,7 +100,6 @@ def test_ignored_rules_have_reasons() -> None:
 
 
 def test_packages_reference_nothing_outside_the_repository() -> None:
-    """No file of the three packages points outside the repository."""
     pointing = [
         str(path.relative_to(REPOSITORY))
         for package in PACKAGES
@@ -114,7 +111,7 @@ def test_packages_reference_nothing_outside_the_repository() -> None:
 
 
 def test_lock_pins_every_dependency() -> None:
-    """The lock has a release within bounds of all that pyproject.toml and the build ask for."""
+    """The lock file has a version within bounds for every project and build requirement."""
     lock = (REPOSITORY / ".ci" / "requirements.lock").read_text(encoding="utf-8")
     pinned = {found["name"]: found["version"] for found in PINNED.finditer(lock)}
     stated = project()
@@ -135,7 +132,7 @@ def test_lock_pins_every_dependency() -> None:
 
 
 def test_lock_names_no_host() -> None:
-    """The lock says what to install and leaves from where to the machine."""
+    """The lock file names the packages, and leaves the package index to the machine."""
     lock = (REPOSITORY / ".ci" / "requirements.lock").read_text(encoding="utf-8")
 
     assert "://" not in lock

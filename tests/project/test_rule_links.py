@@ -16,18 +16,16 @@ from tests.rule_links import (
 
 
 def test_the_list_of_marked_tests_is_current() -> None:
-    """The committed list of marked tests is what the marks say: python -m tests.rule_links."""
+    """The committed list must match the marks; `python -m tests.rule_links` regenerates it."""
     assert COMMITTED.read_text(encoding="utf-8") == written()
     assert COMMITTED_MONITORS.read_text(encoding="utf-8") == written_monitors()
 
 
 def test_marks_name_rules() -> None:
-    """Every mark names a rule of the register."""
     assert set(collected()) <= {rule.value for rule in RuleID}
 
 
 def test_marked_tests_exist() -> None:
-    """Every link to a test names a file that is there and a function in it."""
     for tests in collected().values():
         for test in tests:
             path, _, name = test.partition("::")
@@ -36,12 +34,11 @@ def test_marked_tests_exist() -> None:
 
 
 def test_every_required_link_exists_or_is_pending() -> None:
-    """Every rule has every required link, or it is pending; nothing pending is there already."""
+    """No pending link already exists."""
     assert [f"{fault.rule} {fault.kind}: {fault.reason}" for fault in links.link_errors()] == []
 
 
 def test_missing_and_stale_pending_links_are_reported(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A missing link that is not pending is reported, and so is a pending one that is there."""
     rule = RuleID.CAPTURE_ONLINE
     known = links.links()
     fewer = {**known, rule: {**known[rule], LinkKind.VECTOR: ()}}
@@ -53,7 +50,6 @@ def test_missing_and_stale_pending_links_are_reported(monkeypatch: pytest.Monkey
 
 
 def test_pending_links_have_a_reason() -> None:
-    """Every pending link has a reason, and is of a kind that is required."""
     for (rule, kind), reason in PENDING.items():
         assert rule in RULES
         assert kind in REQUIRED

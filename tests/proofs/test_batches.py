@@ -20,7 +20,6 @@ def _step(name: str, *terms: Term) -> Obligation:
 
 
 def test_batch_results_match_individual_results() -> None:
-    """Every obligation of the calls has the same result in a batch as by itself."""
     chosen = list(unbounded_obligations(CALLS, MSCS_PAGE))
     together = list(discharge_all(chosen))
 
@@ -56,7 +55,6 @@ def test_the_same_terms_are_proved_once() -> None:
 
 
 def test_proof_is_not_shared_if_a_term_differs() -> None:
-    """A proof is not shared by an obligation of which one term differs."""
     flag, other = Bool("flag"), Bool("other")
     first, second = discharge_all([_step("one", flag, Not(flag)), _step("two", other, Not(other))])
 
@@ -65,14 +63,12 @@ def test_proof_is_not_shared_if_a_term_differs() -> None:
 
 
 def test_solver_timeout_gives_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
-    """In a batch too, a solver that gets no time answers unknown."""
     monkeypatch.setattr(unbounded, "TIMEOUT_MILLISECONDS", 100)
 
     assert [one.result for one in discharge_all([undecided()])] == [Result.UNKNOWN]
 
 
 def test_every_obligation_is_in_exactly_one_batch() -> None:
-    """The batches partition the obligations."""
     every = obligations([MSCS_PAGE, KB174070])
     planned = plan_batches(every)
 

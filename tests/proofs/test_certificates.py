@@ -13,7 +13,7 @@ from clusckpt_spec.register import RuleID
 
 
 def test_readings_share_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """What two readings have in common is written once, and both obligations name the file."""
+    """A certificate that two readings share is written once, and both obligations name the file."""
     every = engine.obligations
 
     def calls_only(*arguments: object) -> list[Obligation]:

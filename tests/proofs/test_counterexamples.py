@@ -77,7 +77,6 @@ def test_every_violation_cause_names_a_known_run() -> None:
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.parametrize("reading", EVERY, ids=lambda one: one.name)
 def test_counterexample_traces_conform_to_their_reading(reading: Reading) -> None:
-    """The oracle accepts every counterexample under its own reading."""
     for found, trace in counterexample_traces(reading):
         verdict = replay(trace.header, trace.lines, rulebook(reading))
 

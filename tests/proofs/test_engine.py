@@ -59,14 +59,13 @@ def test_every_obligation_holds(reading: Reading) -> None:
 
 @pytest.mark.parametrize(("name", "expected"), COUNTS.items())
 def test_obligation_counts_are_pinned(name: str, expected: tuple[int, ...]) -> None:
-    """The number of obligations of each kind is pinned: a lost one would not fail otherwise."""
+    """Otherwise, a lost obligation would go unnoticed."""
     counted = Counter(one.kind for one in obligations([READINGS[name]]))
 
     assert counted == Counter(dict(zip(Kind, expected, strict=True)))
 
 
 def test_every_shipped_reading_is_proved() -> None:
-    """No reading that ships here is left out."""
     assert [one.name for one in PROVED_READINGS] == list(COUNTS) == list(READINGS)
 
 
@@ -79,7 +78,6 @@ def test_published_rules_have_every_kind_of_obligation(rule: RuleID) -> None:
 
 
 def test_names_are_unique() -> None:
-    """An obligation can be told from every other by its name."""
     names = [one.name for one in obligations()]
 
     assert len(names) == len(set(names))
@@ -95,7 +93,6 @@ def test_counterexample_names_the_action_and_its_changes() -> None:
 
 
 def test_rule_filter_selects_obligations_that_cite_it() -> None:
-    """The obligations of one rule are those that cite it."""
     chosen = obligations(only=RuleID.NOT_PASSED_TO_DLL)
 
     assert chosen
@@ -136,7 +133,6 @@ def test_a_broken_action_is_not_proved(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_solver_timeout_gives_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A solver that gets no time answers unknown, and that is not a pass."""
     monkeypatch.setattr(unbounded, "TIMEOUT_MILLISECONDS", 100)
 
     assert undecided().verdict().result is Result.UNKNOWN

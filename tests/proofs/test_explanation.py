@@ -10,7 +10,7 @@ def _explained(name: str) -> Explanation:
 
 
 def test_counterexample_is_explained_step_by_step() -> None:
-    """A counterexample names the rule, the claim, what holds at the start, and what changes."""
+    """The explanation names the rule, the claim, the initial state and each change."""
     told = _explained("mscs-page/checkpoints/needed/own_data_while_online/no conflict")
     start, step = told.rows
 
@@ -25,7 +25,6 @@ def test_counterexample_is_explained_step_by_step() -> None:
 
 
 def test_witness_is_explained_from_an_initial_state() -> None:
-    """A witness is a run from the start of a cluster to the step that it shows."""
     told = _explained("mscs-page/calls/witness/pass_on")
 
     assert told.rows[0].facts == ("an initial state",)
@@ -34,7 +33,6 @@ def test_witness_is_explained_from_an_initial_state() -> None:
 
 
 def test_witness_names_the_step_that_meets_the_premises() -> None:
-    """A witness of an invariant and of a theorem names the step in which the premises hold."""
     invariant = _explained("mscs-page/checkpoints/witness/own_data_while_online")
     theorem = _explained("mscs-page/checkpoints/witness/restore_brings_the_copy")
 
@@ -43,14 +41,13 @@ def test_witness_names_the_step_that_meets_the_premises() -> None:
 
 
 def test_deadlock_witness_ends_at_the_blocked_control_code() -> None:
-    """The explanation ends where the control code cannot complete."""
     told = _explained("mscs-page/calls/witness/ordinary_code_closes_a_cycle")
 
     assert told.ending == "The action answer is not enabled in the final state."
 
 
 def test_a_proof_has_no_steps() -> None:
-    """A proof for any size has no run, and says that it is one."""
+    """The explanation states that the proof holds for any size."""
     told = _explained("mscs-page/calls/initial/passed_means_issued")
 
     assert told.rows == ()

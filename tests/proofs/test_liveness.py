@@ -41,7 +41,7 @@ def test_liveness_is_not_claimed_for_optional_captures() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-KB-CAPTURE-ONLINE")
 def test_every_premise_of_the_fairness_rule_holds() -> None:
-    """Enabled all the while, ended by nothing but the goal, and reached by the capture."""
+    """The capture stays enabled, only the goal ends the wait, and the capture reaches the goal."""
     verdicts = [one.verdict() for one in progress_obligations(CHECKPOINTS, WINDOWS_OBSERVED)]
 
     assert {one.kind for one in verdicts} == {Kind.PROGRESS}
@@ -51,7 +51,7 @@ def test_every_premise_of_the_fairness_rule_holds() -> None:
 
 @action(resource="resource", root="key")
 def forgets(s: State, resource: Term, root: Term) -> Transition:
-    """A change that waits is forgotten."""
+    """An action that drops a pending change."""
 
     def kept(r: Term, p: Term) -> Term:
         return z3.And(s.dirty(r, p), z3.Not(z3.And(r == resource, p == root)))
@@ -74,7 +74,7 @@ def test_action_that_drops_a_pending_change_is_detected() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_change_can_stay_pending_forever_without_fairness() -> None:
-    """A run can come back to the same state, with the same change waiting."""
+    """A run can return to the same state with the same change still pending."""
     program, start = checkpoint_program(WINDOWS_OBSERVED)
     online = (
         ("write", (N1, UNRELATED, OLD)),

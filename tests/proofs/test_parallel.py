@@ -18,7 +18,6 @@ def _comparable(verdicts: list[Verdict]) -> list[tuple[object, ...]]:
 
 
 def test_parallel_verdicts_match_serial_verdicts() -> None:
-    """Two processes give the same verdicts in the same order as one."""
     readings = [MSCS_PAGE, LIVE_PAIR]
     alone = list(prove(readings, ONLY))
     shared = list(prove(readings, ONLY, jobs=2))
@@ -37,7 +36,7 @@ def test_progress_is_reported_for_every_obligation() -> None:
 
 
 def test_an_interrupt_ends_the_processes() -> None:
-    """Ctrl-C while others work leaves no process behind."""
+    """Ctrl-C while the workers are busy leaves no process behind."""
     before = set(multiprocessing.active_children())
 
     def interrupt(_: int, __: int) -> None:

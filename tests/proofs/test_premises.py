@@ -36,7 +36,7 @@ def finite() -> FiniteSystem:
 
 
 def test_a_needed_premise_has_a_counterexample(finite: FiniteSystem) -> None:
-    """Without being stored, a root need not be listed: the counterexample breaks the claim."""
+    """A root that is not stored need not be listed, so the counterexample violates the claim."""
     found = finite.counterexample(STORED, "stored")
 
     assert isinstance(found, Counterexample)
@@ -49,7 +49,6 @@ def test_unnecessary_premise_is_reported_as_a_failure(finite: FiniteSystem) -> N
 
 
 def test_spurious_counterexample_is_rejected(finite: FiniteSystem) -> None:
-    """A step after which the claim still holds is not a counterexample to it."""
     found = finite.counterexample(STORED, "stored")
 
     assert isinstance(found, Counterexample)
@@ -57,7 +56,6 @@ def test_spurious_counterexample_is_rejected(finite: FiniteSystem) -> None:
 
 
 def test_solver_timeout_gives_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A solver that gets no time for a counterexample answers unknown, which is not a pass."""
     monkeypatch.setattr(needed, "TIMEOUT_MILLISECONDS", 1)
     name = "mscs-page/checkpoints/needed/own_data_while_online/no conflict"
     chosen = next(one for one in needed_obligations(CHECKPOINTS, MSCS_PAGE) if one.name == name)
@@ -66,7 +64,7 @@ def test_solver_timeout_gives_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_only_finite_models_are_decoded() -> None:
-    """A model over uninterpreted sorts has no elements to name, so it is refused."""
+    """A model over uninterpreted sorts has no named elements, so it is rejected."""
     system = TransitionSystem(CHECKPOINTS, MSCS_PAGE, unbounded())
     solver = Solver()
     solver.check()
@@ -77,7 +75,6 @@ def test_only_finite_models_are_decoded() -> None:
 
 
 def test_counterexample_does_not_depend_on_query_order() -> None:
-    """A query gives the same counterexample whether it runs first or after others."""
 
     def found(names: list[str]) -> Answer:
         every = {one.name: one for one in needed_obligations(CALLS, MSCS_PAGE)}

@@ -66,7 +66,7 @@ def test_documented_lemma_makes_the_query_provable():
 
 
 def test_a_false_lemma_proves_nothing():
-    """Nor do two that would prove each other."""
+    """A query that is given as its own lemma proves nothing either."""
     query = QUESTIONS["no_change_waits_for_capture"]
     result = check_invariant(query, lemmas=[lambda _: z3.BoolVal(val=False), query], bounds=SHORT)
 
@@ -75,7 +75,6 @@ def test_a_false_lemma_proves_nothing():
 
 
 def test_impossible_premise_gives_a_warning():
-    """The proof comes with a warning, and the same state is unreachable."""
 
     def premise(s, r, p):
         return And(s.status(r) == DELETED, s.stored(r, p))
@@ -89,7 +88,7 @@ def test_impossible_premise_gives_a_warning():
 
 
 def test_a_violation_beyond_the_scope_is_no_proof():
-    """It takes three nodes."""
+    """The violation needs three nodes."""
     query = invariant(a="node", b="node", c="node")(lambda _, a, b, c: Not(z3.Distinct(a, b, c)))
 
     assert check_invariant(query, bounds=SHORT).status == 3
@@ -97,7 +96,7 @@ def test_a_violation_beyond_the_scope_is_no_proof():
 
 
 def test_timeout_outside_the_decidable_fragment_gives_a_warning():
-    """`owner` leads from resources to nodes, and this leads back."""
+    """`owner` maps resources to nodes, and the query maps nodes back to resources."""
 
     @invariant(n="node")
     def busy(s, n):
@@ -124,7 +123,6 @@ def test_timeout_outside_the_decidable_fragment_gives_a_warning():
     ],
 )
 def test_query_errors_are_reported_with_their_location(tmp_path, body, line, message):
-    """Each error message locates the mistake."""
     path = tmp_path / "mine.py"
     path.write_text(f"{HEAD}    return {body}\n", "utf-8")
     done = run("prove", "--invariant", path)
@@ -135,7 +133,7 @@ def test_query_errors_are_reported_with_their_location(tmp_path, body, line, mes
 
 
 def test_command_reads_utf16_and_keeps_existing_files(tmp_path):
-    """It reads a file as PowerShell saves it, and replaces no other file."""
+    """The query file is saved as PowerShell saves it."""
     path, other = tmp_path / "mine.py", tmp_path / "windows-observed-mine.jsonl"
     path.write_text(f"{HEAD}    return s.up(n)\n", "utf-16")
     other.write_text("kept", "utf-8")

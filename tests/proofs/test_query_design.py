@@ -128,7 +128,7 @@ def test_counterexample_keeps_a_group_together(tmp_path):
 
 
 def test_unknown_possible_owners_allow_any(tmp_path):
-    """Neither answer is proved."""
+    """Neither verdict is proved."""
     design = write_design(tmp_path, [{"name": "A"}])
     for possible in (True, False):
         query = invariant(
@@ -386,7 +386,6 @@ def test_selection_from_a_large_design(tmp_path):
     ],
 )
 def test_invalid_option_exits_with_status_2(arguments, message):
-    """The command exits with status 2 and names the cause."""
     done = run("prove", "--invariant", EXAMPLES / "own_data.py", *arguments)
 
     assert done.returncode == 2

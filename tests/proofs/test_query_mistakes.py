@@ -176,7 +176,7 @@ def test_error_is_reported_even_if_a_helper_catches_it(tmp_path):
 
 
 def test_a_function_without_source_code_is_checked_like_any_other():
-    """That is a function typed at the prompt."""
+    """A function typed at the interactive prompt has no source code."""
     names = {"z3": z3, "ONLINE": ONLINE}
     wrong = eval("lambda s, r: z3.And(s.status(r) is ONLINE)", names)  # noqa: S307
     right = eval(  # noqa: S307

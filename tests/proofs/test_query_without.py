@@ -107,7 +107,6 @@ def test_rule_3_needs_a_premise_without_faults():
     ],
 )
 def test_invalid_option_exits_with_status_2(arguments, message):
-    """The command exits with status 2 and names the cause."""
     done = run("prove", *arguments)
 
     assert done.returncode == 2

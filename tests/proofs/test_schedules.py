@@ -48,7 +48,6 @@ def test_schedule_has_at_most_eight_events(reading: Reading, movers: tuple[str, 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("movers", MOVERS)
 def test_schedule_premises_include_a_conflict(movers: tuple[str, ...]) -> None:
-    """The two resources are assumed to conflict over the key on the node."""
     collision = Collision(MSCS_PAGE, unbounded(), movers)
     state = declare(State, unbounded(), MSCS_PAGE)
     names = ("loser", "winner", "contested", "shared")
@@ -106,7 +105,6 @@ def played(reading: Reading, elements: dict[str, int], cluster: dict[str, Table]
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("reading", WINDOWS, ids=lambda one: one.name)
 def test_schedule_reaches_its_goal_on_a_small_cluster(reading: Reading) -> None:
-    """On a small cluster the schedule is executed, and the goal holds in its last state."""
     assert played(reading, ELEMENTS, CLUSTER) is True
 
 

@@ -60,7 +60,6 @@ BY_READING = pytest.mark.parametrize("reading", READINGS.values(), ids=lambda on
 def test_witness_runs_cover_every_action(
     specification: Specification, made: Callable[[Reading], WitnessRun], reading: Reading
 ) -> None:
-    """A witness run does every action of its reading, and no other."""
     _, _, schedule = made(reading)
 
     assert {name for name, _ in schedule} == {
@@ -73,7 +72,6 @@ def test_witness_runs_cover_every_action(
 def test_witness_runs_satisfy_initial_condition_and_invariants(
     specification: Specification, made: Callable[[Reading], WitnessRun], reading: Reading
 ) -> None:
-    """A witness run starts in an initial state, and every invariant holds all along."""
     program, states, _ = made(reading)
     given = [*specification.axioms(program.state).values()]
     first = [*given, *specification.initial(program.state).values()]
@@ -88,7 +86,6 @@ def test_witness_runs_satisfy_initial_condition_and_invariants(
 def test_witness_runs_meet_every_premise(
     specification: Specification, made: Callable[[Reading], WitnessRun], reading: Reading
 ) -> None:
-    """The premises of every invariant hold somewhere, and of every theorem at its action."""
     program, states, schedule = made(reading)
     after = declare(specification.state_type, program.state.sorts, reading, "_next")
     unmet = []

@@ -14,14 +14,13 @@ from clusckpt_spec.system.terms import Term, same_structure
 
 
 def _some() -> list[list[Term]]:
-    """The terms of some obligations, made anew."""
+    """Rebuild the terms of some obligations."""
     every = [*unbounded_obligations(CALLS, MSCS_PAGE)]
     every += list(unbounded_obligations(CHECKPOINTS, MSCS_PAGE))[::40]
     return [one.refutation() for one in every if one.refutation is not None]
 
 
 def test_text_does_not_depend_on_other_terms_or_order() -> None:
-    """Written in another order, among other terms, each text is the same."""
     first = [text(terms, "unsat") for terms in _some()]
     again = [text(terms, "unsat") for terms in reversed(_some())]
 
@@ -29,7 +28,6 @@ def test_text_does_not_depend_on_other_terms_or_order() -> None:
 
 
 def test_terms_round_trip_through_smtlib() -> None:
-    """Z3 parses the text into the original terms."""
     for terms in _some():
         read = z3.parse_smt2_string(text(terms, "unsat"), ctx=z3.Context())
 
@@ -38,12 +36,10 @@ def test_terms_round_trip_through_smtlib() -> None:
 
 
 def test_generated_text_passes_the_command_filter() -> None:
-    """The re-check accepts every generated text."""
     assert [unsafe_reason(text(terms, "unsat")) for terms in _some()] == [None] * len(_some())
 
 
 def test_shadowing_variables_are_renamed() -> None:
-    """A variable inside the scope of another one of its name gets another name."""
     node = unbounded().node
     n = z3.Const("n", node)
     near = z3.Function("near", node, node, z3.BoolSort())
@@ -56,7 +52,6 @@ def test_shadowing_variables_are_renamed() -> None:
 
 
 def test_unsupported_operators_are_rejected() -> None:
-    """Only operators that the specification uses can be written."""
     number = z3.Int("number")
 
     with pytest.raises(ValueError, match="operator '>' is not supported in certificates"):

@@ -61,7 +61,6 @@ def test_step_property_is_proved_with_a_lemma():
 
 
 def test_vacuous_step_property_gives_a_warning():
-    """The proof comes with a warning."""
 
     @step_property(r="resource")
     def vacuous(s, t, r):

@@ -21,7 +21,6 @@ from clusckpt_spec.system.terms import Term
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-TREE-REPLACED", "CKPT-OFFLINE-OVERWRITTEN")
 @pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED], ids=lambda one: one.name)
 def test_step_theorems_hold_for_every_action(reading: Reading) -> None:
-    """Every step theorem obligation holds under the reading."""
     verdicts = [one.verdict() for one in step_theorem_obligations(CHECKPOINTS, reading)]
 
     assert verdicts
@@ -29,7 +28,6 @@ def test_step_theorems_hold_for_every_action(reading: Reading) -> None:
 
 
 def test_step_theorem_covers_all_but_its_exempt_actions() -> None:
-    """An action is left out of a theorem only if the theorem names it."""
     names = {one.name for one in step_theorem_obligations(CHECKPOINTS, LIVE_PAIR)}
     actions = {one.name for one in CHECKPOINTS.actions_under(LIVE_PAIR)}
     about = {
@@ -81,7 +79,6 @@ def jumped(s: State, resource: Term) -> Transition:
     ],
 )
 def test_faulty_action_violates_a_step_theorem(faulty: Action, theorem: str) -> None:
-    """Each faulty action is detected by the expected theorem."""
     claim = next(one for one in CHECKPOINTS.step_theorems if one.name == theorem)
     specification = replace(CHECKPOINTS, actions=(faulty,))
     system = TransitionSystem(specification, MSCS_PAGE, unbounded())

@@ -43,7 +43,6 @@ def test_premises_that_cannot_be_met_fail() -> None:
 
 
 def test_step_description_names_arguments_and_changes() -> None:
-    """A step is named with its elements, and so is everything that it changed."""
     program, start = checkpoint_program(MSCS_PAGE)
     witness_run = checkpoint_witness_run(MSCS_PAGE)
     states = run(program, start, witness_run[:1])
@@ -53,7 +52,6 @@ def test_step_description_names_arguments_and_changes() -> None:
 
 
 def test_offline_pending_state_is_described_by_name() -> None:
-    """The description prints the state name, not its number."""
     program, start = checkpoint_program(MSCS_PAGE)
     witness_run = checkpoint_witness_run(MSCS_PAGE)
     number = witness_run.index(("begin_offline", (0,)))
@@ -64,7 +62,6 @@ def test_offline_pending_state_is_described_by_name() -> None:
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
 def test_witness_run_covers_exactly_the_actions_of_its_reading(reading: Reading) -> None:
-    """A witness run does every action of its reading, and no other."""
     done = {name for name, _ in checkpoint_witness_run(reading)}
 
     assert done == {action.name for action in CHECKPOINTS.actions_under(reading)}

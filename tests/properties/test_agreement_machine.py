@@ -15,7 +15,7 @@ KEYS = ("A", "A\\B", "A\\B\\C", "D")
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE", "CKPT-MOVE-GROUP")
 @pytest.mark.rule("CKPT-FAILOVER", "CKPT-RESTORE-DATABASE", "CKPT-KB-SAVE-AT-OFFLINE")
 def test_random_runs_agree(reading: Reading) -> None:
-    """On three nodes, three resources and nested keys, each step of one is a step of the other."""
+    """The scope has three nodes, three resources and nested keys; both directions are checked."""
     scope = FiniteScope(
         "large", 3, 3, KEYS, 3, reading=reading, impossible=frozenset({(0, 2), (1, 0)})
     )

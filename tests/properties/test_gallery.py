@@ -82,7 +82,6 @@ SEARCH = settings(bounded(1500, 40), phases=(Phase.generate,))
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD", "CKPT-KB-RESTORE-AT-ONLINE", "CKPT-KB-SAVE-AT-OFFLINE")
 @pytest.mark.rule("CKPT-KB-CAPTURE-ONLINE", "CKPT-TREE-REPLACED", "CKPT-ROOT-DELETED")
 def test_the_transition_system_disagrees_with_a_bug(name: str) -> None:
-    """A model with the bug takes a step that the transition system does not."""
     (bug,) = (one for one in GALLERY if one.name == name)
     scope = DISAGREEING[name](bug.judged_by)
 
@@ -105,6 +104,6 @@ def test_monitor_detects_each_remaining_bug(bug: PlantedBug) -> None:
 
 
 def test_every_rule_has_a_planted_bug() -> None:
-    """No rule is without a bug that breaks it, and no two bugs have one name."""
+    """No two bugs have the same name."""
     assert {bug.rule for bug in GALLERY} == set(RuleID)
     assert len({bug.name for bug in GALLERY}) == len(GALLERY)

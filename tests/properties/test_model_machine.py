@@ -19,7 +19,6 @@ from tests.monitors.run import Run, start_run
 @pytest.mark.rule("CKPT-ONLINE-STATES", "CKPT-OFFLINE-STATES", "CKPT-MOVE-GROUP", "CKPT-FAILOVER")
 @pytest.mark.rule("CKPT-NAMES-CASELESS", "CKPT-CRYPTO-CONTAINERS")
 def test_model_violates_no_rule(reading: Reading) -> None:
-    """No monitor reports a violation in any generated run of the model."""
     rules = rulebook(reading)
 
     check_model(lambda state: start_run(rules, state), bounded(60, 40))

@@ -79,7 +79,7 @@ def test_breaks_accepts_the_expected_violation(oracle: CheckpointOracle) -> None
 
 
 def test_breaks_fails_without_the_expected_violation(oracle: CheckpointOracle) -> None:
-    """The block fails if nothing is broken, and if another rule is."""
+    """The block fails if no rule is violated, or if a different one is."""
     with (
         pytest.raises(AssertionError, match="expected a violation of CKPT-CAPTURE-ONLINE, but"),
         oracle.breaks("CKPT-CAPTURE-ONLINE"),
@@ -92,7 +92,6 @@ def test_breaks_fails_without_the_expected_violation(oracle: CheckpointOracle) -
 
 
 def test_each_trace_gets_its_own_verdict(oracle: CheckpointOracle) -> None:
-    """Each trace has its verdict, with the rules that it exercised."""
     oracle.begin(SmallCluster())
     (kind, rules), (other, none) = oracle.verdicts()
 
@@ -165,7 +164,6 @@ def test_invalid_event_is_rejected_without_a_violation(
 
 
 def test_typed_objects_and_keywords_record_the_same_line(oracle: CheckpointOracle) -> None:
-    """`saw` accepts an event and an observation, or a call name and keyword arguments."""
     seen = Observation(registry={"N1": {KEY: {"Port": 2}}})
     oracle.saw(CHANGE, returned=0, observed=seen)
     oracle.saw(
@@ -185,7 +183,7 @@ def test_typed_objects_and_keywords_record_the_same_line(oracle: CheckpointOracl
 
 
 def test_saw_before_begin_is_rejected() -> None:
-    """An event without a cluster is refused, with what to call first."""
+    """The error says what to call first."""
     oracle = CheckpointOracle([MSCS_PAGE])
 
     with pytest.raises(UnusableInput, match="next: call begin"):
@@ -195,7 +193,7 @@ def test_saw_before_begin_is_rejected() -> None:
 
 
 def test_event_and_observation_field_names_are_disjoint() -> None:
-    """No field of a call has the name of a part of an observation, so `saw` can tell them apart."""
+    """This lets `saw` distinguish the fields of a call from those of an observation."""
     fields = {field for kind in get_args(AnyEvent) for field in kind.__struct_fields__}
 
     assert fields & {*OBSERVATION_FIELDS, "observed", "call", "returned"} == set()

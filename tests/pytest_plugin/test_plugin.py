@@ -89,7 +89,7 @@ def test_breaks_accepts_capture_or_restore_if_ambiguous(
 
 
 def test_plugin_works_without_newer_pytest_names(pytester: pytest.Pytester) -> None:
-    """Without the names of later releases, other tests run, and so do those with the fixtures."""
+    """Tests run on an older pytest, whether or not they use the fixtures."""
     other = "def test_other():\n    pass"
     pytester.makepyfile(older=OLDER, test_tool=EXAMPLE, test_bad=FORGETFUL, test_other=other)
     result = pytester.runpytest_subprocess("-p", "older", "-p", "no:xdist", "-p", "no:pytest_cov")
@@ -134,7 +134,7 @@ def test_unknown_reading_is_a_usage_error(pytester: pytest.Pytester) -> None:
 
 
 def test_swallowed_violation_still_fails_the_test(pytester: pytest.Pytester) -> None:
-    """A broken rule fails the test, although the test has swallowed what was raised."""
+    """The test catches the exception, and still fails."""
     pytester.makepyfile(SWALLOWED)
     result = pytester.runpytest_inprocess()
 
@@ -174,7 +174,7 @@ def test_run_without_the_fixtures_prints_no_summary(pytester: pytest.Pytester) -
 
 
 def test_the_marker_changes_the_cluster(pytester: pytest.Pytester) -> None:
-    """The nearest marker wins, field by field, and a field that there is not is refused."""
+    """The nearest marker wins for each field, and an unknown field is rejected."""
     pytester.makepyfile(
         """
         import pytest

@@ -1,4 +1,4 @@
-"""What random runs of the grown model found: each program is legal, and once was not judged so."""
+"""Legal programs from random runs for which the monitors once reported a false violation."""
 
 import pytest
 
@@ -69,7 +69,7 @@ PROGRAMS = {
 
 
 def happened(*program: Step) -> tuple[RecordedEvent, ...]:
-    """Events with their answers, by default success."""
+    """Return events with their statuses, which default to success."""
     pairs = [one if isinstance(one, tuple) else (one, Status.ERROR_SUCCESS) for one in program]
     return tuple(RecordedEvent(event, status) for event, status in pairs)
 
@@ -77,14 +77,13 @@ def happened(*program: Step) -> tuple[RecordedEvent, ...]:
 @pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
 @pytest.mark.parametrize("program", PROGRAMS.values(), ids=PROGRAMS)
 def test_valid_program_has_no_false_violation(reading: Reading, program: tuple[Step, ...]) -> None:
-    """Given a model without a bug, when the program runs, then no rule is broken."""
     begun = start_run(rulebook(reading), cluster())
 
     assert first_violation(begun, happened(*program)) is None
 
 
 def test_database_restore_is_not_replicated_to_other_nodes() -> None:
-    """A product that copies all the time does not copy what a restored database brings back."""
+    """A product that replicates continuously does not replicate data from a database restore."""
     rules = rulebook(LIVE_PAIR)
     captured = (*ROOT_ONLINE, BackupClusterDatabase("P"), MORE, CaptureDelayPasses())
     run = run_of(*captured, rules=rules)

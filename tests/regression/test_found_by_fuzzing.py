@@ -1,4 +1,4 @@
-"""What `bash .ci/fuzz` found, as short as it can be: no reader of exports breaks on it again."""
+"""Minimized inputs from `bash .ci/fuzz` that once crashed a reader."""
 
 import pytest
 
@@ -18,7 +18,6 @@ LOG = "a cluster log or event log entries as text"
     ],
 )
 def test_reader_does_not_crash_on_fuzzed_input(name: str, raw: bytes) -> None:
-    """The reader parses or rejects an input that once crashed it."""
     [reader] = [reader for reader in ALL_READERS if reader.name == name]
 
     assert survives(reader, FileContents("input", raw))

@@ -20,13 +20,13 @@ PINNED = re.compile(r"^(?P<name>[a-z0-9-]+)==(?P<version>[^ \n]+)", re.MULTILINE
 
 
 def pinned(lock: str) -> dict[str, Version]:
-    """The releases that a lock names."""
+    """Return the versions that a lock file pins."""
     text = (REPOSITORY / ".ci" / lock).read_text(encoding="utf-8")
     return {found["name"]: Version(found["version"]) for found in PINNED.finditer(text)}
 
 
 def needed(package: str, environment: dict[str, str]) -> set[str]:
-    """What a package needs in an environment, and what that needs in turn."""
+    """Return the direct and transitive dependencies of a package in an environment."""
     found: set[str] = set()
     waiting = [package]
     while waiting:
@@ -40,7 +40,7 @@ def needed(package: str, environment: dict[str, str]) -> set[str]:
 
 
 def asked(package: str) -> list[Requirement]:
-    """What a package asks for; nothing if it is not for this system, and so not here."""
+    """Return the requirements of a package, or none if it is not installed on this platform."""
     try:
         return [Requirement(one) for one in requires(package) or ()]
     except PackageNotFoundError:
@@ -49,7 +49,7 @@ def asked(package: str) -> list[Requirement]:
 
 @pytest.mark.parametrize("python", ["3.11", "3.12", "3.13"])
 def test_the_windows_lock_is_complete(python: str) -> None:
-    """It has all that is needed on Windows, in the releases of .ci/requirements.lock."""
+    """The lock has every Windows dependency, at the versions in .ci/requirements.lock."""
     windows = {
         "extra": "",
         "os_name": "nt",
@@ -80,7 +80,7 @@ folder = pathlib.Path(sys.argv[sys.argv.index(option) + 1])
 
 
 def zipped(folder: Path, python: str) -> "subprocess.CompletedProcess[str]":
-    """Make the zip for a machine without a network, where pip only says what it was asked."""
+    """Build the offline zip with a mock pip that only reports its arguments."""
     (folder / "pip").mkdir()
     (folder / "pip" / "__init__.py").touch()  # or an installed pip would be found first
     (folder / "pip" / "__main__.py").write_text(PIP, encoding="utf-8")
@@ -95,7 +95,7 @@ def zipped(folder: Path, python: str) -> "subprocess.CompletedProcess[str]":
 
 
 def test_offline_zip_has_wheels_licenses_and_instructions(tmp_path: Path) -> None:
-    """It has the wheels for the Python that was chosen, the licences, and how to install them."""
+    """The wheels are those for the selected Python version."""
     made = Path(zipped(tmp_path, "3.12").stdout.strip())
 
     assert made == tmp_path / "clusckpt-9.9-python3.12-win_amd64.zip"
@@ -148,7 +148,7 @@ def unpacked(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def test_the_wheel_has_three_packages(unpacked: Path) -> None:
-    """Nothing called spec, model or proofs reaches anybody's site-packages."""
+    """No top-level package named spec, model or proofs is installed."""
     folders = {path.name for path in unpacked.iterdir() if not path.name.endswith(".dist-info")}
 
     assert folders == {"clusckpt", "clusckpt_spec", "clusckpt_proofs"}
@@ -177,7 +177,7 @@ def test_the_wheel_has_every_file_of_the_packages(unpacked: Path) -> None:
 def test_commands_run_from_the_wheel(
     unpacked: Path, tmp_path: Path, arguments: tuple[str, ...]
 ) -> None:
-    """The commands run from the unpacked wheel alone, far from this tree."""
+    """The commands run from the unpacked wheel alone, outside the repository."""
     command = [sys.executable, "-c", "from clusckpt.cli import main; main()", *arguments]
     environment = {**os.environ, "PYTHONPATH": str(unpacked)}
     finished = subprocess.run(  # noqa: S603 - our own command

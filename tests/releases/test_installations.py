@@ -11,12 +11,12 @@ from tests.installations import BESIDE, WAYS, Installation, planned
 
 
 def choices(one: Installation) -> tuple[str, ...]:
-    """What was chosen for an installation, by name."""
+    """Return the choices of an installation, by name."""
     return one.python, one.way, one.versions, f"extras {one.extras}"
 
 
 def test_matrix_covers_every_pair_of_options() -> None:
-    """With a quarter of all installations, each choice is tried together with each other one."""
+    """A quarter of all combinations is enough to cover every pair."""
     pythons = ["python3.11", "python3.12", "python3.13"]
     every, some = planned(pythons, every=True), planned(pythons, every=False)
 
@@ -29,7 +29,6 @@ def test_matrix_covers_every_pair_of_options() -> None:
 def test_failed_installation_is_reported(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A failed installation gives status 1 and appears in the table."""
 
     def failures(one: Installation, _built: Path, _folder: Path) -> Iterator[str]:
         if one.way == "sdist":

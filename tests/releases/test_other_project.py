@@ -14,7 +14,7 @@ RESTORES = "self.settings[self.owner] = others | self.saved"
 
 
 def run(*arguments: str) -> subprocess.CompletedProcess[str]:
-    """Run a command of the environment here, without what this run of pytest has set."""
+    """Run a command from this environment, without the variables that pytest has set."""
     program = shutil.which(arguments[0], path=Path(sys.executable).parent)
     assert program is not None
     clean = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST")}
@@ -30,7 +30,7 @@ def run(*arguments: str) -> subprocess.CompletedProcess[str]:
 
 @pytest.fixture
 def replicator(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The module of the project, which stands in a folder outside the repository."""
+    """The downstream project's module, in a folder outside the repository."""
     monkeypatch.chdir(shutil.copytree(PROJECT, tmp_path / "replicator"))
     written = run("clusckpt", "vectors", "--output", "vectors")
     assert written.returncode == 0, written.stderr
@@ -39,7 +39,7 @@ def replicator(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 @pytest.mark.usefixtures("replicator")
 def test_downstream_tests_pass() -> None:
-    """Its three kinds of tests pass, with warnings as errors, and they did test something."""
+    """All three kinds of tests pass with warnings as errors, and none is vacuous."""
     ended = run("pytest")
     passed = re.search(r"(\d+) passed in", ended.stdout)
 
@@ -50,7 +50,7 @@ def test_downstream_tests_pass() -> None:
 
 
 def test_downstream_tests_detect_a_bug(replicator: Path) -> None:
-    """Each kind of tests fails for a service that starts without its saved settings."""
+    """Each kind of test fails for a service that starts without its saved settings."""
     source = replicator.read_text(encoding="utf-8")
     replicator.write_text(source.replace(RESTORES, "pass"), encoding="utf-8")
     ended = run("pytest")
@@ -65,7 +65,7 @@ def test_downstream_tests_detect_a_bug(replicator: Path) -> None:
 
 
 def test_downstream_code_is_type_checked(replicator: Path) -> None:
-    """A type checker knows what the library takes, and what it does not."""
+    """A type checker accepts valid calls to the library and rejects invalid ones."""
     source = Path("tests", "test_failover.py").read_text(encoding="utf-8")
     Path("mistaken.py").write_text(
         source.replace('"Port", 2)\n', '"Port", 2.5)\n', 1), encoding="utf-8"

@@ -1,7 +1,7 @@
-"""What the documents of each release offer still works, through the public surface alone.
+"""Everything that a release documented still works through the public API.
 
 `tests/data/released/README.md` says where the names, the command lines and the files come from.
-New names, options and fields may come; what stands there stays.
+Names, options and fields may be added, but none may be removed.
 """
 
 import io
@@ -124,7 +124,7 @@ ROOT = "Software\\Acme"
 
 
 def takes(function: Any, arguments: str) -> bool:
-    """Whether a function takes every call that it took: by place, by name, with the least."""
+    """Return whether a function still accepts its old positional, keyword and minimal calls."""
     by_place, _, by_name = arguments.partition("*, ")
     places, names = ([one for one in part.split(", ") if one] for part in (by_place, by_name))
     every = {one.removesuffix("=..."): one for one in (*places, *names)}
@@ -139,7 +139,7 @@ def takes(function: Any, arguments: str) -> bool:
 
 
 def is_kept(line: str) -> bool:
-    """Whether a name is still there, with its value or its arguments."""
+    """Return whether a name still exists with the same value or arguments."""
     found = NAME.fullmatch(line)
     assert found is not None
     try:
@@ -152,7 +152,7 @@ def is_kept(line: str) -> bool:
 
 
 def has_all(now: object, then: object) -> bool:
-    """Whether a document says all that an older one says; it may have more fields."""
+    """Return whether a document contains all of an older one. It may have more fields."""
     if isinstance(now, dict) and isinstance(then, dict):
         return all(name in now and has_all(now[name], value) for name, value in then.items())
     if isinstance(now, list) and isinstance(then, list):
@@ -161,7 +161,7 @@ def has_all(now: object, then: object) -> bool:
 
 
 def by_fingerprint(findings: list[dict[str, Any]]) -> dict[str, Any]:
-    """What identifies each finding, and what a baseline makes of it."""
+    """Return the identity of each finding and its status under the baseline."""
     told = "rule", "severity", "resources", "nodes", "accepted"
     assert findings
     return {
@@ -170,7 +170,7 @@ def by_fingerprint(findings: list[dict[str, Any]]) -> dict[str, Any]:
 
 
 def documents(path: Path) -> list[Any]:
-    """What a file holds: one document, or one on each line."""
+    """Return the documents in a file: a single one, or one per line."""
     text = path.read_text(encoding="utf-8")
     match path.suffix:
         case ".jsonl":
@@ -191,7 +191,7 @@ def started(module: str) -> str:
 
 
 def run(line: str) -> object:
-    """Run a command line in this process; its exit status."""
+    """Run a command line in this process, and return its exit status."""
     program, *arguments = shlex.split(line)
     try:
         if program == "python":
@@ -208,7 +208,7 @@ def run(line: str) -> object:
 
 @pytest.fixture
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A copy of the released files, to work in, beside what other tools have exported."""
+    """A working copy of the released files, next to the exports of other tools."""
     monkeypatch.setattr(sys, "argv", sys.argv)
     monkeypatch.chdir(shutil.copytree(RELEASED, tmp_path / "released"))
     Path("exports").symlink_to(RELEASED.parent / "exports")
@@ -218,7 +218,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def test_every_name_is_there() -> None:
-    """Each documented name resolves, and takes what it took."""
+    """Each documented name resolves, and accepts the same arguments as before."""
     assert [line for line in NAMES if not is_kept(line)] == []
 
 
@@ -233,14 +233,14 @@ def test_every_name_is_there() -> None:
     ],
 )
 def test_a_change_is_flagged(line: str) -> None:
-    """A name that is gone, and another argument, order or value, are noticed."""
+    """A removed name and a changed argument, order or value are all detected."""
     assert not is_kept(line)
 
 
 @pytest.mark.usefixtures("folder")
 @pytest.mark.parametrize("line", COMMANDS)
 def test_every_command_works(line: str) -> None:
-    """Each command takes its flags with their values, and ends with the status that it had."""
+    """Each command accepts its released options, and exits with the same status as before."""
     status, _, command = line.partition(" ")
 
     assert run(command) == int(status)
@@ -248,7 +248,7 @@ def test_every_command_works(line: str) -> None:
 
 @pytest.mark.parametrize("module", MODULES)
 def test_every_module_has_an_entry_point(module: str) -> None:
-    """Each module that a document runs with `python -m` is there, and does something."""
+    """Each module that the documentation runs with `python -m` exists and has an entry point."""
     path = Path(started(module))
 
     assert path.name == "__main__.py" or '__name__ == "__main__"' in path.read_text("utf-8")
@@ -256,7 +256,7 @@ def test_every_module_has_an_entry_point(module: str) -> None:
 
 @pytest.mark.parametrize(("name", "kind"), DOCUMENTS.items())
 def test_documents_are_read_whole(name: str, kind: str) -> None:
-    """Nothing that stands in a released file is lost or refused."""
+    """No content of a released file is lost or rejected."""
     for document in documents(RELEASED / name):
         read = msgspec.convert(document, resolve_name(kind))
 
@@ -265,7 +265,7 @@ def test_documents_are_read_whole(name: str, kind: str) -> None:
 
 @pytest.mark.parametrize("name", DATA)
 def test_schemas_allow_what_was_written(name: str) -> None:
-    """The schema of each format stands where it stood, and allows the released files."""
+    """Each schema is still at its released path, and accepts the released files."""
     kind = re.search("stand-ins|[a-z]+", name)[0]
     schema = files("clusckpt_spec").joinpath("schemas", f"{kind}-1.schema.json")
     validator = Draft202012Validator(json.loads(schema.read_text(encoding="utf-8")))
@@ -293,7 +293,7 @@ def test_a_design_comes_to_the_same(folder: Path) -> None:
 def test_the_model_answers_as_an_adapter(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """`python -m clusckpt.parties` answers each request as it did."""
+    """`python -m clusckpt.parties` returns the same response to each request as before."""
     lines = (RELEASED / "adapter.jsonl").read_text(encoding="utf-8").splitlines(keepends=True)
     asked = io.TextIOWrapper(io.BytesIO("".join(lines[::2]).encode()))
     monkeypatch.setattr(sys, "stdin", asked)
@@ -312,7 +312,7 @@ def test_the_model_answers_as_an_adapter(
 
 @pytest.mark.usefixtures("folder")
 def test_certificates_are_checked_again(capsys: pytest.CaptureFixture[str]) -> None:
-    """Both solvers agree with each obligation; that all others are missing is told."""
+    """Both solvers confirm each obligation, and the missing ones are reported."""
     status = run("python -m clusckpt_proofs.recheck certificates --jobs 1 --timeout 60")
     (manifest,) = documents(RELEASED / "certificates" / "manifest.json")
     names = [one["name"] for one in manifest["obligations"]]
@@ -325,7 +325,7 @@ def test_certificates_are_checked_again(capsys: pytest.CaptureFixture[str]) -> N
 
 
 def test_the_library_is_used_as_it_was() -> None:
-    """A program that steps through states and judges lines, as the documents show it."""
+    """The program steps through states and checks lines, as the documentation shows."""
     (outcome,) = step(two_nodes(), RegSetValueEx("N1", ROOT, "Port", 1), MSCS_PAGE_RULES)
     header = SmallCluster().header
     start = initial_state(header)
@@ -348,7 +348,7 @@ def test_the_library_is_used_as_it_was() -> None:
 
 
 def test_errors_say_what_they_said() -> None:
-    """The parts of an error are there one by one, and its text is made of them."""
+    """Each part of an error is still available separately, and the message is built from them."""
     refused = UnusableInput("a.json", 3, "the number 7", "text", "put it in quotes")
     with pytest.raises(UnknownReading) as unknown:
         reading("windows")
@@ -365,7 +365,7 @@ def test_the_fixtures_are_used_as_they_were(
     checkpoint_cluster: SmallCluster,
     checkpoint_oracle: CheckpointOracle,
 ) -> None:
-    """The marker, the options, the cluster and the oracle, as a project uses them."""
+    """The test uses the marker, the options, the cluster and the oracle as a project would."""
     checkpoint_oracle.begin(checkpoint_cluster(owners={"G": "B"}))
     checkpoint_oracle.saw(
         "OnlineClusterResource", resource="SQL", returned=0, states={"SQL": "Online"}
@@ -388,7 +388,7 @@ def test_the_fixtures_are_used_as_they_were(
 
 
 def test_what_is_installed_beside_the_code() -> None:
-    """The runners of test vectors, and the extras that the documents name."""
+    """The test vector runners and the documented extras are still available."""
     runners = files("clusckpt").joinpath("data", "runners")
 
     assert runners.joinpath("runner.c").is_file()

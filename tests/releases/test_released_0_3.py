@@ -58,7 +58,6 @@ def logged_adapter():
 
 
 def test_machine_defaults():
-    """The class attributes keep their documented defaults."""
     cluster = CheckpointMachine.cluster
     (resource,) = cluster.resources
 
@@ -131,7 +130,6 @@ def test_machine_attributes():
 
 
 def test_machine_raises_rule_broken():
-    """A violation raises `RuleBroken` with the ID of the rule."""
 
     class Buggy(CheckpointMachine):
         def create_system(self, cluster, registry):
@@ -182,7 +180,6 @@ def test_customized_machine_passes():
 @settings(max_examples=10)
 @given(events(CheckpointMachine.cluster), registry_trees([ROOT]))
 def test_strategies(event, tree):
-    """The strategies generate events, and trees with the given keys."""
     assert isinstance(event, Event)
     assert set(tree) <= {ROOT}
 
@@ -221,7 +218,6 @@ def test_review_function():
 
 
 def test_graph_attributes_and_state_accessors():
-    """The collision graph keeps its attributes, and a state its accessors."""
     graph = clusckpt.collision_graph(clusckpt.load_cluster(FILES / "cluster.yaml"))
     vertices = {data["name"]: data for _, data in graph.nodes(data=True)}
     state = clusckpt.initial_state(clusckpt.load_trace(FILES / "trace.jsonl").header)

@@ -52,7 +52,7 @@ def test_failure(checkpoint_cluster, checkpoint_oracle):
 
 
 def without_prose(document, prose=PROSE):
-    """Return a JSON document in which each field for people is replaced by its type."""
+    """Return a JSON document in which each prose field is replaced by its type."""
     if isinstance(document, list):
         return [without_prose(item, prose) for item in document]
     if isinstance(document, dict):

@@ -73,26 +73,22 @@ def number(identifier: AmbiguityID) -> int:
 
 
 def test_ids_run_from_a1_to_a45_without_gaps() -> None:
-    """The IDs are A1 to A45, without a gap."""
     assert [number(identifier) for identifier in AmbiguityID] == list(range(1, 46))
 
 
 def test_every_ambiguity_has_one_record() -> None:
-    """Every ID has exactly one record among all the modules."""
     recorded = [record.id for records in MODULES.values() for record in records]
 
     assert sorted(recorded, key=number) == list(AmbiguityID)
 
 
 def test_register_is_in_order() -> None:
-    """The register maps every ID to its own record, from A1 to A45."""
     assert list(AMBIGUITIES) == list(AmbiguityID)
     assert [record.id for record in AMBIGUITIES.values()] == list(AmbiguityID)
 
 
 @pytest.mark.parametrize("records", MODULES.values(), ids=list(MODULES))
 def test_module_is_in_order(records: tuple[Ambiguity, ...]) -> None:
-    """Within a module the records stand in the order of their numbers."""
     numbers = [number(record.id) for record in records]
 
     assert numbers == sorted(numbers)
@@ -120,7 +116,7 @@ def test_choice_names_are_short(record: Ambiguity) -> None:
 
 @pytest.mark.parametrize("record", AMBIGUITIES.values(), ids=list(AMBIGUITIES))
 def test_record_text_is_well_formed(record: Ambiguity) -> None:
-    """The question is one question, and no text is empty or padded with blanks."""
+    """The question is a single question, and no text is empty or padded with spaces."""
     texts = (
         record.question,
         record.evidence,
@@ -136,7 +132,7 @@ def test_record_text_is_well_formed(record: Ambiguity) -> None:
 
 @pytest.mark.parametrize("identifier", NAMES_IN_USE, ids=list(NAMES_IN_USE))
 def test_names_in_use_exist(identifier: AmbiguityID) -> None:
-    """The choice names that other code asks for exist, and no third one crept in beside them."""
+    """The choice names that other code uses exist, and no third choice has been added."""
     names = {choice.name for choice in AMBIGUITIES[identifier].choices}
     in_use = NAMES_IN_USE[identifier]
 
@@ -145,12 +141,10 @@ def test_names_in_use_exist(identifier: AmbiguityID) -> None:
 
 
 def test_every_scope_is_used() -> None:
-    """Each scope occurs, so none is there for show."""
     assert {record.scope for record in AMBIGUITIES.values()} == set(Scope)
 
 
 def test_default_has_a_choice_for_every_ambiguity() -> None:
-    """The default picks one existing choice for every ambiguity, in order."""
     picked = [
         (identifier, choice)
         for identifier, choice in DEFAULT_CHOICES.items()
@@ -173,7 +167,6 @@ def test_every_unobservable_ambiguity_has_a_reason() -> None:
 
 
 def test_register_cannot_be_changed() -> None:
-    """Nobody can put another record or default into the register."""
     with pytest.raises(TypeError, match="does not support item assignment"):
         AMBIGUITIES[AmbiguityID.A1] = AMBIGUITIES[AmbiguityID.A2]  # type: ignore[index]
     with pytest.raises(TypeError, match="does not support item assignment"):

@@ -36,14 +36,12 @@ def sentences(text: str) -> int:
 
 
 def test_every_incident_has_one_record() -> None:
-    """Every incident that was handed over has exactly one record, in order."""
     assert [record.id for record in INCIDENT_RECORDS] == HANDED_OVER
     assert list(INCIDENTS.items()) == [(record.id, record) for record in INCIDENT_RECORDS]
 
 
 @pytest.mark.parametrize("record", INCIDENT_RECORDS, ids=HANDED_OVER)
 def test_rules_exist(record: Incident) -> None:
-    """Every incident names at least one rule of the register, and none twice."""
     assert record.rules
     assert len(set(record.rules)) == len(record.rules)
     assert set(record.rules) <= set(RULES)
@@ -59,13 +57,11 @@ def test_record_text_is_well_formed(record: Incident) -> None:
 
 
 def test_sentence_counter_counts_periods_and_semicolons() -> None:
-    """The count of sentences sees each end of a sentence."""
     assert sentences("One is here. Another follows; a third ends it.") == 3
 
 
 @pytest.mark.parametrize("record", INCIDENT_RECORDS, ids=HANDED_OVER)
 def test_unreported_outcome_is_marked(record: Incident) -> None:
-    """An incident whose source reports no outcome says so, and only such a one does."""
     admitted = record.observed.startswith("No outcome is reported")
 
     assert admitted == (record.id in WITHOUT_OUTCOME)
@@ -81,7 +77,7 @@ def test_sources_are_citations() -> None:
 
 
 def test_main_checkpointing_rules_have_incidents() -> None:
-    """The rules of the page about capture, overwriting, restore and instances have incidents."""
+    """Microsoft's rules on capture, overwriting, restore and instances each have incidents."""
     met = {identifier for record in INCIDENT_RECORDS for identifier in record.rules}
 
     assert {
@@ -106,7 +102,6 @@ def test_evidence_refers_to_existing_choices(record: Incident) -> None:
 
 
 def test_windows_observed_matches_incident_evidence() -> None:
-    """The windows-observed reading makes every choice that an incident supports."""
     supported = dict(pair for record in INCIDENT_RECORDS for pair in record.evidence)
 
     assert supported == {ambiguity: WINDOWS_OBSERVED[ambiguity] for ambiguity in supported}
@@ -120,16 +115,16 @@ def test_windows_observed_matches_incident_evidence() -> None:
 
 
 def refuted(ambiguity: AmbiguityID, choice: str) -> set[str]:
-    """The incidents whose traces refute a choice, as the oracle judges them."""
+    """Return the incidents whose traces refute a choice, according to the oracle."""
     choices = ORACLE[ambiguity]["choices"] if ambiguity in ORACLE else {}
     against = choices.get(choice, {}).get("refuted", [])
     return {one["trace"].partition("-")[0].upper() for one in against}
 
 
 def test_evidence_agrees_with_the_oracle() -> None:
-    """No incident speaks for a choice that its trace refutes, and one speaks for what is left.
+    """No incident supports a choice that its trace refutes.
 
-    What is left is the only choice that the trace of an incident does not refute.
+    If the trace of an incident refutes all choices but one, the incident supports that choice.
     """
     contradicted = []
     missing = []
@@ -146,6 +141,5 @@ def test_evidence_agrees_with_the_oracle() -> None:
 
 
 def test_register_cannot_be_changed() -> None:
-    """Nobody can put another incident into the register."""
     with pytest.raises(TypeError, match="does not support item assignment"):
         INCIDENTS["RC01"] = INCIDENTS["RC03"]  # type: ignore[index]

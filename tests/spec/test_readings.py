@@ -38,7 +38,7 @@ def missing_choices(record: Reading) -> list[AmbiguityID]:
 
 
 def differences(record: Reading, base: Reading) -> dict[AmbiguityID, tuple[str, str]]:
-    """Where a reading differs from a base: the choice of the base and its own."""
+    """Return the differences between a reading and a base, as the choice of each."""
     return {
         identifier: (base[identifier], record[identifier])
         for identifier in AmbiguityID
@@ -47,7 +47,6 @@ def differences(record: Reading, base: Reading) -> dict[AmbiguityID, tuple[str, 
 
 
 def test_readings_are_registered_under_published_names() -> None:
-    """The readings are found under their published names."""
     assert dict(READINGS) == {
         "mscs-page": MSCS_PAGE,
         "kb174070": KB174070,
@@ -61,13 +60,11 @@ def test_readings_are_registered_under_published_names() -> None:
 
 @pytest.mark.parametrize("record", SHIPPED, ids=list(READINGS))
 def test_reading_has_one_choice_for_every_ambiguity(record: Reading) -> None:
-    """A reading picks exactly one existing choice for each ambiguity and for nothing else."""
     assert missing_choices(record) == []
     assert list(record.choices) == list(AmbiguityID)
 
 
 def test_unknown_or_missing_choice_is_detected() -> None:
-    """The check for totality notices a choice that does not exist and one that is missing."""
     choices = {**MSCS_PAGE.choices, AmbiguityID.A1: "sometimes"}
     del choices[AmbiguityID.A44]
     record = Reading("made-up", "Not total.", MappingProxyType(choices), MappingProxyType({}))
@@ -76,7 +73,6 @@ def test_unknown_or_missing_choice_is_detected() -> None:
 
 
 def test_reading_without_a45_gets_the_earlier_behaviour() -> None:
-    """A reading created before A45 existed defaults to the earlier behaviour."""
     choices = dict(WINDOWS_OBSERVED.choices)
     del choices[AmbiguityID.A45]
     record = Reading("older", "Made before.", MappingProxyType(choices), MappingProxyType({}))
@@ -87,7 +83,6 @@ def test_reading_without_a45_gets_the_earlier_behaviour() -> None:
 
 @pytest.mark.parametrize("record", SHIPPED, ids=list(READINGS))
 def test_non_default_choices_have_reasons(record: Reading) -> None:
-    """Every choice that differs from the default has a reason."""
     departed = {
         identifier
         for identifier in AmbiguityID
@@ -105,7 +100,6 @@ def test_texts_are_readable(record: Reading) -> None:
 
 
 def test_mscs_page_follows_the_literal_text() -> None:
-    """The mscs-page reading follows the literal text of Microsoft's Checkpointing page."""
     decided = {
         AmbiguityID.A1: "immediate",
         AmbiguityID.A2: "not-saved",
@@ -125,14 +119,13 @@ def test_mscs_page_follows_the_literal_text() -> None:
 
 
 def test_kb174070_differs_only_in_save_at_offline() -> None:
-    """KB174070 differs from the page in the save at offline alone, and cites itself for it."""
+    """KB174070 also cites itself as the reason for that difference from mscs-page."""
     assert differences(KB174070, MSCS_PAGE) == {AmbiguityID.A2: ("not-saved", "saved")}
     assert KB174070.reasons[AmbiguityID.A2].startswith("KB174070, third statement")
     assert KB174070.reasons[AmbiguityID.A4].startswith("KB174070, first statement")
 
 
 def test_ms_cmrp_differs_from_defaults_only_as_documented() -> None:
-    """[MS-CMRP] differs from the defaults only where its text says so explicitly."""
     departed = {
         identifier: MS_CMRP[identifier]
         for identifier in AmbiguityID
@@ -163,7 +156,6 @@ def test_windows_observed_differs_from_defaults_as_reported() -> None:
 
 @pytest.mark.parametrize("record", SHIPPED, ids=list(READINGS))
 def test_no_reading_has_contradictory_choices(record: Reading) -> None:
-    """No reading picks two choices that exclude each other."""
     captured_at_add = record[AmbiguityID.A4] == "at-add"
     local_tree_captured = record[AmbiguityID.A5] == "local-tree-captured"
     immediate = record[AmbiguityID.A1] == "immediate"
@@ -184,14 +176,12 @@ def test_no_reading_has_contradictory_choices(record: Reading) -> None:
 def test_contradictory_choices_are_detected(
     made: dict[AmbiguityID, str], product: Product, found: AmbiguityID
 ) -> None:
-    """The check for choices that exclude each other notices each such pair."""
     choices = {**MSCS_PAGE.choices, **made}
 
     assert [ambiguity for ambiguity, _ in contradictions(choices, product)] == [found]
 
 
 def test_vendor_readings_differ_from_defaults_as_documented() -> None:
-    """The readings of other vendors depart from the register only in what their texts say."""
     departed = {
         record.name: {
             identifier: record[identifier]
@@ -208,7 +198,6 @@ def test_vendor_readings_differ_from_defaults_as_documented() -> None:
 
 
 def test_each_reading_has_its_documented_product() -> None:
-    """Readings about MSCS have its product, and those of vendors what their texts document."""
     products = {record.name: record.product for record in SHIPPED if record.product != MSCS}
 
     assert products == {
@@ -219,22 +208,18 @@ def test_each_reading_has_its_documented_product() -> None:
 
 @pytest.mark.parametrize("record", SHIPPED, ids=list(READINGS))
 def test_products_have_reasons(record: Reading) -> None:
-    """A dimension in which a product departs from MSCS has a reason."""
     assert set(departures(record.product)) - set(record.reasons) == set()
 
 
 def test_regrep_notes_undocumented_restore_locally_default() -> None:
-    """The reading of RegRep says that the default of RestoreLocally is not documented."""
     assert "no default is documented" in VCS_REGREP.reasons["restore-same-node"]
 
 
 def test_built_in_readings_are_distinct() -> None:
-    """Every shipped reading differs from each other one in at least one choice."""
     assert len({tuple(record.choices.items()) for record in SHIPPED}) == len(SHIPPED)
 
 
 def test_equal_readings_have_equal_hashes() -> None:
-    """Two readings with the same content are equal and have the same hash."""
     twin = Reading(
         MSCS_PAGE.name,
         MSCS_PAGE.summary,
@@ -248,7 +233,6 @@ def test_equal_readings_have_equal_hashes() -> None:
 
 
 def test_product_affects_reading_equality_and_hash() -> None:
-    """Two readings that differ in their product alone are different, by their hash as well."""
     other = replace(MSCS_PAGE, product=Product(restore_force=True))
 
     assert other != MSCS_PAGE
@@ -256,13 +240,11 @@ def test_product_affects_reading_equality_and_hash() -> None:
 
 
 def test_reading_cannot_be_changed() -> None:
-    """Nobody can change a choice of a shipped reading."""
     with pytest.raises(TypeError, match="does not support item assignment"):
         MSCS_PAGE.choices[AmbiguityID.A1] = "optional"  # type: ignore[index]
 
 
 def test_reading_is_found() -> None:
-    """A reading is found by its name."""
     assert reading("ms-cmrp") is MS_CMRP
 
 
@@ -278,7 +260,6 @@ def test_reading_is_found() -> None:
     ids=["part", "upper-case", "empty", "hostile", "huge"],
 )
 def test_unknown_reading_error_lists_valid_names(name: str, shown: str) -> None:
-    """The error for an unknown reading contains the given name and the valid names."""
     with pytest.raises(UnknownReading) as raised:
         reading(name)
 
@@ -291,7 +272,7 @@ def test_unknown_reading_error_lists_valid_names(name: str, shown: str) -> None:
 
 
 def test_predicates_follow_the_choices():
-    """A predicate also counts as asking for its ambiguity."""
+    """Evaluating a predicate also counts as a query of its ambiguity."""
     assert track_choices(lambda reading: reading.captures_immediately, MSCS_PAGE) == (
         True,
         {AmbiguityID.A1: "immediate"},

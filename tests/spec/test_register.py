@@ -55,12 +55,12 @@ ANSWERS = {
 
 
 def page_text() -> str:
-    """Return the published page with every run of white space made one blank."""
+    """Return the published page with every run of whitespace replaced by one space."""
     return " ".join(PAGE.read_text(encoding="utf-8").split())
 
 
 def is_quoted(sentence: str) -> bool:
-    """Whether the page holds the sentence word for word."""
+    """Return whether Microsoft's Checkpointing page contains the sentence verbatim."""
     return " ".join(sentence.split()) in page_text()
 
 
@@ -70,17 +70,14 @@ def answers(sentence: str) -> set[str]:
 
 
 def test_every_rule_has_one_record() -> None:
-    """Every rule ID has exactly one record, and the records stand in the order of the IDs."""
     assert [record.id for record in RECORDS] == list(RuleID)
 
 
 def test_register_holds_every_record() -> None:
-    """The register maps each ID to its record, in the order of the IDs."""
     assert list(RULES.items()) == [(record.id, record) for record in RECORDS]
 
 
 def test_register_cannot_be_changed() -> None:
-    """Nobody can put another record into the register."""
     with pytest.raises(TypeError, match="does not support item assignment"):
         RULES[RuleID.IN_BACKUP] = RULES[RuleID.INSTANCES]  # type: ignore[index]
 
@@ -95,25 +92,21 @@ def test_register_cannot_be_changed() -> None:
     ],
 )
 def test_origin_names_the_module(records: tuple[Rule, ...], origin: Origin) -> None:
-    """Every record says the family of documents that its module is about."""
     assert {record.origin for record in records} == {origin}
 
 
 @pytest.mark.parametrize("record", FROM_THE_PAGE, ids=lambda record: record.id)
 def test_page_sentence_is_verbatim(record: Rule) -> None:
-    """A sentence that is ascribed to the page stands in it word for word."""
     assert is_quoted(record.sentence)
 
 
 def test_altered_sentence_is_not_verbatim() -> None:
-    """A sentence with one word changed is not taken for a quotation."""
     sentence = RULES[RuleID.DELETED_WITH_RESOURCE].sentence
 
     assert not is_quoted(sentence.replace("deleted, the", "removed, the"))
 
 
 def test_every_checkpointing_page_statement_has_a_rule() -> None:
-    """Every statement on Microsoft's Checkpointing page belongs to a rule."""
     start = page_text().index("- Whenever anything changes")
     end = page_text().index("The following control codes work with checkpoints")
     left = page_text()[start:end]
@@ -127,7 +120,7 @@ def test_every_checkpointing_page_statement_has_a_rule() -> None:
 
 @pytest.mark.parametrize("record", RECORDS, ids=lambda record: record.id)
 def test_record_text_is_well_formed(record: Rule) -> None:
-    """Title and meaning are short, and no text is empty or padded with blanks."""
+    """Title and meaning are short, and no text is empty or padded with spaces."""
     texts = (
         record.title,
         record.sentence,
@@ -155,13 +148,12 @@ def test_example_is_concrete(record: Rule) -> None:
 
 
 def test_titles_sentences_and_meanings_are_unique() -> None:
-    """No two rules have the same title, sentence or meaning."""
     for words in ("title", "sentence", "meaning"):
         assert len({getattr(record, words) for record in RECORDS}) == len(RECORDS)
 
 
 def test_ambiguities_are_in_order() -> None:
-    """A rule names each ambiguity that touches it once, in the order of their numbers."""
+    """A rule lists each of its ambiguities once, in numerical order."""
     order = list(AmbiguityID)
     disordered = [
         record.id
@@ -173,7 +165,6 @@ def test_ambiguities_are_in_order() -> None:
 
 
 def test_every_ambiguity_touches_a_rule() -> None:
-    """No ambiguity is an orphan: each is named by at least one rule."""
     named = {ambiguity for record in RECORDS for ambiguity in record.ambiguities}
 
     assert named == set(AMBIGUITIES)
@@ -191,7 +182,6 @@ def test_twice_documented_has_two_sources() -> None:
 
 
 def test_inferred_rule_states_its_inference() -> None:
-    """Whatever is graded inferred says in its sentence what is inferred."""
     silent = [
         record.id
         for record in RECORDS
@@ -208,7 +198,6 @@ def test_every_grade_is_used() -> None:
 
 @pytest.mark.parametrize("record", CONTROL_CODE_RULES, ids=lambda record: record.id)
 def test_contract_starts_with_its_control_code(record: Rule) -> None:
-    """Every contract begins with the code that the published bit tables give."""
     kind, function, access = CODES[record.id]
     code = kind << 24 | (MODIFY if access == WRITE else 0) | function << 2 | access
 
@@ -217,7 +206,6 @@ def test_contract_starts_with_its_control_code(record: Rule) -> None:
 
 @pytest.mark.parametrize("record", CONTROL_CODE_RULES, ids=lambda record: record.id)
 def test_contract_lists_the_published_return_codes(record: Rule) -> None:
-    """Every contract gives the numbers of the published return codes and of no other."""
     assert answers(record.sentence) == ANSWERS[record.id]
 
 
@@ -258,7 +246,6 @@ def test_rule_is_found(identifier: RuleID | str) -> None:
     ids=["misspelt", "lower-case", "unlike-any", "empty", "hostile", "huge"],
 )
 def test_unknown_rule_error_suggests_nearest_ids(identifier: str, message: str) -> None:
-    """The error for an unknown rule contains the given ID and the closest matches."""
     with pytest.raises(UnknownRule) as raised:
         rule(identifier)
 
@@ -267,7 +254,6 @@ def test_unknown_rule_error_suggests_nearest_ids(identifier: str, message: str) 
 
 
 def test_unknown_rule_error_can_be_pickled() -> None:
-    """The error can be sent from one process to another without losing anything."""
     error = UnknownRule("CKPT-IN-BACKUPS")
     received = pickle.loads(pickle.dumps(error))  # noqa: S301  # made in the line itself
 
@@ -275,7 +261,6 @@ def test_unknown_rule_error_can_be_pickled() -> None:
 
 
 def test_record_equals_its_deep_copy() -> None:
-    """A record is a value: its deep copy equals it."""
     record = RULES[RuleID.INSTANCES]
 
     assert copy.deepcopy(record) == record

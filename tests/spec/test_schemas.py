@@ -103,7 +103,7 @@ def without(document: dict[str, Any], field: str) -> dict[str, Any]:
 
 
 def reads(path: Path, *documents: object) -> bool:
-    """Whether the reader takes a cluster, or a trace of several lines."""
+    """Return whether the reader accepts a cluster, or a trace of several lines."""
     text = "\n".join(json.dumps(document) for document in documents)
     path.write_text(text, encoding="utf-8")
     try:
@@ -115,17 +115,15 @@ def reads(path: Path, *documents: object) -> bool:
 
 @pytest.mark.parametrize("file_name", FILES)
 def test_committed_schemas_are_generated(file_name: str) -> None:
-    """Each committed file is what the structures give; if not, run the module that writes them."""
+    """If a committed file differs from the structures, run the module that generates it."""
     assert committed_schema(file_name) == generated_schemas()[file_name]
 
 
 def test_every_schema_is_committed() -> None:
-    """The folder holds the generated schemas and nothing else."""
     assert {path.name for path in SCHEMA_FOLDER.iterdir()} == set(generated_schemas())
 
 
 def test_writing_gives_the_committed_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Writing the schemas anew changes not a byte."""
     monkeypatch.setattr(schemas, "SCHEMA_FOLDER", tmp_path)
     write_schemas()
 
@@ -136,7 +134,7 @@ def test_writing_gives_the_committed_files(tmp_path: Path, monkeypatch: pytest.M
 
 @pytest.mark.parametrize("file_name", FILES)
 def test_schemas_are_valid_for_their_draft(file_name: str) -> None:
-    """Each schema keeps to its own draft, and says which format and version it is for."""
+    """Each schema also names its format and version."""
     schema = committed_schema(file_name)
     Draft202012Validator.check_schema(schema)
     name, version = file_name.split(".", maxsplit=1)[0].rsplit("-", 1)
@@ -148,7 +146,6 @@ def test_schemas_are_valid_for_their_draft(file_name: str) -> None:
 
 @pytest.mark.parametrize("file_name", FILES)
 def test_definitions_are_described(file_name: str) -> None:
-    """Every definition has a title and a description for people."""
     definitions = committed_schema(file_name)["$defs"]
 
     assert [name for name, given in definitions.items() if given["title"] != name] == []
@@ -157,7 +154,6 @@ def test_definitions_are_described(file_name: str) -> None:
 
 @pytest.mark.parametrize(("notation", "text"), EXAMPLES)
 def test_documented_examples_validate_and_load(tmp_path: Path, notation: str, text: str) -> None:
-    """Every example in the description is valid for its schema and is read."""
     path = tmp_path / "example"
     path.write_text(text, encoding="utf-8")
     if notation == "jsonl":
@@ -185,14 +181,13 @@ def test_documented_examples_validate_and_load(tmp_path: Path, notation: str, te
 
 
 def test_docs_have_an_example_in_each_notation() -> None:
-    """The description has an example in each notation."""
     notations = [notation for notation, _ in EXAMPLES]
 
     assert notations == ["yaml", "jsonl", "toml", "yaml", "json"]
 
 
 def test_docs_describe_every_field() -> None:
-    """Every field of the formats, every call with its fields and every state is described."""
+    """The documentation also describes every call with its fields, and every state."""
     fields = {
         name
         for structure in (Cluster, Header, Observation, ReadingFile)
@@ -245,7 +240,6 @@ def test_report_schemas_describe_every_field(name: str) -> None:
     ],
 )
 def test_schema_and_reader_accept_valid_cluster(tmp_path: Path, document: dict[str, Any]) -> None:
-    """Schema and reader both take a good cluster."""
     assert CLUSTER_VALIDATOR.is_valid(document)
     assert reads(tmp_path / "a", document)
 
@@ -275,7 +269,6 @@ def test_schema_and_reader_accept_valid_cluster(tmp_path: Path, document: dict[s
     ],
 )
 def test_schema_and_reader_reject_malformed_cluster(tmp_path: Path, document: object) -> None:
-    """Schema and reader both refuse a cluster of the wrong shape."""
     assert not CLUSTER_VALIDATOR.is_valid(document)
     assert not reads(tmp_path / "a", document)
 
@@ -294,7 +287,6 @@ def test_schema_and_reader_reject_malformed_cluster(tmp_path: Path, document: ob
 def test_only_reader_rejects_semantic_cluster_errors(
     tmp_path: Path, document: dict[str, Any]
 ) -> None:
-    """The reader rejects errors that the schema cannot express."""
     assert CLUSTER_VALIDATOR.is_valid(document)
     assert not reads(tmp_path / "a", document)
 
@@ -328,7 +320,6 @@ def example_of(event: type[msgspec.Struct]) -> dict[str, Any]:
 def test_every_event_is_accepted_unless_a_field_is_unknown(
     tmp_path: Path, event: type[msgspec.Struct]
 ) -> None:
-    """Schema and reader both take each event, and neither takes it with an unknown field."""
     line = example_of(event)
 
     assert LINE_VALIDATOR.is_valid(line)
@@ -358,7 +349,6 @@ def test_every_event_is_accepted_unless_a_field_is_unknown(
     ],
 )
 def test_schema_and_reader_accept_valid_trace_line(tmp_path: Path, beside: dict[str, Any]) -> None:
-    """Schema and reader both take a good line."""
     assert LINE_VALIDATOR.is_valid(SET_VALUE | beside)
     assert reads(tmp_path / "a", HEADER, SET_VALUE | beside)
 
@@ -403,7 +393,6 @@ def test_schema_and_reader_accept_valid_trace_line(tmp_path: Path, beside: dict[
     ],
 )
 def test_schema_and_reader_reject_malformed_trace_line(tmp_path: Path, line: object) -> None:
-    """Schema and reader both refuse a line of the wrong shape."""
     assert not LINE_VALIDATOR.is_valid(line)
     assert not reads(tmp_path / "a", HEADER, line)
 
@@ -424,7 +413,6 @@ def test_schema_and_reader_reject_malformed_trace_line(tmp_path: Path, line: obj
     ],
 )
 def test_only_reader_rejects_semantic_trace_errors(tmp_path: Path, line: dict[str, Any]) -> None:
-    """The reader rejects errors that the schema cannot express."""
     assert LINE_VALIDATOR.is_valid(line)
     assert not reads(tmp_path / "a", HEADER, line)
 
@@ -452,6 +440,5 @@ def test_schema_and_reader_agree_on_headers(
     header: dict[str, Any],
     good: bool,  # noqa: FBT001
 ) -> None:
-    """Schema and reader agree about headers."""
     assert LINE_VALIDATOR.is_valid(header) is good
     assert reads(tmp_path / "a", header) is good

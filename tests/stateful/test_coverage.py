@@ -79,7 +79,7 @@ def write(key, node="N1"):
     ],
 )
 def test_situations_follow_from_the_calls(second, calls, reached):
-    """A cluster that makes one possible is not enough."""
+    """A cluster in which a situation is merely possible does not count as covering it."""
     cluster = walk_cluster([("R1", "G1", ["A"]), ("R2", "G1", [second])], ("N1", "N2", "N3"), "N1")
     starts = [events.OnlineClusterResource(name) for name in ("R1", "R2")]
 

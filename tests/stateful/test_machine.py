@@ -95,7 +95,7 @@ class Complete(Replicator):
             del self.keys[node][below]
 
     def state(self, resource):
-        """Never failed."""
+        """Report the state, which is never failed."""
         return "Online" if resource in self.running else "Offline"
 
     def join(self, node):
@@ -146,7 +146,6 @@ def test_a_missing_watcher_shows_after_a_crash():
 
 
 def test_custom_rules_and_invariants_run():
-    """They run with the inherited ones."""
 
     class Machine(machine_for(Replicator)):
         @rule()
@@ -168,7 +167,7 @@ def test_missing_required_method_is_named_in_the_error():
 
 
 def test_machine_confines_adapter_keys_to_the_prefix():
-    """Keys move under the prefix, and others are refused."""
+    """Test keys are moved under the prefix, and other keys are rejected."""
 
     class Machine(CheckpointMachine):
         command, key_prefix = ADAPTER, r"Software\Lab"

@@ -21,7 +21,6 @@ def as_bytes(given_units: list[int]) -> bytes:
 
 @given(texts)
 def test_encoded_string_decodes_without_flaws(text: str) -> None:
-    """An encoded, terminated string decodes to itself and is accepted."""
     string = read_string(encode_string(text))
 
     assert string == InputString(text)
@@ -30,7 +29,6 @@ def test_encoded_string_decodes_without_flaws(text: str) -> None:
 
 @given(units)
 def test_terminated_bytes_round_trip(given_units: list[int]) -> None:
-    """Decoding and re-encoding a terminated string gives the same bytes."""
     data = as_bytes([*given_units, 0])
 
     assert encode_string(read_string(data).text) == data
@@ -47,7 +45,6 @@ def test_arbitrary_bytes_decode_to_text_without_nul(data: bytes) -> None:
 
 
 def test_the_documented_size_counts_the_terminator() -> None:
-    """The bytes of a string are those of its characters and of one more."""
     assert len(encode_string(PATH)) == (len(PATH) + 1) * 2
 
 

@@ -14,7 +14,7 @@ endings = st.sampled_from(Ending)
 
 
 def whole(listed: list[str]) -> list[str]:
-    """The strings with surrogates put together where two make a pair."""
+    """Return the strings with each surrogate pair combined into one character."""
     return [
         one.encode("utf-16-le", "surrogatepass").decode("utf-16-le", "surrogatepass")
         for one in listed
@@ -23,7 +23,6 @@ def whole(listed: list[str]) -> list[str]:
 
 @given(strings, endings)
 def test_encode_then_decode_returns_the_list(listed: list[str], ending: Ending) -> None:
-    """Decoding gives back the strings of a list, in their order."""
     assert list(decode_list(encode_list(listed, ending), ending)) == whole(listed)
 
 
@@ -80,7 +79,6 @@ def test_list_ends_with_single_or_double_terminator() -> None:
 @pytest.mark.parametrize("size", [0, 2, 4])
 @pytest.mark.parametrize("ending", Ending)
 def test_zero_to_two_terminators_decode_as_empty_list(size: int, ending: Ending) -> None:
-    """No bytes, one terminator and two terminators are all an empty list."""
     assert decode_list(bytes(size), ending) == ()
 
 
@@ -100,7 +98,6 @@ def test_zero_to_two_terminators_decode_as_empty_list(size: int, ending: Ending)
     ],
 )
 def test_malformed_list_is_rejected_with_reason(data: bytes, ending: Ending, message: str) -> None:
-    """Malformed bytes are rejected, and the error gives the reason."""
     with pytest.raises(MalformedList) as raised:
         decode_list(data, ending)
 

@@ -33,7 +33,7 @@ ranks = st.lists(rank, max_size=3).map(tuple)
 
 
 def read_as(choices: Mapping[AmbiguityID, str]) -> Reading:
-    """The reading of the page with other choices."""
+    """Return the mscs-page reading with some choices replaced."""
     return replace(MSCS_PAGE, choices={**MSCS_PAGE.choices, **choices})
 
 
@@ -42,7 +42,7 @@ def summarize_results(
     buffer: OutputBuffer,
     choices: Mapping[AmbiguityID, str] | None = None,
 ) -> dict[Status, set[int]]:
-    """What each answer may leave in lpcbBytesReturned."""
+    """Return the possible values of lpcbBytesReturned for each result."""
     possible = list_results(listed, buffer, read_as(choices or {}))
     return {one.status: set(one.listing.sizes) if one.listing else set() for one in possible}
 
@@ -58,12 +58,10 @@ def summarize_results(
     ],
 )
 def test_small_buffer_returns_required_size(size: int, status: Status) -> None:
-    """A large enough buffer receives the list; a smaller one returns the required size."""
     assert summarize_results(ACME, OutputBuffer(size)) == {status: {ACME_SIZE}}
 
 
 def test_unknown_buffer_size_allows_success_or_more_data() -> None:
-    """If the buffer size was not recorded, both results are allowed."""
     assert summarize_results(ACME, OutputBuffer()) == {
         Status.ERROR_SUCCESS: {ACME_SIZE},
         Status.ERROR_MORE_DATA: {ACME_SIZE},
@@ -74,7 +72,6 @@ def test_unknown_buffer_size_allows_success_or_more_data() -> None:
 def test_output_fits_buffer_and_contains_the_list(
     listed: tuple[tuple[str, ...], ...], ending: Ending, size: int
 ) -> None:
-    """What is written is no longer than the buffer, and holds exactly the strings of the list."""
     reading = read_as({AmbiguityID.A18: ending.value})
     for answer in list_results(listed, OutputBuffer(size), reading):
         listing = answer.listing
@@ -120,14 +117,12 @@ def test_null_buffer_status_depends_on_the_choice(
 
 
 def test_nothing_is_written_without_a_buffer() -> None:
-    """Whatever is answered to NULL and zero, no list is in the buffer."""
     written = [one.listing.is_written for one in list_results(ACME, NULL, MSCS_PAGE) if one.listing]
 
     assert written == [False, False]
 
 
 def test_null_buffer_with_nonzero_size_fails() -> None:
-    """A NULL buffer with a nonzero size fails with an undocumented status."""
     buffer = OutputBuffer(8, is_null=True)
 
     assert list(list_results(ACME, buffer, MSCS_PAGE)) == [

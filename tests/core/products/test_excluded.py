@@ -34,14 +34,13 @@ def left_out(exclude: str, *keys: str) -> list[bool]:
 
 
 def test_excluding_a_key_excludes_its_subtree() -> None:
-    """The key and its subkeys are excluded; the root and other keys are not."""
     keys = ("Software\\Acme", "Software\\Acme\\Y", "Software\\Acme\\Y\\Z", "Software\\Acme\\X")
 
     assert left_out("Software\\Acme\\Y", *keys) == [False, True, True, False]
 
 
 def test_excluding_a_nested_key_excludes_its_parent() -> None:
-    r"""Excluding KEY_Y\KEY_Z excludes KEY_Y as well, with what else is below it."""
+    """Excluding a key two levels below the root also excludes its parent and its siblings."""
     keys = ("Software\\Acme", "Software\\Acme\\Y", "Software\\Acme\\Y\\W", "Software\\Acme\\X")
 
     assert left_out("Software\\Acme\\Y\\Z", *keys) == [False, True, True, False]
@@ -56,7 +55,6 @@ def test_exclusion_extends_only_one_level_up() -> None:
 
 @pytest.mark.parametrize("exclude", ["Software\\Acme", "software\\ACME", "Software"])
 def test_excluding_root_or_its_ancestor_is_ignored(exclude: str) -> None:
-    """An exclude that names the root or a key above it is ignored, and is reported as ignored."""
     assert left_out(exclude, "Software\\Acme", "Software\\Acme\\Y") == [False, False]
     assert ignored_excludes([ROOT], [at(exclude)]) == (at(exclude),)
 
@@ -75,14 +73,12 @@ def test_parent_that_is_a_root_is_not_excluded() -> None:
 
 
 def test_all_keys_are_replicated_without_excludes() -> None:
-    """Without excluded keys every key is replicated."""
     assert effective_excludes([ROOT], []) == frozenset()
     assert not is_excluded([ROOT], [], ROOT)
 
 
 @given(roots=several, excludes=several)
 def test_roots_are_never_excluded(roots: list[FoldedPath], excludes: list[FoldedPath]) -> None:
-    """Whatever is excluded, every root is replicated."""
     assert [root for root in roots if is_excluded(roots, excludes, root)] == []
 
 
@@ -90,7 +86,7 @@ def test_roots_are_never_excluded(roots: list[FoldedPath], excludes: list[Folded
 def test_every_exclude_works_or_is_reported(
     roots: list[FoldedPath], excludes: list[FoldedPath]
 ) -> None:
-    """A named key is left out exactly if it is not reported as ignored, or another reaches it."""
+    """A key is excluded exactly if its exclude is not reported as ignored, or another covers it."""
     ignored = set(ignored_excludes(roots, excludes))
 
     assert all(is_excluded(roots, excludes, key) for key in excludes if key not in ignored)

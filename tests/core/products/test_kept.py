@@ -22,7 +22,7 @@ PRODUCTS = [
 
 @st.composite
 def trees(draw: st.DrawFn) -> RegistryKey:
-    """A small tree; the numbers in it tell where a value comes from."""
+    """Generate a small tree whose numbers identify the origin of each value."""
     tree = EMPTY_KEY.with_value(value_of("v", draw(st.integers(0, 9))))
     for path in draw(st.lists(st.sampled_from(KEYS), max_size=4)):
         tree = put_key(tree, path, EMPTY_KEY.with_value(value_of("v", draw(st.integers(0, 9)))))
@@ -46,7 +46,6 @@ def test_restore_preserves_excluded_key() -> None:
 
 
 def test_restore_without_excludes_keeps_no_local_key() -> None:
-    """A product that replicates everything leaves nothing of the local tree."""
     local = put_key(EMPTY_KEY, ("Cache",), EMPTY_KEY)
 
     assert merge_excluded(EMPTY_KEY, local, ROOT, [ROOT], MSCS) == EMPTY_KEY
@@ -78,7 +77,6 @@ def test_replicated_part_equals_copy_after_restore(
 def test_restoring_a_fresh_copy_changes_nothing(
     local: RegistryKey, product: Product, other: FoldedPath
 ) -> None:
-    """Restoring what was just stored changes nothing, whatever else is a root."""
     roots = [ROOT, fold_path(("Other", *other))]
     copy = replicated_part(local, ROOT, roots, product)
 

@@ -20,7 +20,6 @@ def names(tree: RegistryKey) -> list[str]:
 
 @pytest.mark.parametrize("product", [MSCS, VCS_REGREP.product], ids=["mscs", "vcs-regrep"])
 def test_whole_tree_is_replicated_without_excludes(product: Product) -> None:
-    """A product that leaves nothing out replicates the whole tree."""
     assert replicated_part(TREE, ROOT, [ROOT], product) == TREE
 
 
@@ -36,7 +35,7 @@ def test_whole_tree_is_replicated_without_excludes(product: Product) -> None:
     ],
 )
 def test_excluded_keys_are_left_out(exclude: str, kept: list[str]) -> None:
-    """What is excluded is not in the part; values of the root always are."""
+    """The values of the root itself are always replicated."""
     part = replicated_part(TREE, ROOT, [ROOT], Product(exclude_keys=(exclude,)))
 
     assert names(part) == kept

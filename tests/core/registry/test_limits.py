@@ -34,7 +34,7 @@ MEGABYTE = 1 << 20
     ids=str,
 )
 def test_key_name_length_and_tree_depth_are_limited(path: tuple[str, ...], fits: bool) -> None:  # noqa: FBT001 - the expectation
-    """A key name has at most 255 characters of two bytes, and a tree at most 512 levels."""
+    """A key name has at most 255 UTF-16 units, and a tree at most 512 levels."""
     assert key_fits(path) is fits
 
 
@@ -45,13 +45,11 @@ def test_value_name_length_is_limited() -> None:
 
 
 def test_standard_format_limits_values_to_one_megabyte() -> None:
-    """The standard format holds contents of one megabyte."""
     assert content_fits_everywhere(Value("v", 3, bytes(MEGABYTE)))
     assert not content_fits_everywhere(Value("v", 3, bytes(MEGABYTE + 1)))
 
 
 def test_missing_levels_count_from_deepest_existing_key() -> None:
-    """The levels that a call must create are those below the deepest key that exists."""
     tree = put_key(EMPTY_KEY, ("Software", "Acme"), EMPTY_KEY)
 
     assert missing_levels(tree, ("SOFTWARE", "acme")) == 0
@@ -79,7 +77,6 @@ def test_write_beyond_a_limit_fails(event: RegistryWrite) -> None:
 
 
 def test_write_at_a_limit_succeeds() -> None:
-    """A write at a limit succeeds."""
     driver = Driver()
     driver.do(RegCreateKeyEx("N1", "\\".join("x" * 32)))
     driver.do(RegSetValueEx("N1", "Software\\" + "x" * 255, "y" * 16_383, 1))

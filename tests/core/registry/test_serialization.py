@@ -23,7 +23,7 @@ types = st.sampled_from(RegistryType)
 
 @given(types, st.binary(max_size=20))
 def test_every_type_keeps_its_bytes(kind: RegistryType, content: bytes) -> None:
-    """A raw value has the type and the bytes that are written, fitting or not."""
+    """A raw value keeps its type and bytes, even if the bytes are invalid for the type."""
     value = value_of("v", RawValue(kind.name, content.hex()))
 
     assert (value.name, value.type, value.content) == ("v", kind.value, content)
@@ -33,7 +33,6 @@ def test_every_type_keeps_its_bytes(kind: RegistryType, content: bytes) -> None:
 def test_value_matches_only_if_type_and_bytes_match(
     one: RegistryType, other: RegistryType, here: bytes, there: bytes
 ) -> None:
-    """A value matches an observation exactly when its type and bytes both match."""
     key = EMPTY_KEY.with_value(value_of("v", RawValue(one.name, here.hex())))
     seen: dict[str, WrittenValue | None] = {"V": RawValue(other.name, there.hex())}
 
@@ -49,7 +48,6 @@ def test_value_matches_only_if_type_and_bytes_match(
     ],
 )
 def test_string_and_int_map_to_reg_sz_and_reg_dword(written: str | int, raw: RawValue) -> None:
-    """Text and whole numbers are short for REG_SZ and REG_DWORD."""
     assert value_of("v", written) == value_of("v", raw)
 
 
@@ -63,18 +61,16 @@ def test_string_and_int_map_to_reg_sz_and_reg_dword(written: str | int, raw: Raw
     ],
 )
 def test_invalid_values_are_rejected(written: WrittenValue, message: str) -> None:
-    """A number that is too large, an unknown type and odd digits are refused."""
+    """The cases are an out-of-range number, an unknown type and an odd number of hex digits."""
     with pytest.raises(ValueError, match=re.escape(message)):
         value_of("v", written)
 
 
 def test_unnamed_type_is_identified_by_number() -> None:
-    """A type that has no name is given by its number."""
     assert value_of("v", RawValue("42", "00")).type == 42
 
 
 def test_tree_contains_declared_keys_and_ancestors() -> None:
-    """A tree contains each declared key and its ancestors, under their canonical paths."""
     tree = tree_from_written(
         {
             "Software\\Acme": {"v": "text", "w": 1},
@@ -114,7 +110,6 @@ def test_key_matches_observed_presence_and_absence(
 
 
 def test_message_describes_observed_and_actual_key() -> None:
-    """A message describes both the observation and the actual contents of the key."""
     seen: dict[str, WrittenValue | None] = {
         "": "text",
         "n": 7,

@@ -8,7 +8,6 @@ ACME = ("Software", "Acme")
 
 
 def test_missing_parent_keys_are_created() -> None:
-    """Putting a key creates the keys above it, empty."""
     tree = put_key(EMPTY_KEY, ACME, EMPTY_KEY.with_value(value_of("v", "x")))
 
     assert find(tree, ("Software",)) is not None
@@ -17,7 +16,7 @@ def test_missing_parent_keys_are_created() -> None:
 
 @pytest.mark.rule("CKPT-NAMES-CASELESS")
 def test_names_keep_the_case_they_were_created_with() -> None:
-    """A key is found in any case, and a second spelling does not rename it."""
+    """Lookup is case-insensitive, and using another case does not rename the key."""
     tree = put_key(EMPTY_KEY, ACME, EMPTY_KEY)
     again = put_key(tree, ("SOFTWARE", "ACME"), EMPTY_KEY)
 
@@ -25,7 +24,6 @@ def test_names_keep_the_case_they_were_created_with() -> None:
 
 
 def test_missing_key_differs_from_empty_key() -> None:
-    """A key that does not exist differs from one that holds nothing."""
     tree = put_key(EMPTY_KEY, ACME, EMPTY_KEY)
 
     assert find(tree, ACME) == EMPTY_KEY
@@ -33,7 +31,6 @@ def test_missing_key_differs_from_empty_key() -> None:
 
 
 def test_deleting_a_key_deletes_its_subkeys() -> None:
-    """Deleting a key deletes its subkeys, and deleting a missing key changes nothing."""
     tree = put_key(EMPTY_KEY, (*ACME, "Sub"), EMPTY_KEY)
     without = delete_key(tree, ACME)
 

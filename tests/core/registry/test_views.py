@@ -43,7 +43,7 @@ views = st.sampled_from(VIEWS)
 
 @given(paths, views)
 def test_canonical_is_idempotent(path: Path, view: View) -> None:
-    """A canonical path stays as it is, in the native view and in the one it was named in."""
+    """This holds in the native view and in the view that the path was given in."""
     lies = canonical(path, view)
 
     assert canonical(lies) == lies
@@ -52,7 +52,7 @@ def test_canonical_is_idempotent(path: Path, view: View) -> None:
 
 @given(paths)
 def test_native_view_is_the_identity(path: Path) -> None:
-    """In the native view a path stays as it is, unless it goes through the current control set."""
+    """The only exception is a path through the current control set."""
     controlled = fold_path(path[:2]) == ("SYSTEM", "CONTROLSET001")
 
     assert canonical(path, "64") == canonical(path)
@@ -62,7 +62,6 @@ def test_native_view_is_the_identity(path: Path) -> None:
 
 @given(paths, paths)
 def test_views_overlap_only_on_shared_or_wow6432node_keys(one: Path, other: Path) -> None:
-    """A key of the 32-bit view is one of the native view only if it is shared, or named there."""
     narrow, wide = fold_path(canonical(one, "32")), fold_path(canonical(other))
     through = fold_path(other[:2]) == ("SOFTWARE", "WOW6432NODE")
 
@@ -71,7 +70,6 @@ def test_views_overlap_only_on_shared_or_wow6432node_keys(one: Path, other: Path
 
 @given(paths)
 def test_path_is_same_in_both_views_unless_redirected(path: Path) -> None:
-    """Both views give the same path exactly when the key is shared or in Wow6432Node."""
     through = fold_path(path[:2]) == ("SOFTWARE", "WOW6432NODE")
 
     assert (canonical(path, "32") == canonical(path)) is (is_shared(fold_path(path)) or through)
@@ -79,7 +77,6 @@ def test_path_is_same_in_both_views_unless_redirected(path: Path) -> None:
 
 @given(paths, views)
 def test_x86_has_one_view(path: Path, view: View) -> None:
-    """On x86 every view is the native one."""
     assert canonical(path, view, platform="x86") == canonical(path)
 
 
@@ -106,7 +103,7 @@ def test_32bit_view_redirects_to_wow6432node(key: str, lies: str) -> None:
 
 
 def test_another_control_set_can_be_current() -> None:
-    """Only the control set in use is the one that CurrentControlSet leads to."""
+    """CurrentControlSet is an alias only for the control set in use."""
     first, second = ("System", "ControlSet001", "X"), ("System", "ControlSet002", "X")
 
     assert canonical(second, current_set=2) == ("System", "CurrentControlSet", "X")
@@ -123,6 +120,6 @@ def test_header_trees_use_canonical_paths() -> None:
 
 
 def test_no_key_is_both_shared_and_redirected() -> None:
-    """No key is both shared and redirected, and all of them are in Software."""
+    """Every shared or redirected key is also under Software."""
     assert SHARED_KEYS.isdisjoint(REDIRECTED_KEYS)
     assert {key[0] for key in SHARED_KEYS | REDIRECTED_KEYS} == {"SOFTWARE"}

@@ -45,7 +45,7 @@ def online(**choices: str) -> Driver:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-KB-CAPTURE-ONLINE")
 def test_immediate_capture_is_part_of_the_change() -> None:
-    """Where capture is immediate, the copy is new as soon as the write has returned (A1)."""
+    """The stored copy is up to date as soon as the write returns (A1)."""
     cluster = online(A1="immediate")
     cluster.write("N1", KEY, "second")
 
@@ -55,7 +55,7 @@ def test_immediate_capture_is_part_of_the_change() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_eventual_capture_comes_later() -> None:
-    """Where capture is eventual, one later capture serves every change so far (A1)."""
+    """With eventual capture, one later capture covers all earlier changes (A1)."""
     cluster = online(A1="eventual")
     cluster.write("N1", KEY, "second")
     cluster.write("N1", KEY, "third")
@@ -90,7 +90,6 @@ def test_optional_capture_can_still_occur() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN")
 def test_no_capture_while_offline() -> None:
-    """What changes while the resource is offline does not reach the copy, and nothing is due."""
     cluster = online(A1="eventual")
     cluster.do(OfflineClusterResource("A"))
     cluster.write("N1", KEY, "second")
@@ -101,7 +100,6 @@ def test_no_capture_while_offline() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_change_on_non_owner_node_is_not_captured() -> None:
-    """What changes on a node that does not host the resource does not reach the copy."""
     cluster = online()
     cluster.write("N2", KEY, "second")
 
@@ -145,7 +143,7 @@ def test_container_change_is_captured_only_if_monitored(
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_keys_that_cannot_be_exported_are_not_captured() -> None:
-    """Keys that cannot be exported leave the good copy, and the failure is logged (A39)."""
+    """The stored copy keeps the last good keys, and the failure is logged (A39)."""
     cluster = online(A39="monitored")
     outcome = cluster.do(CryptGenKey("N1", BOX, "k2", exportable=False))
 
@@ -156,7 +154,7 @@ def test_keys_that_cannot_be_exported_are_not_captured() -> None:
 @pytest.mark.rule("CKPT-ROOT-DELETED")
 @pytest.mark.parametrize("soon", ["immediate", "eventual"])
 def test_a_deleted_root_is_not_captured(soon: str) -> None:
-    """When the root is gone, every try to capture is logged, and the good copy stays."""
+    """Every capture attempt is logged, and the last good copy is kept."""
     cluster = online(A1=soon)
     at_once = cluster.do(RegDeleteTree("N1", KEY)).logged
     later = cluster.do(CaptureDelayPasses()).logged
@@ -239,7 +237,6 @@ def test_mscs_page_capture_logs_failure_for_missing_root() -> None:
 
 
 def test_local_copy_returns_the_tree_or_container() -> None:
-    """The local copy is the tree under the root, or the keys of the container."""
     cluster = online()
     root = registry_checkpoint(RegistryCheckpoint(KEY))
 

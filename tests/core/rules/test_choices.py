@@ -54,7 +54,7 @@ def cluster_with(**choices: str) -> Driver:
 
 
 def coming(**choices: str) -> Driver:
-    """The same, with A coming online and nothing restored yet."""
+    """Return a cluster in which A is coming online and nothing is restored yet."""
     cluster = cluster_with(**choices)
     cluster.do(OnlineClusterResource("A"), Status.ERROR_IO_PENDING)
     return cluster
@@ -80,7 +80,7 @@ EVERY_A3 = [choice.name for choice in AMBIGUITIES[AmbiguityID.A3].choices]
 @pytest.mark.parametrize("choice", EVERY_A3)
 @pytest.mark.parametrize("soon", ["immediate", "eventual"])
 def test_a_change_before_the_restore_is_overwritten(choice: str, soon: str) -> None:
-    """What changes before its restore is overwritten by it, whatever else is chosen (A3)."""
+    """This holds under every choice for A3."""
     cluster = coming(A1=soon, A3=choice)
     cluster.write("N1", KEY, "meanwhile")
 
@@ -92,7 +92,7 @@ def test_a_change_before_the_restore_is_overwritten(choice: str, soon: str) -> N
 
 @pytest.mark.rule("CKPT-OFFLINE-OVERWRITTEN")
 def test_a_change_after_the_restore_is_overwritten() -> None:
-    """Where such a change counts as an offline one, the resource waits once more (A3)."""
+    """If the change counts as an offline change, the resource waits for another restore (A3)."""
     cluster = coming(A3="overwritten")
     cluster.do(RESTORE)
     cluster.do(RestoreCheckpoint("A", BOX))
@@ -108,7 +108,7 @@ def test_a_change_after_the_restore_is_overwritten() -> None:
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 @pytest.mark.parametrize("soon", ["immediate", "eventual"])
 def test_a_change_after_the_restore_is_captured(soon: str) -> None:
-    """Where such a change counts as an online one, it is captured as one (A3)."""
+    """This applies if the change counts as an online change (A3)."""
     cluster = coming(A1=soon, A3="captured")
     cluster.do(RESTORE)
     cluster.do(RestoreCheckpoint("A", BOX))
@@ -124,7 +124,7 @@ def test_a_change_after_the_restore_is_captured(soon: str) -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN")
 def test_change_after_restore_may_be_captured_or_overwritten() -> None:
-    """Where both are allowed, it can be captured, be overwritten once more, or be left (A3)."""
+    """If both are allowed, the change may be captured, overwritten or left as it is (A3)."""
     cluster = coming(A3="either")
     cluster.do(RESTORE)
     cluster.do(RestoreCheckpoint("A", BOX))
@@ -184,7 +184,7 @@ def test_delay_while_going_offline_captures_online_changes_only(
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.parametrize(("choice", "keys"), [("not-monitored", "k1"), ("monitored", "k2")])
 def test_monitored_container_is_captured_while_going_offline(choice: str, keys: str) -> None:
-    """New keys on the way to offline are captured where containers are monitored (A3, A39)."""
+    """If containers are monitored, keys created while going offline are captured (A3, A39)."""
     cluster = going(A3="captured", A39=choice)
     cluster.do(CryptGenKey("N1", BOX, "k2"))
 
@@ -235,7 +235,6 @@ def test_reading_selects_backup_and_name_comparison() -> None:
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
 def test_every_reading_has_a_clause_for_every_decision(reading: object) -> None:
-    """Each decision about a change has a clause under each shipped reading."""
     known = next(one for one in READINGS.values() if one is reading)
 
     assert all(

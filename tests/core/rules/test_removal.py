@@ -106,7 +106,6 @@ def test_recreated_resource_does_not_inherit_copies() -> None:
 
 
 def test_only_copies_of_the_named_resource_are_dropped() -> None:
-    """Only the copies of the named resource go."""
     cluster = cluster_with()
     cluster.write("N2", KEY, "of B")
     cluster.control("B", ADD, KEY)
@@ -230,7 +229,7 @@ def test_a_root_added_again_is_a_new_checkpoint() -> None:
 
 @pytest.mark.rule("CKPT-IN-BACKUP")
 def test_backup_includes_or_omits_crypto_copies() -> None:
-    """A backup has every list, and every copy or those of registry checkpoints alone (A36)."""
+    """A backup has every list, and either all stored copies or only the registry copies (A36)."""
     cluster = cluster_with()
     whole, part = full_backup(cluster.state), backup_without_crypto(cluster.state)
 

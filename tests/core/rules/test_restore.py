@@ -57,7 +57,7 @@ def listed(cluster: Driver) -> tuple[Checkpoint, Checkpoint]:
 
 @pytest.mark.rule("CKPT-TREE-REPLACED")
 def test_the_copy_replaces_the_tree() -> None:
-    """What the copy lacks is gone, whatever was there."""
+    """Anything that is not in the stored copy is deleted."""
     there, copy = (EMPTY_KEY.with_value(value_of("v", text)) for text in ("local", "stored"))
 
     assert replace_tree(there, copy) == copy
@@ -103,7 +103,7 @@ def test_restore_changes_only_the_owner_node(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-KB-RESTORE-AT-ONLINE")
 def test_missing_copy_is_required_only_when_fatal(cluster: Driver) -> None:
-    """A missing copy is waited for only where it is fatal (A27)."""
+    """The resource waits for a missing copy only if a missing copy is fatal (A27)."""
     box, root = listed(cluster)
     cluster.do(LoseStoredCopy("A", KEY))
 

@@ -17,12 +17,10 @@ from clusckpt_spec.register import RuleID
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
 def test_every_shipped_reading_has_a_rulebook(reading: Reading) -> None:
-    """No reading that ships is refused, and the rulebook carries it."""
     assert rulebook(reading).reading is reading
 
 
 def test_reading_selects_offline_save_and_restore_failure() -> None:
-    """The save at offline and the failed restore are decided by the reading alone."""
     named = (MSCS_PAGE_RULES, KB174070_RULES, MS_CMRP_RULES, WINDOWS_OBSERVED_RULES)
 
     assert [rules.saves_at_offline for rules in named] == [False, True, False, True]
@@ -31,13 +29,11 @@ def test_reading_selects_offline_save_and_restore_failure() -> None:
 
 
 def test_rulebook_reports_its_choice_by_name() -> None:
-    """A query by name is true only for the choice that the rulebook has."""
     assert MSCS_PAGE_RULES.chooses(AmbiguityID.A1, "immediate")
     assert not MSCS_PAGE_RULES.chooses(AmbiguityID.A1, "eventual")
 
 
 def test_every_clause_cites_a_rule() -> None:
-    """Every clause belongs to the model and cites at least one rule."""
     found = dict(clauses())
 
     assert all(name.startswith("clusckpt.") and rules for name, rules in found.items())

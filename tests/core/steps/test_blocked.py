@@ -41,7 +41,6 @@ def cluster() -> Driver:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_key_is_blocked_until_handles_are_closed(cluster: Driver) -> None:
-    """An open key is blocked, however often it is opened, until all its handles are closed."""
     assert cluster.do(RegOpenKeyEx("n1", KEY.upper())).moves == (BLOCK,)
     assert cluster.do(RegOpenKeyEx("N1", KEY)).moves == ()
     assert cluster.state.nodes[NODE].opened == {WHERE}
@@ -52,7 +51,6 @@ def test_key_is_blocked_until_handles_are_closed(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_open_and_denied_key_is_blocked_until_both_clear(cluster: Driver) -> None:
-    """A key that is both open and unwritable is blocked until it is neither."""
     events: list[AnyEvent] = [
         RegSetKeySecurity("N1", KEY, writable=False),
         RegOpenKeyEx("N1", KEY),
@@ -67,7 +65,6 @@ def test_open_and_denied_key_is_blocked_until_both_clear(cluster: Driver) -> Non
     "event", [RegOpenKeyEx("N1", KEY), RegSetKeySecurity("N1", KEY, writable=False)]
 )
 def test_missing_key_cannot_be_opened_or_secured(event: AnyEvent) -> None:
-    """A key that does not exist cannot be opened, and so cannot be secured."""
     driver = Driver()
     before = driver.state
     driver.do(event, Status.ERROR_FILE_NOT_FOUND)
@@ -76,7 +73,6 @@ def test_missing_key_cannot_be_opened_or_secured(event: AnyEvent) -> None:
 
 
 def test_key_is_opened_in_the_given_view(cluster: Driver) -> None:
-    """A key is opened in the view that is named."""
     cluster.do(RegOpenKeyEx("N1", KEY, "32"), Status.ERROR_FILE_NOT_FOUND)
     cluster.do(RegCreateKeyEx("N1", KEY, "32"))
     cluster.do(RegOpenKeyEx("N1", KEY, "32"))
@@ -100,7 +96,6 @@ def test_deleting_a_key_clears_its_handles_and_permissions(cluster: Driver) -> N
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_container_can_be_locked_under_any_alias(cluster: Driver) -> None:
-    """A container that exists can be locked and unlocked, under any of its names."""
     named = r"1\Microsoft Strong Cryptographic Provider\k"
     before = cluster.state
     cluster.do(CryptSetProvParam("N1", named, writable=False))
@@ -123,7 +118,7 @@ hindrances = st.one_of(
 
 
 def after(told: frozenset[FoldedPath], action: str, key: FoldedPath) -> frozenset[FoldedPath]:
-    """What is blocked after a move, as the moves tell; a deleted tree blocks nothing."""
+    """Return the keys recorded as blocked after an action. A deleted tree blocks nothing."""
     if action == "delete_tree":
         return frozenset(one for one in told if not lies_under(key, one))
     return {"block": told | {key}, "unblock": told - {key}}.get(action, told)

@@ -52,7 +52,7 @@ def cluster_with(**choices: str) -> Driver:
 def test_first_copy_after_offline_add_depends_on_the_choice(
     choices: dict[str, str], at_add: str | None, at_online: str | None, at_change: str
 ) -> None:
-    """It is taken at the add, at the next online, or at the first change online (A4, A5)."""
+    """The copy is taken at the add, the next online, or the first change while online (A4, A5)."""
     cluster = cluster_with(**choices)
     cluster.control("A", ADD, KEY)
     assert cluster.copied("A", KEY) == at_add
@@ -77,7 +77,7 @@ def test_first_copy_after_offline_add_depends_on_the_choice(
 def test_first_copy_after_online_add_depends_on_the_choice(
     choices: dict[str, str], at_add: str | None, at_next_online: str | None
 ) -> None:
-    """It is taken at the add, or at the first online after it (A4)."""
+    """The copy is taken at the add, or at the next online (A4)."""
     cluster = cluster_with(**choices)
     cluster.do(OnlineClusterResource("A"))
     cluster.control("A", ADD, KEY)
@@ -93,7 +93,7 @@ def test_first_copy_after_online_add_depends_on_the_choice(
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD", "CKPT-RESTORE-BEFORE-ONLINE")
 def test_re_adding_a_root_stores_the_local_tree() -> None:
-    """Removing a root and adding it again makes the local tree the copy, however edited (A5)."""
+    """Removing a root and adding it again stores the local tree, including any edits (A5)."""
     cluster = cluster_with()
     cluster.control("A", ADD, KEY)
     cluster.write("N1", KEY, "repaired offline")
@@ -136,7 +136,7 @@ def test_never_captured_copy_does_not_count_as_missing(choices: dict[str, str]) 
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD")
 def test_failed_first_capture_is_retried_at_next_online() -> None:
-    """When the first online finds no root, or no room, the next one takes the first copy (A4)."""
+    """The first online finds no root, or a full quorum (A4)."""
     cluster = cluster_with(**LATER)
     cluster.control("A", ADD, KEY)
     cluster.do(RegDeleteTree("N1", KEY))
@@ -174,7 +174,7 @@ def test_adding_missing_root_fails_or_stores_absent_tree(choice: str) -> None:
 def test_adding_nested_root_depends_on_the_choice(
     choice: str, answer: Status, first: str, second: str
 ) -> None:
-    """A root within or above another one of the resource is added, or refused (A22)."""
+    """A root below or above another root of the resource is accepted or rejected (A22)."""
     cluster = cluster_with(A22=choice)
     cluster.control("A", ADD, first)
     cluster.control("A", ADD, OTHER)
@@ -189,7 +189,7 @@ def test_adding_nested_root_depends_on_the_choice(
     ("choice", "answer"), [("allowed", Status.ERROR_SUCCESS), ("refused", FAILS)]
 )
 def test_adding_key_of_another_resource_depends_on_the_choice(choice: str, answer: Status) -> None:
-    """A key that another resource has is added, or refused (A23); containers are always added."""
+    """A key of another resource is accepted or rejected (A23); a container is always accepted."""
     cluster = cluster_with(A23=choice)
     cluster.control("A", ADD, KEY)
     cluster.write("N2", KEY, "of B")
@@ -202,7 +202,7 @@ def test_adding_key_of_another_resource_depends_on_the_choice(choice: str, answe
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
 def test_add_fails_beyond_the_product_checkpoint_limit() -> None:
-    """A product that limits the roots of a resource refuses one more (MostCheckpoints)."""
+    """The limit on the roots of a resource is set by MostCheckpoints."""
     cluster = Driver(rules_with({}, VCS_REGREP, Product(most_checkpoints=1)))
     for key in (KEY, OTHER):
         cluster.write("N1", key, "first")
@@ -215,7 +215,7 @@ def test_add_fails_beyond_the_product_checkpoint_limit() -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
 def test_add_fails_while_quorum_is_full() -> None:
-    """While nothing can be stored on the quorum, an add fails and leaves nothing behind."""
+    """The failed add leaves nothing behind."""
     cluster = cluster_with()
     cluster.do(QuorumChange("full"))
     before = cluster.state

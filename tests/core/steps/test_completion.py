@@ -17,7 +17,7 @@ RULES = rulebook(MSCS_PAGE)
 
 
 def _nested(levels: int) -> Driver:
-    """A cluster in which A has as many nested roots, whose copies agree."""
+    """Return a cluster in which A has the given number of nested roots with consistent copies."""
     cluster = Driver()
     path = "Software"
     for level in range(levels):
@@ -65,7 +65,7 @@ def test_too_many_restore_orders_raise_an_error(monkeypatch: pytest.MonkeyPatch)
 
 
 def test_a_resource_without_checkpoints_just_comes_online() -> None:
-    """With nothing to restore there is one way to come online, again after an offline."""
+    """There is exactly one outcome, also when the resource comes online a second time."""
     cluster = Driver()
     for event in (OnlineClusterResource("B"), OfflineClusterResource("B")):
         cluster.do(event)

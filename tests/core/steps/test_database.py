@@ -37,7 +37,7 @@ def cluster_with(**choices: str) -> Driver:
 
 @pytest.mark.rule("CKPT-IN-BACKUP", "CKPT-RESTORE-DATABASE")
 def test_database_restore_recovers_a_deleted_resource() -> None:
-    """A resource that was deleted after the backup is there again, with its checkpoints."""
+    """The resource was deleted after the backup, and is recovered with its checkpoints."""
     cluster = cluster_with()
     cluster.do(BACKUP)
     cluster.do(DeleteClusterResource("A"))
@@ -62,7 +62,6 @@ def test_resources_are_offline_after_database_restore() -> None:
 
 @pytest.mark.rule("CKPT-IN-BACKUP")
 def test_backup_to_same_path_replaces_previous_backup() -> None:
-    """A backup to a path that was used before replaces the one that was there."""
     cluster = cluster_with()
     cluster.do(BACKUP)
     cluster.control("A", DELETE, KEY)
@@ -91,7 +90,7 @@ def test_container_copies_in_backup_depend_on_the_choice(choice: str, keys: str 
 def test_backup_and_restore_are_not_implemented_since_2008(
     event: BackupClusterDatabase | RestoreClusterDatabase,
 ) -> None:
-    """Since Windows Server 2008 both answer ERROR_CALL_NOT_IMPLEMENTED and do nothing (A43)."""
+    """Both calls return ERROR_CALL_NOT_IMPLEMENTED and have no effect (A43)."""
     cluster = cluster_with(A43="since-2008")
     before = cluster.state
 
@@ -114,7 +113,7 @@ def test_backup_requires_a_directory_and_an_active_node() -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-DATABASE")
 def test_a_forced_restore_stops_the_other_nodes() -> None:
-    """With bForce the other nodes stop where they are, and join the restored cluster later."""
+    """With bForce, the other nodes stop immediately and join the restored cluster later."""
     cluster = cluster_with()
     cluster.do(BACKUP)
     cluster.do(NodeJoin("N2"))

@@ -54,7 +54,7 @@ def started(outcome_moves: object, action: str) -> list[str]:
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_online_starts_dependencies_first(cluster: Driver) -> None:
-    """What a resource depends on comes online first; what it does not need stays offline."""
+    """Resources that are not dependencies stay offline."""
     outcome = cluster.do(OnlineClusterResource("App"))
 
     assert started(outcome.moves, "complete_online") == [DISK, NAME, APP]
@@ -64,7 +64,6 @@ def test_online_starts_dependencies_first(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_online_skips_dependencies_that_are_online(cluster: Driver) -> None:
-    """What is online already does not come online again."""
     cluster.do(OnlineClusterResource("Name"))
     assert resources_to_start(cluster.state, APP) == [APP]
     outcome = cluster.do(OnlineClusterResource("App"))
@@ -74,7 +73,7 @@ def test_online_skips_dependencies_that_are_online(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-OFFLINE-STATES")
 def test_offline_takes_the_dependents_first(cluster: Driver) -> None:
-    """What depends on a resource goes offline before it; what it depends on stays."""
+    """The dependencies of the resource stay online."""
     cluster.do(OnlineClusterResource("App"))
     cluster.do(OnlineClusterResource("Loner"))
     assert running_dependents(cluster.state, DISK) == [APP, NAME]
@@ -87,7 +86,7 @@ def test_offline_takes_the_dependents_first(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-OFFLINE-STATES")
 def test_offline_waits_for_a_pending_dependent(cluster: Driver) -> None:
-    """While something that depends on it is coming online, a resource is not taken offline."""
+    """A resource is not taken offline while one of its dependents is coming online."""
     cluster.do(OnlineClusterResource("Name"))
     cluster.do(OnlineClusterResource("App"), Status.ERROR_IO_PENDING)
 
@@ -96,7 +95,6 @@ def test_offline_waits_for_a_pending_dependent(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-OFFLINE-STATES")
 def test_dependent_already_going_offline_finishes_first(cluster: Driver) -> None:
-    """A dependent that is already going offline is not stopped again, and finishes first."""
     cluster.do(OnlineClusterResource("App"))
     cluster.state = next(
         one.state
@@ -111,7 +109,7 @@ def test_dependent_already_going_offline_finishes_first(cluster: Driver) -> None
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-ONLINE-STATES")
 def test_dependent_stays_pending_if_dependency_fails(cluster: Driver) -> None:
-    """When the restore of what it needs fails, the resource stays pending."""
+    """The restore of the dependency fails."""
     cluster.write("N1", KEY, "first")
     cluster.control("Disk", ADD, KEY)
     cluster.do(RegOpenKeyEx("N1", KEY))
@@ -125,7 +123,7 @@ def test_dependent_stays_pending_if_dependency_fails(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
 def test_move_follows_dependency_order(cluster: Driver) -> None:
-    """A group goes offline from the top and comes online from the bottom."""
+    """Dependents go offline first, and dependencies come online first."""
     cluster.do(OnlineClusterResource("App"))
     outcome = cluster.do(MoveClusterGroup("GA", "N2"))
 
@@ -135,7 +133,6 @@ def test_move_follows_dependency_order(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_service_starts_dependencies_first(cluster: Driver) -> None:
-    """The service starts what a wanted resource depends on before the resource itself."""
     cluster.do(OnlineClusterResource("App"))
     for name in ("App", "Name", "Disk"):
         cluster.do(FailClusterResource(name))
@@ -152,7 +149,6 @@ def test_service_starts_dependencies_first(cluster: Driver) -> None:
 
 
 def test_dependency_outside_the_group_is_ignored() -> None:
-    """Dependencies exist only inside one group; one that leads outside has no place in it."""
     outside = Resource("B", group="GB")
     inside = Resource("A", group="GA", dependencies=("B",))
     cluster = Driver(MSCS_PAGE_RULES, inside, outside)
@@ -161,7 +157,6 @@ def test_dependency_outside_the_group_is_ignored() -> None:
 
 
 def test_shared_dependency_starts_first_and_only_once() -> None:
-    """What a resource depends on in two ways is brought online once, before everything else."""
     top = Resource("Top", group="GA", dependencies=("Left", "Right"))
     sides = [Resource(name, group="GA", dependencies=("Base",)) for name in ("Left", "Right")]
     cluster = Driver(MSCS_PAGE_RULES, top, *sides, Resource("Base", group="GA"))

@@ -55,7 +55,6 @@ def test_only_stopped_resource_can_begin_online(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_online_requires_a_possible_owner() -> None:
-    """A resource does not come online on a node that is no possible owner of it."""
     cluster = Driver(PAGE, Resource("A", group="GA", possible_owners=("N2",)))
 
     assert not may_begin_online(cluster.state, A)
@@ -63,7 +62,6 @@ def test_online_requires_a_possible_owner() -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_dll_online_waits_for_every_restore(cluster: Driver) -> None:
-    """The Online of the DLL may run when each checkpoint has been restored, and not before."""
     transition = begin_online(Transition(cluster.state), A)
     assert not may_complete_online(PAGE, cluster.state, A)
     for entry in sorted_checkpoints(cluster.state.resources[A]):
@@ -83,7 +81,6 @@ def test_dll_online_waits_for_every_restore(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_dll_online_waits_for_dependencies() -> None:
-    """The Online of the DLL waits for what the resource depends on."""
     needing = Resource("B", group="GA", dependencies=("A",))
     cluster = Driver(PAGE, Resource("A", group="GA"), needing)
     transition = begin_online(begin_online(Transition(cluster.state), A), B)
@@ -94,7 +91,6 @@ def test_dll_online_waits_for_dependencies() -> None:
 
 @pytest.mark.rule("CKPT-OFFLINE-STATES")
 def test_stopping_a_resource_clears_its_restore_progress(cluster: Driver) -> None:
-    """A resource that failed, was terminated or lost its node has nothing restored any more."""
     transition = begin_online(Transition(cluster.state), A)
     (_, root) = sorted_checkpoints(cluster.state.resources[A])
     transition = try_restore(PAGE, transition, A, root)
@@ -108,7 +104,7 @@ def test_stopping_a_resource_clears_its_restore_progress(cluster: Driver) -> Non
 
 @pytest.mark.rule("CKPT-FAILOVER")
 def test_crash_takes_resources_on_the_node_offline(cluster: Driver) -> None:
-    """A crash makes what runs on the node offline, and nothing else changes but the node."""
+    """Apart from the node and its resources, nothing changes."""
     running = begin_online(Transition(cluster.state), A)
     elsewhere = crash(running, N2)
     here = crash(running, N1)
@@ -121,7 +117,6 @@ def test_crash_takes_resources_on_the_node_offline(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
 def test_host_must_be_active_possible_owner_of_all_resources() -> None:
-    """An active node that is a possible owner of every resource of the group can."""
     bound = Resource("B", group="GA", possible_owners=("N1",))
     cluster = Driver(PAGE, Resource("A", group="GA"), bound)
 
@@ -141,7 +136,6 @@ def test_deletion_uses_the_rulebook_clause(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_persistent_state_is_separate_from_resource_state(cluster: Driver) -> None:
-    """The persistent state changes for the named resources, and no state of a resource does."""
     state = set_persistent_state(cluster.state, [A], online=True)
 
     assert state.resources[A].persistent_online

@@ -64,7 +64,6 @@ def going(**choices: str) -> Driver:
     ],
 )
 def test_events_are_disabled_for_unknown_resource(event: AnyEvent) -> None:
-    """Nothing can happen to a resource that does not exist."""
     assert not online().can(event)
 
 
@@ -88,7 +87,7 @@ def test_offline_or_terminate_completes_pending_offline(event: AnyEvent) -> None
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_only_what_changed_is_captured() -> None:
-    """A capture comes for what changed, once; names are compared without case."""
+    """Each change is captured once, and names are compared case-insensitively."""
     cluster = online(A1="eventual")
     assert not cluster.can(CaptureCheckpoint("A", KEY))
     cluster.write("N1", KEY, "second")
@@ -101,7 +100,7 @@ def test_only_what_changed_is_captured() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-ROOT-DELETED")
 def test_a_capture_that_fails_is_tried_again() -> None:
-    """A try that finds no root, or no room, is no capture: what is due stays due."""
+    """The capture stays pending if the root is missing or the quorum is full."""
     cluster = online(A1="eventual")
     cluster.do(RegDeleteTree("N1", KEY))
     outcome = cluster.do(CaptureCheckpoint("A", KEY))
@@ -118,7 +117,7 @@ def test_a_capture_that_fails_is_tried_again() -> None:
 
 @pytest.mark.rule("CKPT-KB-SAVE-AT-OFFLINE")
 def test_offline_waits_for_each_root_to_be_saved() -> None:
-    """Where later changes may count, each root is saved for itself, and Offline waits (A2, A3)."""
+    """If later changes may count, each root is saved separately and Offline waits (A2, A3)."""
     cluster = going(**SAVES)
     cluster.write("N1", KEY, "last")
 
@@ -140,7 +139,7 @@ def test_offline_waits_for_each_root_to_be_saved() -> None:
 
 @pytest.mark.rule("CKPT-KB-SAVE-AT-OFFLINE")
 def test_terminate_saves_nothing_more() -> None:
-    """A resource that is terminated on the way keeps the copies it had (A2)."""
+    """A resource that is terminated while going offline keeps its existing copies (A2)."""
     cluster = going(**SAVES)
     cluster.write("N1", KEY, "last")
     cluster.do(DllTerminate("A"))
@@ -185,7 +184,7 @@ def test_offline_save_includes_change_while_going_offline() -> None:
 
 @pytest.mark.rule("CKPT-KB-SAVE-AT-OFFLINE")
 def test_a_save_on_a_full_quorum_is_tried_once() -> None:
-    """A save that fails for want of room is logged, and Offline waits no longer (A2)."""
+    """A save that fails on a full quorum is logged, and Offline stops waiting (A2)."""
     cluster = going(**SAVES)
     cluster.do(QuorumChange("full"))
     for key in (KEY, OTHER):
@@ -210,7 +209,6 @@ def test_delay_does_not_force_an_optional_capture() -> None:
 
 
 def test_delay_changes_nothing_without_pending_captures() -> None:
-    """When nothing is due, time changes nothing."""
     cluster = online(A1="eventual")
     before = cluster.state
     assert cluster.statuses(CaptureDelayPasses()) == {Status.ERROR_SUCCESS}

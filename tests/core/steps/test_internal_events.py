@@ -36,7 +36,6 @@ def cluster() -> Driver:
 
 
 def test_stable_cluster_has_no_internal_events(cluster: Driver) -> None:
-    """With every resource in its persistent state, nothing happens by itself."""
     assert cluster.by_itself() == []
     cluster.do(OnlineClusterResource("A"))
     assert cluster.by_itself() == []
@@ -44,7 +43,6 @@ def test_stable_cluster_has_no_internal_events(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-FAILOVER", "CKPT-ONLINE-STATES")
 def test_a_failed_resource_is_restarted_or_fails_over(cluster: Driver) -> None:
-    """A resource that fails may be brought online again here, or its group goes elsewhere."""
     cluster.do(OnlineClusterResource("A"))
     cluster.do(FailClusterResource("A"))
 
@@ -53,7 +51,7 @@ def test_a_failed_resource_is_restarted_or_fails_over(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-FAILOVER")
 def test_group_fails_over_when_its_owner_is_down(cluster: Driver) -> None:
-    """A group whose owner is down goes to a node that is not; with none, nothing happens."""
+    """The group goes to an active node, and stays where it is if there is none."""
     cluster.do(NodeCrash("N1"))
     assert cluster.by_itself() == [FailoverClusterGroup("GA", "N2")]
     cluster.do(NodeCrash("N2"))
@@ -101,7 +99,6 @@ happenings = st.sampled_from(
 
 @given(st.lists(st.tuples(happenings, st.integers(0, 7)), max_size=6))
 def test_every_listed_internal_event_has_an_outcome(events: list[tuple[AnyEvent, int]]) -> None:
-    """Each event that is offered has an outcome, in every state, whichever way it came about."""
     needing = Resource("B", group="GA", dependencies=("A",))
     cluster = Driver(rules_with({}, WINDOWS_OBSERVED), Resource("A", group="GA"), needing)
     cluster.write("N1", KEY, "first")
@@ -117,7 +114,6 @@ def test_every_listed_internal_event_has_an_outcome(events: list[tuple[AnyEvent,
 
 @pytest.mark.rule("CKPT-FAILOVER")
 def test_nothing_fails_back_without_a_preference(cluster: Driver) -> None:
-    """A group without preferred nodes stays where it is."""
     assert cluster.statuses(OnlineClusterResource("A")) >= {Status.ERROR_SUCCESS}
     assert not cluster.can(FailbackClusterGroup("GA"))
     assert cluster.resource_state("A") is ResourceState.OFFLINE

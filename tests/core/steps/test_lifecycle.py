@@ -35,7 +35,7 @@ def cluster() -> Driver:
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_online_status_depends_on_resource_state(cluster: Driver) -> None:
-    """From offline it succeeds or goes on, while pending it is refused, online it succeeds."""
+    """The call succeeds or returns ERROR_IO_PENDING if offline, and is rejected while pending."""
     event = OnlineClusterResource("A")
 
     assert cluster.statuses(event) == {Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING}
@@ -58,7 +58,7 @@ def test_offline_status_depends_on_resource_state(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-DELETE-STATES", "CKPT-DELETED-WITH-RESOURCE")
 def test_only_a_stopped_resource_can_be_deleted(cluster: Driver) -> None:
-    """An online resource is not deleted; an offline one is, with its copy, and then unknown."""
+    """An offline resource is deleted with its stored copy, and is unknown afterwards."""
     cluster.do(OnlineClusterResource("A"))
     cluster.do(DeleteClusterResource("A"), Status.ERROR_RESOURCE_ONLINE)
     cluster.do(OfflineClusterResource("A"), Status.ERROR_SUCCESS)
@@ -71,7 +71,6 @@ def test_only_a_stopped_resource_can_be_deleted(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-DELETE-STATES")
 def test_resource_with_dependents_cannot_be_deleted() -> None:
-    """A resource on which another depends is not deleted."""
     needed = Resource("A", group="GA")
     needing = Resource("B", group="GA", dependencies=("A",))
     cluster = Driver(MSCS_PAGE_RULES, needed, needing)
@@ -82,7 +81,6 @@ def test_resource_with_dependents_cannot_be_deleted() -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-KB-RESTORE-AT-ONLINE")
 def test_online_waits_for_the_restore(cluster: Driver) -> None:
-    """The resource DLL's Online cannot run before the checkpoint has been restored."""
     cluster.do(OnlineClusterResource("A"), Status.ERROR_IO_PENDING)
 
     assert step(cluster.state, DllOnline("A")) == frozenset()
@@ -183,13 +181,11 @@ def test_restart_requires_persistent_state_online(cluster: Driver) -> None:
     ],
 )
 def test_unknown_resource_returns_resource_not_found(cluster: Driver, event: AnyEvent) -> None:
-    """A request about a resource that does not exist answers ERROR_RESOURCE_NOT_FOUND."""
     assert cluster.statuses(event) == {Status.ERROR_RESOURCE_NOT_FOUND}
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES", "CKPT-OFFLINE-STATES")
 def test_online_and_offline_succeed_if_already_in_that_state(cluster: Driver) -> None:
-    """An online of an online resource succeeds, and so does an offline of an offline one."""
     assert cluster.do(OfflineClusterResource("A")).moves == ()
     cluster.do(OnlineClusterResource("A"))
 
@@ -199,7 +195,6 @@ def test_online_and_offline_succeed_if_already_in_that_state(cluster: Driver) ->
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_online_without_a_host_still_sets_persistent_state(cluster: Driver) -> None:
-    """An online that cannot begin fails, and the persistent state is Online all the same."""
     cluster.do(NodeCrash("N1"))
     cluster.do(OnlineClusterResource("A"), Status.UNSPECIFIED_FAILURE)
 
@@ -209,7 +204,6 @@ def test_online_without_a_host_still_sets_persistent_state(cluster: Driver) -> N
 
 @pytest.mark.rule("CKPT-OFFLINE-STATES")
 def test_stopped_resource_cannot_fail(cluster: Driver) -> None:
-    """A stopped resource cannot fail; a pending one can."""
     assert cluster.statuses(FailClusterResource("A")) == {Status.UNSPECIFIED_FAILURE}
     cluster.do(OnlineClusterResource("A"), Status.ERROR_IO_PENDING)
     cluster.do(FailClusterResource("A"))
@@ -219,7 +213,7 @@ def test_stopped_resource_cannot_fail(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-DELETE-STATES")
 def test_a_pending_resource_is_not_deleted(cluster: Driver) -> None:
-    """A resource that is coming online is not deleted; a failed one is."""
+    """A failed resource can be deleted, unlike one that is coming online."""
     cluster.do(OnlineClusterResource("A"), Status.ERROR_IO_PENDING)
     assert cluster.statuses(DeleteClusterResource("A")) == {Status.UNSPECIFIED_FAILURE}
     cluster.do(FailClusterResource("A"))
@@ -230,7 +224,6 @@ def test_a_pending_resource_is_not_deleted(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE")
 def test_recreated_resource_is_offline_without_checkpoints(cluster: Driver) -> None:
-    """A resource created under the name of a deleted one has no checkpoints, and is offline."""
     cluster.do(DeleteClusterResource("A"))
     cluster.do(CreateClusterResource("a", "GA"))
     resource = cluster.state.resources[fold("A")]
@@ -242,7 +235,6 @@ def test_recreated_resource_is_offline_without_checkpoints(cluster: Driver) -> N
 
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE")
 def test_create_requires_group_unused_name_and_active_owner(cluster: Driver) -> None:
-    """The group must exist, the name be free, and the owner of the group be active."""
     assert cluster.statuses(CreateClusterResource("C", "GX")) == {Status.ERROR_GROUP_NOT_FOUND}
     assert cluster.statuses(CreateClusterResource("A", "GA")) == {Status.UNSPECIFIED_FAILURE}
     cluster.do(NodeCrash("N1"))
@@ -252,6 +244,5 @@ def test_create_requires_group_unused_name_and_active_owner(cluster: Driver) -> 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_service_does_not_start_unknown_or_offline_resource(cluster: Driver) -> None:
-    """The service does not start a resource that is not there, or that is to stay offline."""
     assert not cluster.can(BringOnline("X"))
     assert not cluster.can(BringOnline("A"))

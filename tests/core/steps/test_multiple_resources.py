@@ -19,7 +19,6 @@ MEMBERS = (Resource("A", group="GA"), Resource("B", group="GA"))
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_only_pending_resources_come_online() -> None:
-    """A resource that has not begun to come online stays as it is."""
     cluster = Driver(MSCS_PAGE_RULES, *MEMBERS)
     (end,) = all_online(cluster.rules, begin_online(Transition(cluster.state), A), [A, B])
 
@@ -29,7 +28,6 @@ def test_only_pending_resources_come_online() -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_every_restore_outcome_carries_to_the_next_resource() -> None:
-    """Each outcome of one resource's restores is carried on to the next resource."""
     cluster = Driver(MSCS_PAGE_RULES, *MEMBERS)
     cluster.write("N1", INNER, "outer")
     cluster.control("A", ADD, KEY)

@@ -42,7 +42,7 @@ def cluster() -> Driver:
 
 @pytest.mark.rule("CKPT-MOVE-GROUP", "CKPT-RESTORE-BEFORE-ONLINE", "CKPT-CAPTURE-ONLINE")
 def test_data_follow_a_move(cluster: Driver) -> None:
-    """What was written while online on one node is there on the other after a move."""
+    """Data written while online on one node is present on the other node after a move."""
     cluster.write("N1", KEY, "second")
     cluster.do(MoveClusterGroup("GA", "N2"))
 
@@ -63,7 +63,6 @@ def test_move_status_depends_on_the_destination(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
 def test_move_without_destination_picks_another_node(cluster: Driver) -> None:
-    """Without a destination the group goes to another node that can host it."""
     cluster.do(MoveClusterGroup("GA"))
 
     assert cluster.state.groups[fold("GA")].owner == fold("N2")
@@ -71,7 +70,7 @@ def test_move_without_destination_picks_another_node(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
 def test_move_requires_possible_owner_of_every_resource() -> None:
-    """One resource that cannot run on a node keeps its whole group from it."""
+    """One resource that cannot run on a node prevents its whole group from moving there."""
     free = Resource("A", group="GA")
     bound = Resource("C", group="GA", possible_owners=("N1",))
     cluster = Driver(MSCS_PAGE_RULES, free, bound)
@@ -81,7 +80,7 @@ def test_move_requires_possible_owner_of_every_resource() -> None:
 
 @pytest.mark.rule("CKPT-FAILOVER", "CKPT-CAPTURE-ONLINE")
 def test_data_follow_a_failover(cluster: Driver) -> None:
-    """After a crash the service gives the group away and brings the resource online there."""
+    """After a crash, the service assigns the group to another node and starts the resource."""
     cluster.write("N1", KEY, "last")
     cluster.do(NodeCrash("N1"))
 
@@ -94,7 +93,6 @@ def test_data_follow_a_failover(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-FAILOVER")
 def test_active_node_cannot_join_and_down_node_cannot_crash(cluster: Driver) -> None:
-    """A node that is up cannot join, and one that is down cannot crash."""
     assert step(cluster.state, NodeJoin("N1")) == frozenset()
     cluster.do(NodeCrash("N1"))
     assert step(cluster.state, NodeCrash("N1")) == frozenset()
@@ -103,7 +101,6 @@ def test_active_node_cannot_join_and_down_node_cannot_crash(cluster: Driver) -> 
 
 
 def test_group_is_ordered_by_dependency_then_name() -> None:
-    """A resource comes after those it depends on, and otherwise in order of name."""
     first = Resource("Z", group="GA")
     second = Resource("A", group="GA", dependencies=("Z",))
     third = Resource("M", group="GA")
@@ -114,7 +111,7 @@ def test_group_is_ordered_by_dependency_then_name() -> None:
 
 @pytest.mark.rule("CKPT-IN-BACKUP", "CKPT-RESTORE-DATABASE")
 def test_a_restored_database_has_its_checkpoints(cluster: Driver) -> None:
-    """A checkpoint that was removed after the backup is there again, with its copy, and is used."""
+    """A checkpoint that was removed after the backup is recovered with its copy, and is used."""
     cluster.do(BackupClusterDatabase("\\\\server\\backup"))
     cluster.do(OfflineClusterResource("A"))
     cluster.control("A", DELETE, KEY)
@@ -130,7 +127,6 @@ def test_a_restored_database_has_its_checkpoints(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-DATABASE")
 def test_restoring_a_missing_backup_fails(cluster: Driver) -> None:
-    """A path without a backup fails."""
     cluster.do(NodeCrash("N2"))
     event = RestoreClusterDatabase("elsewhere", "N1")
 
@@ -139,7 +135,7 @@ def test_restoring_a_missing_backup_fails(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_instances_overwrite_each_other() -> None:
-    """The page's example: A[1] fails over to node 0 and replaces data[0], which A[0] depends on."""
+    """In Microsoft's example, A[1] fails over to node 0 and replaces data[0], which A[0] uses."""
     cluster = Driver()
     for node, resource, text in (("N1", "A", "data[0]"), ("N2", "B", "data[1]")):
         cluster.write(node, KEY, text)
@@ -154,7 +150,7 @@ def test_instances_overwrite_each_other() -> None:
 
 @pytest.mark.rule("CKPT-FAILOVER")
 def test_a_crash_closes_handles(cluster: Driver) -> None:
-    """The processes of a crashed node are gone with their handles; rights are as they were."""
+    """The processes of a crashed node lose their handles, but permissions are unchanged."""
     cluster.write("N1", "Software\\Other", "first")
     for key in (KEY, "Software\\Other"):
         cluster.do(RegOpenKeyEx("N1", key))
@@ -169,7 +165,7 @@ def test_a_crash_closes_handles(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-FAILOVER", "CKPT-CAPTURE-ONLINE")
 def test_a_group_fails_over_with_its_failed_resource() -> None:
-    """When one resource has failed, the others go offline in order and the group goes elsewhere."""
+    """The other resources go offline in order before the group moves."""
     cluster = Driver(MSCS_PAGE_RULES, Resource("A", group="GA"), Resource("C", group="GA"))
     cluster.write("N1", KEY, "first")
     cluster.control("C", ADD, KEY)
@@ -192,7 +188,6 @@ def test_a_group_fails_over_with_its_failed_resource() -> None:
 
 @pytest.mark.rule("CKPT-FAILOVER")
 def test_failover_requires_a_failure_and_another_active_node(cluster: Driver) -> None:
-    """A group goes to another active node, and only when its owner is down or a resource failed."""
     cluster.do(FailClusterResource("A"))
     assert cluster.can(FailoverClusterGroup("GA", "N2"))
     assert not cluster.can(FailoverClusterGroup("GA", "N1"))
@@ -202,7 +197,6 @@ def test_failover_requires_a_failure_and_another_active_node(cluster: Driver) ->
 
 @pytest.mark.rule("CKPT-FAILOVER")
 def test_pending_resource_blocks_failover_and_failback() -> None:
-    """While a resource is pending, neither failover nor failback moves its group."""
     cluster = _preferring("N2", "N1")
     cluster.do(OnlineClusterResource("A"), Status.ERROR_IO_PENDING)
     assert not cluster.can(FailbackClusterGroup("GA"))
@@ -247,7 +241,7 @@ def test_a_group_fails_back_with_its_data() -> None:
 
 @pytest.mark.rule("CKPT-FAILOVER")
 def test_failback_picks_most_preferred_available_node() -> None:
-    """A preferred node that is down is passed over; a group without a better one stays."""
+    """A preferred node that is down is skipped, and the group stays if no better one exists."""
     cluster = _preferring("N2")
     assert cluster.by_itself() == [FailbackClusterGroup("GA")]
     cluster.do(NodeCrash("N2"))
@@ -273,7 +267,6 @@ def test_move_brings_dependencies_online() -> None:
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
 def test_offline_resource_stays_offline_after_move() -> None:
-    """Moving a group leaves its offline resource offline."""
     cluster = Driver(MSCS_PAGE_RULES, Resource("A", group="GA"))
     cluster.do(MoveClusterGroup("GA", "N2"), Status.ERROR_IO_PENDING)
 
@@ -282,7 +275,6 @@ def test_offline_resource_stays_offline_after_move() -> None:
 
 @pytest.mark.rule("CKPT-FAILOVER")
 def test_node_cannot_join_without_a_quorum(cluster: Driver) -> None:
-    """A node joins when there is a quorum to join."""
     cluster.do(QuorumChange("lost"))
     assert not cluster.can(NodeJoin("N1"))
     cluster.do(QuorumChange("full"))

@@ -46,7 +46,6 @@ def cluster() -> Driver:
 
 
 def test_quorum_cannot_change_to_its_current_state(cluster: Driver) -> None:
-    """A quorum that is online cannot become online."""
     assert not cluster.can(QuorumChange("online"))
     cluster.do(QuorumChange("full"))
     assert not cluster.can(QuorumChange("full"))
@@ -55,7 +54,6 @@ def test_quorum_cannot_change_to_its_current_state(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_restore_succeeds_while_quorum_is_full(cluster: Driver) -> None:
-    """From a full quorum every copy is restored, and the resource comes online."""
     cluster.write("N1", KEY, "edited")
     cluster.do(QuorumChange("full"))
     cluster.do(OnlineClusterResource("A"))
@@ -65,7 +63,6 @@ def test_restore_succeeds_while_quorum_is_full(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-FAILOVER")
 def test_quorum_loss_stops_all_nodes_and_resources(cluster: Driver) -> None:
-    """When the quorum is lost every node leaves, and its resources stop where they are."""
     cluster.do(NodeCrash("N2"))
     cluster.do(OnlineClusterResource("A"))
     cluster.do(RegOpenKeyEx("N1", KEY))
@@ -101,7 +98,6 @@ def test_quorum_loss_stops_all_nodes_and_resources(cluster: Driver) -> None:
     ],
 )
 def test_requests_fail_without_a_quorum(cluster: Driver, event: AnyEvent) -> None:
-    """While the quorum is lost every request is refused, and nothing changes."""
     cluster.do(QuorumChange("lost"))
     before = cluster.state
 
@@ -115,7 +111,7 @@ def test_requests_fail_without_a_quorum(cluster: Driver, event: AnyEvent) -> Non
     "event", [OnlineClusterResource("A"), OfflineClusterResource("A"), MoveClusterGroup("GA", "N1")]
 )
 def test_requests_fail_when_all_nodes_are_down(cluster: Driver, event: AnyEvent) -> None:
-    """With every node down a request is refused, and the persistent state stays as it was."""
+    """The request is rejected, and the persistent state is unchanged."""
     for node in ("N1", "N2"):
         cluster.do(NodeCrash(node))
     before = cluster.state
@@ -137,7 +133,6 @@ def test_database_restore_fails_without_a_quorum(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_losing_a_copy_keeps_its_entry_and_cannot_repeat(cluster: Driver) -> None:
-    """A lost copy is gone and its entry is not; it cannot get lost twice."""
     cluster.do(LoseStoredCopy("a", KEY.upper()))
 
     assert cluster.copy("A", KEY) is None
@@ -160,7 +155,7 @@ def test_lost_copy_is_recreated_by_next_online_change(cluster: Driver) -> None:
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD")
 @pytest.mark.parametrize("online", [False, True])
 def test_recovery_tool_recreates_copies_from_the_owner(cluster: Driver, *, online: bool) -> None:
-    """It copies what the owner has now, in every state of the resource; what is gone stays."""
+    """The tool copies the owner's current data in any resource state, and keeps other copies."""
     if online:
         cluster.do(OnlineClusterResource("A"))
     cluster.do(LoseStoredCopy("A", KEY))
@@ -174,7 +169,7 @@ def test_recovery_tool_recreates_copies_from_the_owner(cluster: Driver, *, onlin
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD")
 def test_recovery_tool_requires_active_owner_and_quorum_space(cluster: Driver) -> None:
-    """It fails on a full quorum, while the owner is down, and for a resource that is not there."""
+    """The tool fails on a full quorum, while the owner is down, and for an unknown resource."""
     event = RecreateCheckpoints("A")
     assert cluster.statuses(RecreateCheckpoints("X")) == {Status.ERROR_RESOURCE_NOT_FOUND}
     cluster.do(QuorumChange("full"))

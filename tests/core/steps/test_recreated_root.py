@@ -26,7 +26,7 @@ EITHER = rules_with({AmbiguityID.A45: "either"}, WINDOWS_OBSERVED)
 def made_anew(
     rules: Rulebook = WINDOWS_OBSERVED_RULES, root: str = ROOT, deleted: str = ROOT
 ) -> Driver:
-    """A is online with a root; a key is deleted, and the root has the value second after that."""
+    """Return a cluster where A is online, a key was deleted, and the root now holds `second`."""
     cluster = Driver(rules)
     cluster.write("N1", root, "first")
     cluster.control("A", ADD, root)
@@ -76,7 +76,7 @@ def test_capture_attempt_on_recreated_root_depends_on_choice(
 def test_deleting_ancestor_but_not_subkey_deletes_the_root(
     root: str, deleted: str, copied: str
 ) -> None:
-    """A key above the root takes the root with it; a key below the root does not."""
+    """Deleting an ancestor of the root deletes the root; deleting a subkey does not."""
     cluster = Driver(WINDOWS_OBSERVED_RULES)
     cluster.write("N1", f"{ROOT}\\Sub", "first")
     cluster.write("N1", root, "first")
@@ -117,7 +117,7 @@ def test_re_adding_checkpoint_resumes_monitoring() -> None:
 
 @pytest.mark.rule("CKPT-ROOT-DELETED", "CKPT-KB-CAPTURE-AT-ADD")
 def test_recovery_tool_copies_the_recreated_root() -> None:
-    """The tool reads the key by its name; the service goes on to hold the deleted one."""
+    """The tool opens the key by name, but the service keeps its handle to the deleted key."""
     cluster = made_anew()
     cluster.do(RecreateCheckpoints("A"))
     recreated = cluster.copied("A", ROOT)

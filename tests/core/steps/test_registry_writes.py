@@ -43,7 +43,7 @@ def actions(cluster: Driver, event: AnyEvent) -> list[str]:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_creating_a_key_creates_missing_parents(cluster: Driver) -> None:
-    """A key is created with every missing one above it; one that is there is opened."""
+    """Creating a key that already exists opens it."""
     assert actions(cluster, RegCreateKeyEx("N1", SUB + "\\Deep")) == ["write", "write"]
     assert actions(cluster, RegCreateKeyEx("N1", SUB)) == []
     copy = cluster.copy("A", KEY)
@@ -53,7 +53,6 @@ def test_creating_a_key_creates_missing_parents(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_writing_the_same_value_changes_nothing(cluster: Driver) -> None:
-    """A write of what is there already changes nothing, and nothing follows from it."""
     before = cluster.state
 
     assert actions(cluster, RegSetValueEx("N1", KEY, "v", "first")) == []
@@ -62,7 +61,6 @@ def test_writing_the_same_value_changes_nothing(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_a_deleted_value_is_captured(cluster: Driver) -> None:
-    """A value that is deleted while online is gone from the copy too."""
     cluster.do(RegDeleteValue("N1", KEY, "V"))
 
     assert cluster.value("N1", KEY) is None
@@ -80,13 +78,11 @@ def test_a_deleted_value_is_captured(cluster: Driver) -> None:
     ],
 )
 def test_deleting_a_missing_key_or_value_fails(cluster: Driver, event: AnyEvent) -> None:
-    """The deletion of a key or value that is not there fails."""
     assert cluster.statuses(event) == MISSING
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_a_deleted_subtree_is_captured(cluster: Driver) -> None:
-    """A subkey that is deleted while online is gone from the copy too."""
     cluster.write("N1", SUB, "below")
     cluster.do(RegDeleteTree("N1", SUB))
 
@@ -105,7 +101,6 @@ def test_a_deleted_subtree_is_captured(cluster: Driver) -> None:
 def test_offline_change_rule_applies_only_to_stopped_resources(
     cluster: Driver, key: str, rule: RuleID
 ) -> None:
-    """The offline-change rule applies if only stopped resources cover the key."""
     online = {change.rule for change in cluster.write("N1", KEY, "second").changes}
     cluster.do(FailClusterResource("A"))
     (change,) = cluster.write("N1", key, "third").changes[-1:]
@@ -116,7 +111,6 @@ def test_offline_change_rule_applies_only_to_stopped_resources(
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_generating_the_same_keys_again_changes_nothing() -> None:
-    """A container gets new keys; the same keys again change nothing."""
     cluster = Driver()
     cluster.do(CryptGenKey("N1", BOX, "k1"))
     before = cluster.state
@@ -128,7 +122,7 @@ def test_generating_the_same_keys_again_changes_nothing() -> None:
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS", "CKPT-OFFLINE-OVERWRITTEN")
 def test_new_keys_before_online_are_overwritten() -> None:
-    """New keys between the restore and the online make the container wait once more (A3)."""
+    """Keys generated between the restore and online force another restore (A3)."""
     cluster = Driver(rules_with({AmbiguityID.A3: "overwritten"}))
     cluster.do(CryptGenKey("N1", BOX, "k1"))
     cluster.control("A", ADD_CRYPTO, BOX)
@@ -141,7 +135,6 @@ def test_new_keys_before_online_are_overwritten() -> None:
 
 
 def test_event_with_invalid_key_path_is_rejected() -> None:
-    """An event with an invalid key path is rejected before it has any effect."""
     with pytest.raises(InvalidPath, match="leading, trailing or doubled backslash"):
         Driver().outcomes(RegSetValueEx("N1", "\\Software", "v", 1))
 
@@ -150,21 +143,19 @@ def test_event_with_invalid_key_path_is_rejected() -> None:
     ("key", "name"), [("Software\\" + "x" * 256, "v"), ("Software", "v" * 16_384)]
 )
 def test_overlong_key_or_value_name_is_rejected(key: str, name: str) -> None:
-    """A key or a value with too long a name is refused."""
     event = RegSetValueEx("N1", key, name, 1)
 
     assert Driver().statuses(event) == {Status.UNSPECIFIED_FAILURE}
 
 
 def test_value_over_one_megabyte_may_be_rejected() -> None:
-    """A value of more than a megabyte may be refused, or not."""
     event = RegSetValueEx("N1", "Software", "v", "x" * (1 << 19))
 
     assert Driver().statuses(event) == {Status.ERROR_SUCCESS, Status.UNSPECIFIED_FAILURE}
 
 
 def test_one_call_creates_at_most_32_levels() -> None:
-    """One call creates 32 levels and not 33; a node keeps its own registry."""
+    """A call with 33 levels fails, and the registries of other nodes are unchanged."""
     deep = "\\".join(["L"] * 32)
     cluster = Driver()
 

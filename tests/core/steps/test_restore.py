@@ -59,14 +59,14 @@ def edited(product: Product | None = None, **choices: str) -> Driver:
 
 
 def there(cluster: Driver) -> tuple[str | None, str | None, str]:
-    """What the node N1 has under both roots and in the container."""
+    """Return the contents of both roots and of the container on N1."""
     (box,) = cluster.state.nodes[N1].containers.values()
     return cluster.value("N1", KEY), cluster.value("N1", OTHER), box.keys
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN")
 def test_all_trees_and_containers_are_restored() -> None:
-    """With nothing in the way, every tree and every container is as it was stored."""
+    """When nothing is blocked, every tree and container equals its stored copy."""
     cluster = edited()
     outcome = cluster.do(ONLINE_A)
 
@@ -77,7 +77,7 @@ def test_all_trees_and_containers_are_restored() -> None:
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.parametrize("hindrance", [OPEN, DENIED])
 def test_a_failed_restore_is_fatal(hindrance: AnyEvent) -> None:
-    """Where a failed restore is fatal, event 1024 is logged and the online fails (A25)."""
+    """If a failed restore is fatal, event 1024 is logged and the online fails (A25)."""
     cluster = edited(A25="fatal")
     cluster.do(hindrance)
     outcome = cluster.do(ONLINE_A, Status.UNSPECIFIED_FAILURE)
@@ -90,7 +90,7 @@ def test_a_failed_restore_is_fatal(hindrance: AnyEvent) -> None:
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.parametrize("hindrance", [OPEN, DENIED])
 def test_a_failed_restore_is_survived(hindrance: AnyEvent) -> None:
-    """Where it is survived, the event is logged and the resource runs with the local tree (A25)."""
+    """If it is not fatal, the event is logged and the resource runs with the local tree (A25)."""
     cluster = edited(A25="logged-and-survived")
     cluster.do(hindrance)
     outcome = cluster.do(ONLINE_A)
@@ -103,7 +103,7 @@ def test_a_failed_restore_is_survived(hindrance: AnyEvent) -> None:
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.parametrize(("choice", "state"), [("fatal", FAILED), ("logged-and-survived", ONLINE)])
 def test_locked_container_fails_restore_with_event_1121(choice: str, state: ResourceState) -> None:
-    """A container that may not be written is event 1121, and like a tree otherwise (A25)."""
+    """Apart from the event ID, an unwritable container is handled like a tree (A25)."""
     cluster = edited(A25=choice)
     cluster.do(LOCKED)
     cluster.do(ONLINE_A, Status.ERROR_IO_PENDING)
@@ -118,7 +118,6 @@ def test_locked_container_fails_restore_with_event_1121(choice: str, state: Reso
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_restore_succeeds_after_handle_is_closed() -> None:
-    """Once the handle is closed, the next online restores the tree."""
     cluster = edited(A25="fatal")
     cluster.do(OPEN)
     cluster.do(ONLINE_A, Status.UNSPECIFIED_FAILURE)
@@ -166,7 +165,7 @@ def test_each_failed_restore_is_logged(choice: str) -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_all_or_nothing_restores_all() -> None:
-    """Where nothing fails, one restore of all is the restore of each (A26)."""
+    """If nothing fails, one atomic restore equals restoring each checkpoint in turn (A26)."""
     cluster = edited(A26="all-or-nothing")
     cluster.do(ONLINE_A, Status.ERROR_IO_PENDING)
     cluster.do(RestoreCheckpoint("A", KEY))
@@ -200,7 +199,7 @@ def test_online_with_missing_copy_depends_on_the_choice(
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_a_fatal_missing_copy_is_a_restore_that_fails() -> None:
-    """Where a missing copy is fatal, its restore is due like any other, and fails (A27)."""
+    """If a missing copy is fatal, its restore is required like any other, and fails (A27)."""
     cluster = edited(A27="fatal")
     cluster.do(LoseStoredCopy("A", KEY))
     cluster.do(ONLINE_A, Status.ERROR_IO_PENDING)
@@ -245,7 +244,7 @@ def test_forced_restore_ignores_handles_but_needs_write_access(
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_a_forced_restore_stops_at_one_denied_key() -> None:
-    """A key that may not be written stops a forced restore, also behind one that is open."""
+    """An unwritable key stops a forced restore, even if another key is also open."""
     cluster = edited(Product(restore_force=True), A25="fatal")
     cluster.write("N1", KEY + "\\Denied", "local")
     cluster.do(RegSetKeySecurity("N1", KEY + "\\Denied", writable=False))
@@ -259,7 +258,6 @@ def test_a_forced_restore_stops_at_one_denied_key() -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-CRYPTO-CONTAINERS")
 def test_forced_restore_fails_on_a_locked_container() -> None:
-    """Even a forced restore cannot write to a locked container."""
     cluster = edited(Product(restore_force=True), A25="fatal")
     cluster.do(LOCKED)
     cluster.do(ONLINE_A, Status.ERROR_IO_PENDING)
@@ -270,7 +268,6 @@ def test_forced_restore_fails_on_a_locked_container() -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_only_a_pending_resource_has_outstanding_restores() -> None:
-    """A pending resource has all restores outstanding; a stopped or online one has none."""
     cluster = edited()
     rules = cluster.rules
     assert unrestored(rules, cluster.state, A) == []
@@ -285,7 +282,7 @@ def test_only_a_pending_resource_has_outstanding_restores() -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_rulebook_without_waits_restores_after_online() -> None:
-    """A rulebook that waits for nothing restores after the online, and that is a bug."""
+    """Restoring after the resource is online is a bug."""
     cluster = edited()
     cluster.rules = replace(cluster.rules, waits=no_restores)
     cluster.do(ONLINE_A, Status.ERROR_IO_PENDING)

@@ -44,7 +44,7 @@ def cluster_with(
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.parametrize(("choice", "there"), [("not-until-online", None), ("at-move", "first")])
 def test_restore_on_offline_move_depends_on_the_choice(choice: str, there: str | None) -> None:
-    """The move of an offline resource restores on the new node, or nothing does yet (A30)."""
+    """Moving an offline resource either restores on the new node or defers the restore (A30)."""
     cluster = cluster_with(A30=choice)
     cluster.do(CryptGenKey("N1", BOX, "k1"))
     cluster.control("A", ADD_CRYPTO, BOX)
@@ -120,7 +120,7 @@ def test_resource_deletion_keeps_replicated_trees() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE")
 def test_a_live_pair_restores_nothing() -> None:
-    """Where trees are kept the same all the time, no online restores anything."""
+    """The trees are kept in sync continuously, so coming online restores nothing."""
     cluster = cluster_with(LIVE_PAIR.product, LIVE_PAIR)
     cluster.do(OnlineClusterResource("A"))
     cluster.write("N1", KEY, "second")
@@ -135,7 +135,6 @@ def test_a_live_pair_restores_nothing() -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-MOVE-GROUP")
 def test_live_pair_replicates_the_offline_save_of_a_move() -> None:
-    """What the offline of a move saves is on the new node, though no online restores it."""
     cluster = cluster_with(LIVE_PAIR.product, LIVE_PAIR)
     cluster.do(OnlineClusterResource("A"))
     cluster.write("N1", KEY, "last")
@@ -155,7 +154,7 @@ NOT_HERE = Product(restore_same_node=False)
 def test_same_node_restore_depends_on_restore_locally(
     product: Product, text: str, stop: AnyEvent
 ) -> None:
-    """An online there restores, or where RestoreLocally is off, it does not."""
+    """Coming online on the same node restores, unless RestoreLocally is off."""
     cluster = cluster_with(product)
     cluster.do(OnlineClusterResource("A"))
     cluster.do(stop)
@@ -167,7 +166,6 @@ def test_same_node_restore_depends_on_restore_locally(
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_other_node_restores_regardless_of_restore_locally() -> None:
-    """On any other node the trees are restored, also where RestoreLocally is off."""
     cluster = cluster_with(NOT_HERE)
     cluster.do(OnlineClusterResource("A"))
     cluster.do(OfflineClusterResource("A"))
@@ -179,7 +177,7 @@ def test_other_node_restores_regardless_of_restore_locally() -> None:
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-MOVE-GROUP")
 def test_move_restores_on_the_new_node() -> None:
-    """A move takes the resource offline on the old node, so the new one is restored to."""
+    """The resource last went offline on the old node, so the restore is not skipped."""
     cluster = cluster_with(NOT_HERE)
     cluster.do(MoveClusterGroup("GA", "N2"), Status.ERROR_IO_PENDING)
     cluster.do(OnlineClusterResource("A"))
@@ -199,7 +197,7 @@ IGNORES = Product(ignore_subkeys=(KEY,))
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-TREE-REPLACED")
 @pytest.mark.parametrize("product", [EXCLUDES, IGNORES])
 def test_excluded_keys_are_neither_captured_nor_restored(product: Product) -> None:
-    """What a product does not replicate is in no copy, and a restore leaves it as it is."""
+    """Excluded keys are in no stored copy, and a restore leaves them unchanged."""
     cluster = cluster_with(product)
     cluster.do(OnlineClusterResource("A"))
     cluster.write("N1", CACHE, "of N1")
@@ -216,7 +214,6 @@ def test_excluded_keys_are_neither_captured_nor_restored(product: Product) -> No
 @pytest.mark.rule("CKPT-TREE-REPLACED")
 @pytest.mark.parametrize("product", [EXCLUDES, IGNORES])
 def test_move_does_not_transfer_excluded_keys(product: Product) -> None:
-    """A move that saves on one node and restores on the other carries no excluded key over."""
     cluster = cluster_with(product, VCS_REGREP)
     cluster.do(OnlineClusterResource("A"))
     cluster.write("N1", INDEX, "of N1")
@@ -245,7 +242,7 @@ def test_replication_preserves_excluded_keys_on_other_nodes(
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_containers_are_replicated_whole() -> None:
-    """Left-out keys are keys of the registry; containers and absent trees have none."""
+    """Exclusion applies only to registry keys, not to containers or absent trees."""
     cluster = cluster_with(EXCLUDES, VCS_REGREP)
     cluster.do(CryptGenKey("N1", BOX, "k1"))
     cluster.control("A", ADD_CRYPTO, BOX)
@@ -257,7 +254,6 @@ def test_containers_are_replicated_whole() -> None:
 
 
 def test_mscs_page_reading_has_no_side_effects() -> None:
-    """Under the mscs-page reading, no step has side effects."""
     cluster = cluster_with()
 
     assert not cluster.rules.has_side_effects

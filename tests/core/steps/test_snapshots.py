@@ -34,7 +34,6 @@ def after(*calls, rules=WINDOWS_OBSERVED_RULES):
     ],
 )
 def test_store_writes_snapshot_and_later_write_is_captured(calls, port):
-    """The store writes what was read, and the later write is still captured."""
     (copy,) = after(TWO, READ, THREE, *calls).copies.values()
 
     assert copy.values["PORT"].content[0] == port

@@ -26,7 +26,7 @@ ADD = ControlCode.ADD_REGISTRY_CHECKPOINT
 
 
 def cycle_of(*calls: ControlCall) -> list[Waiter] | None:
-    """The closed cycle of some calls."""
+    """Return the wait-for cycle of some calls."""
     return closed_cycle(wait_for_graph(calls))
 
 
@@ -40,7 +40,7 @@ def chain(*codes: Code, inside: EntryPoint = EntryPoint.ONLINE) -> list[ControlC
 
 
 def test_entry_points_are_those_of_a_resource_dll() -> None:
-    """Every published entry point is there but Startup, which comes before any resource."""
+    """Only Startup is omitted, because it runs before any resource exists."""
     assert [entry_point.value for entry_point in EntryPoint] == [
         "Open",
         "Close",
@@ -85,14 +85,13 @@ def test_ordinary_code_for_own_resource_deadlocks(inside: EntryPoint, code: Ordi
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 @pytest.mark.parametrize("inside", EntryPoint)
 def test_ordinary_code_for_idle_resource_does_not_deadlock(inside: EntryPoint) -> None:
-    """An ordinary code completes if the DLL of the target resource is not waiting."""
     assert cycle_of(ControlCall("R", inside, ASK, "Q")) is None
 
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 @pytest.mark.parametrize(("one", "other"), list(product(EntryPoint, repeat=2)))
 def test_mutual_calls_deadlock_only_with_ordinary_codes(one: EntryPoint, other: EntryPoint) -> None:
-    """Ordinary codes of A for B and of B for A close a cycle; a checkpoint code among them none."""
+    """Ordinary codes from A to B and from B to A form a cycle, unless one is a checkpoint code."""
     there, back = ControlCall("A", one, ASK, "B"), ControlCall("B", other, ASK, "A")
     codes = [
         (ControlCall("A", one, first, "B"), ControlCall("B", other, second, "A"))
@@ -107,13 +106,12 @@ def test_mutual_calls_deadlock_only_with_ordinary_codes(one: EntryPoint, other: 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 @pytest.mark.parametrize("codes", list(product((ASK, ADD), repeat=4)))
 def test_ring_deadlocks_only_if_all_codes_are_ordinary(codes: tuple[Code, ...]) -> None:
-    """Around a ring a cycle is closed exactly if every code is an ordinary one."""
     assert (cycle_of(*chain(*codes)) is not None) == (set(codes) == {ASK})
 
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 def test_checkpoint_code_completes_despite_a_deadlock() -> None:
-    """A checkpoint code waits for nobody in a deadlock, even for a resource that is in one."""
+    """A checkpoint code completes even if its target resource is deadlocked."""
     graph = wait_for_graph(
         [
             ControlCall("A", EntryPoint.ONLINE, ASK, "A"),
@@ -128,7 +126,6 @@ def test_checkpoint_code_completes_despite_a_deadlock() -> None:
 
 
 def test_dll_is_blocked_if_any_of_its_calls_is() -> None:
-    """A DLL that has more calls than one is stuck if one of them is."""
     add = ControlCall("R", EntryPoint.IS_ALIVE, ADD, "R")
     ask = ControlCall("R", EntryPoint.ONLINE, ASK, "R")
 
@@ -137,7 +134,6 @@ def test_dll_is_blocked_if_any_of_its_calls_is() -> None:
 
 
 def test_undispatched_code_blocks_no_resource_monitor() -> None:
-    """No resource monitor waits on an ordinary code that has not been dispatched."""
     held = ControlCall("R", EntryPoint.ONLINE, ASK, "R", on_its_way=False)
 
     assert cycle_of(held) is None
@@ -145,7 +141,7 @@ def test_undispatched_code_blocks_no_resource_monitor() -> None:
 
 @pytest.mark.parametrize("code", [ASK, ADD])
 def test_external_caller_does_not_deadlock(code: Code) -> None:
-    """Nobody waits for a program outside every DLL, so its codes close no cycle."""
+    """Nothing waits for a program outside the DLLs, so its codes form no cycle."""
     graph = wait_for_graph([ControlCall(None, None, code, "R")])
 
     assert closed_cycle(graph) is None
@@ -154,7 +150,7 @@ def test_external_caller_does_not_deadlock(code: Code) -> None:
 
 
 def test_names_are_compared_without_case() -> None:
-    """A resource is the same in every spelling, and is told in the first one."""
+    """A resource is reported in the case in which it first appears."""
     cycle = cycle_of(ControlCall("Sql", EntryPoint.ONLINE, ASK, "SQL"))
 
     assert cycle is not None
@@ -162,7 +158,7 @@ def test_names_are_compared_without_case() -> None:
 
 
 def test_each_party_waits_for_the_next() -> None:
-    """The parties of a cycle are in order, and each is there once."""
+    """The parties of a cycle are in order, and each appears once."""
     graph = wait_for_graph(chain(ASK, ASK, ASK))
     cycle = closed_cycle(graph) or []
 
@@ -171,7 +167,7 @@ def test_each_party_waits_for_the_next() -> None:
 
 
 def test_explanation_names_every_party() -> None:
-    """The text of a deadlock over two resources has every party once with the reason it waits."""
+    """In a deadlock over two resources, each party appears once, with its reason for waiting."""
     text = explain_cycle(chain(ASK, ASK))
     lines = text.splitlines()
 
@@ -187,7 +183,6 @@ def test_explanation_names_every_party() -> None:
 
 
 def test_no_deadlock_explanation_cites_the_rule() -> None:
-    """Where there is no deadlock the text says so, and cites the rule."""
     assert explain_cycle(chain(ADD, ADD)) == (
         "no deadlock: the wait-for graph has no cycle. The cluster service handles "
         "checkpoint codes itself and passes none to a resource DLL (CKPT-NOT-PASSED-TO-DLL)."
@@ -195,7 +190,6 @@ def test_no_deadlock_explanation_cites_the_rule() -> None:
 
 
 def test_each_party_has_a_readable_name() -> None:
-    """Each kind of party has a name that fits into a sentence."""
     parties = [
         Caller(1),
         ClusterService(2),

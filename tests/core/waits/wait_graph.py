@@ -105,7 +105,7 @@ class ControlCall:
 
     @property
     def passed_to_dll(self) -> bool:
-        """Whether the DLL of the target has to answer: never for a checkpoint code.
+        """Whether the DLL of the target has to handle the code: never for a checkpoint code.
 
         Rule: CKPT-NOT-PASSED-TO-DLL.
 
@@ -129,7 +129,7 @@ class Caller:
     call: int
 
     def __str__(self) -> str:
-        """Name the waiter in a sentence."""
+        """Return a name for use in a sentence."""
         return f"the caller of call {self.call}"
 
 
@@ -140,7 +140,7 @@ class ClusterService:
     call: int
 
     def __str__(self) -> str:
-        """Name the waiter in a sentence."""
+        """Return a name for use in a sentence."""
         return f"the cluster service, busy with call {self.call}"
 
 
@@ -151,7 +151,7 @@ class ResourceMonitor:
     resource: str
 
     def __str__(self) -> str:
-        """Name the waiter in a sentence."""
+        """Return a name for use in a sentence."""
         return f"the resource monitor of {self.resource}"
 
 
@@ -163,7 +163,7 @@ class DllEntryPoint:
     entry_point: EntryPoint
 
     def __str__(self) -> str:
-        """Name the waiter in a sentence."""
+        """Return a name for use in a sentence."""
         return f"{self.entry_point} of {self.resource}"
 
 
@@ -178,9 +178,9 @@ ONE_AT_A_TIME = "a resource DLL handles only one call at a time for each resourc
 
 
 def wait_for_graph(calls: Iterable[ControlCall]) -> WaitForGraph:
-    """The graph of who waits for whom; `because` on an edge says why.
+    """Return the wait-for graph. The `because` attribute of an edge is the reason for waiting.
 
-    Names of resources are compared without case, and spelled as they came first. Calls are
+    Names of resources are case-insensitive, and keep their first spelling. Calls are
     numbered from 1.
 
     Rule: CKPT-NOT-PASSED-TO-DLL.
@@ -198,7 +198,7 @@ def wait_for_graph(calls: Iterable[ControlCall]) -> WaitForGraph:
 
 
 def closed_cycle(graph: WaitForGraph) -> list[Waiter] | None:
-    """Parties of which each waits for the next and the last for the first; None if there are none.
+    """Return a cycle of parties in which each waits for the next, or None if there is none.
 
     >>> from tests.core.waits.wait_graph import OrdinaryCode
     >>> ask = ControlCall("SQL", EntryPoint.ONLINE, OrdinaryCode.GET_PRIVATE_PROPERTIES, "SQL")
@@ -241,7 +241,7 @@ def _passed_on(number: int, call: ControlCall) -> Iterator[Wait]:
 
 
 def _spelled_alike(calls: Iterable[ControlCall]) -> Iterator[ControlCall]:
-    """The calls with one spelling for each resource."""
+    """Return the calls with each resource name in a single case."""
     spelled: dict[str, str] = {}
     for call in calls:
         resource = call.resource and spelled.setdefault(fold(call.resource), call.resource)
@@ -256,7 +256,7 @@ NO_CYCLE = (
 
 
 def explain_cycle(calls: Iterable[ControlCall]) -> str:
-    r"""Tell which parties wait for each other, and why; or that nobody does.
+    """Describe which parties wait for each other and why, or report that there is no deadlock.
 
     Rule: CKPT-NOT-PASSED-TO-DLL.
 

@@ -45,24 +45,21 @@ SENTENCES = re.compile(r"(?:[A-Z][^.]*(?:\.\d[^.]*)*\.(?: |\Z))+")
 
 
 def found(cluster: Cluster, *, whole: bool = True) -> set[str]:
-    """The IDs of the advice that a design has need of."""
+    """Return the IDs of the advice that applies to a design."""
     return set(places_of_advice(cluster, whole=whole))
 
 
 def test_advice_ids_are_stable() -> None:
-    """No advice ID is removed or renamed."""
     assert [one.id for one in ALL_ADVICE] == list(EXAMPLES)
 
 
 @pytest.mark.parametrize("advice", ALL_ADVICE, ids=lambda one: one.id)
 def test_each_example_triggers_its_advice(advice: Advice) -> None:
-    """Each example triggers its own advice and no unintended advice."""
     assert found(advice.example) == {advice.id} | EXAMPLES[advice.id]
 
 
 @pytest.mark.parametrize("advice", ALL_ADVICE, ids=lambda one: one.id)
 def test_advice_has_title_sentences_and_source(advice: Advice) -> None:
-    """A title is one line, the rest is a few complete sentences, and a source is named."""
     assert re.fullmatch(r"[A-Z].{20,75}[^.]", advice.title)
     for text in (advice.reason, advice.advice):
         assert SENTENCES.fullmatch(text)
@@ -96,7 +93,6 @@ def test_advice_has_title_sentences_and_source(advice: Advice) -> None:
     ],
 )
 def test_published_incidents_trigger_advice(cluster: Cluster, expected: str) -> None:
-    """The design of each published incident gets the advice that matches its cause."""
     assert expected in found(cluster)
 
 
@@ -179,7 +175,6 @@ def test_vendor_keys_get_advice_only_for_known_problems(
     [("page-example", set()), ("sql-key-management", {"machine-wide-key"})],
 )
 def test_only_bundled_sql_server_cluster_gets_advice(name: str, expected: set[str]) -> None:
-    """Of the bundled clusters only that with the shared key of SQL Server needs advice."""
     path = resources.files("clusckpt").joinpath("data", "clusters", f"{name}.yaml")
 
     assert found(load_cluster(str(path))) == expected
@@ -208,12 +203,10 @@ def test_only_bundled_sql_server_cluster_gets_advice(name: str, expected: set[st
     ],
 )
 def test_near_misses_get_no_advice(cluster: Cluster) -> None:
-    """Keys that only resemble the examples do not match."""
     assert found(cluster) == set()
 
 
 def test_machine_wide_key_advice_needs_a_common_node() -> None:
-    """A key that all instances on a node share matters only if a node can host two of them."""
     together = example_design(PROVIDER, type="SQL Server", instances=BOTH)
     apart = cluster_with_owners(together, ("N1",), ("N2",))
     unknown = cluster_with_owners(together, None, ("N2",))

@@ -43,7 +43,6 @@ def pairs(found: Analysis) -> list[tuple[str, str, str, tuple[str, ...], bool]]:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_same_key_conflicts_on_each_common_owner() -> None:
-    """Two resources with one key and common possible owners are in conflict on each of them."""
     found = analysis(resource("B", KEY), resource("A", KEY), resource("C", r"Software\Y"))
 
     assert pairs(found) == [("A", "B", KEY, BOTH, True)]
@@ -69,7 +68,6 @@ def test_nested_roots_conflict_over_the_deeper_key() -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_keys_that_differ_only_in_case_conflict() -> None:
-    """Keys that differ in case only are the same key."""
     assert len(analysis(resource("A", r"SOFTWARE\x"), resource("B", KEY)).conflicts) == 1
 
 
@@ -109,7 +107,6 @@ def test_conflict_within_a_group_does_not_cross_nodes() -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_disjoint_possible_owners_prevent_a_conflict() -> None:
-    """Without a common possible owner there is no conflict."""
     found = analysis(resource("A", KEY, owners=("N1",)), resource("B", KEY, owners=("n2",)))
 
     assert (found.causes, found.undecided, found.free) == ((), (), ("A", "B"))
@@ -117,7 +114,7 @@ def test_disjoint_possible_owners_prevent_a_conflict() -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_a_third_resource_keeps_groups_apart() -> None:
-    """A resource that binds its group to one node keeps the whole group away from the others."""
+    """A resource that restricts its group to one node separates the whole group from the others."""
     bound = resource("Disk", owners=("N1",), group="GA")
     found = analysis(
         resource("A", KEY, group="GA"), bound, resource("B", KEY, owners=("N2",), group="GB")
@@ -163,7 +160,6 @@ def test_resource_does_not_conflict_with_itself() -> None:
 
 
 def test_unknown_possible_owners_leave_pair_undecided() -> None:
-    """The reason names the resource whose possible owners are unknown."""
     found = analysis(resource("A", KEY), resource("B", KEY, owners=None), resource("C", "Other"))
 
     assert found.conflicts == ()
@@ -174,7 +170,6 @@ def test_unknown_possible_owners_leave_pair_undecided() -> None:
 
 
 def test_unknown_possible_owners_leave_group_undecided() -> None:
-    """A resource of unknown possible owners leaves its whole group undecided, and is named."""
     silent = resource("Disk", owners=None, group="GA")
     found = analysis(resource("A", KEY, group="GA"), silent, resource("B", KEY))
 
@@ -192,7 +187,6 @@ def test_known_owners_can_rule_out_a_conflict() -> None:
 
 
 def test_undecided_reason_stays_short() -> None:
-    """A reason stays short, however many possible owners are missing."""
     silent = [resource(f"D{place}", owners=None, group="GA") for place in range(6)]
     found = analysis(resource("A", KEY, group="GA"), *silent, resource("B", KEY))
 
@@ -202,7 +196,7 @@ def test_undecided_reason_stays_short() -> None:
 
 
 def test_container_without_provider_is_undecided() -> None:
-    """A container without a provider name may be that of any provider, which is not guessed."""
+    """A container without a provider name could belong to any provider; none is guessed."""
     silent, named, other = r"1\\Key", r"1\P\KEY", r"24\P\Key"
     found = analysis(
         resource("A", crypto=(silent,)),
@@ -244,7 +238,6 @@ def test_32bit_and_native_keys_conflict_on_x86() -> None:
 
 
 def test_omitted_provider_is_irrelevant_without_common_node() -> None:
-    """Which container is meant does not matter for resources that no node can both host."""
     one = resource("A", owners=("N1",), crypto=(r"1\\Key",))
     other = resource("B", owners=("N2",), crypto=(r"1\P\Key",))
 
@@ -252,7 +245,7 @@ def test_omitted_provider_is_irrelevant_without_common_node() -> None:
 
 
 def test_conflicts_are_grouped_by_cause() -> None:
-    """One key on five instances is one cause; conflicts over other keys are another."""
+    """One key shared by five instances is one cause; conflicts over other keys are another."""
     crowd = [resource(f"R{place}", KEY) for place in range(5)]
     found = analysis(*crowd, resource("S", r"Software\S"), resource("T", r"Software\S\T"))
 
@@ -263,7 +256,6 @@ def test_conflicts_are_grouped_by_cause() -> None:
 
 
 def test_order_of_the_file_does_not_matter() -> None:
-    """The analysis is the same for the same resources in another order."""
     resources = [resource("b", KEY), resource("A", r"software\x\y"), resource("C", KEY)]
 
     assert analysis(*resources).causes == analysis(*reversed(resources)).causes

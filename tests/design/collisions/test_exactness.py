@@ -50,9 +50,9 @@ def resource(name: str, group: str, owners: tuple[str, ...], *keys: str) -> Reso
 
 
 def events(cluster: Cluster, state: ClusterState, *, thorough: bool) -> Iterator[AnyEvent]:
-    """What people and applications may do; an application writes where it is online.
+    """Return the user and application events. An application writes where it is online.
 
-    If thorough, nodes may crash, and the service may be seen at each of its own steps.
+    If thorough, nodes may crash, and each internal step of the service is explored.
     """
     for one in cluster.resources:
         yield OnlineClusterResource(one.name)
@@ -69,7 +69,7 @@ def events(cluster: Cluster, state: ClusterState, *, thorough: bool) -> Iterator
 
 @cache
 def keys(cluster: Cluster, by: Resource) -> list[str]:
-    """The deepest roots of any resource that lie under a root of one: where it stores its data."""
+    """Return the keys where a resource stores data: the deepest roots under one of its roots."""
     own = [entry.root for entry in roots_of(by)]
     every = {entry.root: entry.text for one in cluster.resources for entry in roots_of(one)}
     return [
@@ -101,7 +101,7 @@ def losses(cluster: Cluster, *, thorough: bool = False) -> tuple[set[Folded], in
 def _visited(
     cluster: Cluster, state: ClusterState, *, thorough: bool
 ) -> tuple[set[Folded], set[ClusterState]]:
-    """Who has lost data in a state, and the states that can follow it."""
+    """Return the resources that have lost data in a state, and the successor states."""
     return set(losers(cluster, state)), {
         outcome.state
         for event in events(cluster, state, thorough=thorough)
@@ -131,7 +131,7 @@ def _foreign(key: RegistryKey, name: str) -> bool:
 
 
 def flagged(cluster: Cluster) -> set[Folded]:
-    """The resources that the analysis finds in a conflict; everything must be decided."""
+    """Return the resources that the analysis reports in a conflict. No pair may be undecided."""
     analysis = find_conflicts(cluster)
 
     assert analysis.undecided == ()
@@ -148,7 +148,6 @@ def flagged(cluster: Cluster) -> set[Folded]:
 def test_analysis_matches_model_for_two_groups(
     roots: tuple[str, str], owners: dict[str, str | None]
 ) -> None:
-    """In two groups, exactly the flagged resources lose data, whichever nodes can host them."""
     for one, other in HOSTS:
         cluster = design(
             (resource("A", "G", one, roots[0]), resource("B", "H", other, roots[1])), **owners
@@ -161,7 +160,6 @@ def test_analysis_matches_model_for_two_groups(
 @pytest.mark.parametrize("roots", [(r"S\X", r"S\X"), (r"S\X\Y", r"S\X"), (r"S\X", r"S\Z")])
 @pytest.mark.parametrize("owner", STARTS)
 def test_analysis_matches_model_for_one_group(roots: tuple[str, str], owner: str | None) -> None:
-    """In one group, exactly the flagged resources lose data, wherever the group is."""
     for one, other in HOSTS:
         if owner is None and not set(one) & set(other):
             continue
@@ -207,7 +205,6 @@ def test_resource_with_unhostable_dependency_is_not_flagged(
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_nested_roots_lose_data_only_to_another_resource() -> None:
-    """Nested roots of one resource do not overwrite each other's data."""
     nested = resource("A", "G", BOTH, r"S\X", r"S\X\Y")
 
     for other in (r"S\X\Y", r"S\Z"):
@@ -241,7 +238,7 @@ Named = tuple[str, View]
     ],
 )
 def test_analysis_matches_model_for_key_aliases(one: Named, other: Named, meet: bool) -> None:  # noqa: FBT001
-    """Two names of one key are flagged, two keys are not, and the model loses data accordingly."""
+    """Two aliases of one key are flagged, two distinct keys are not, and the model agrees."""
     named = zip("AB", "GH", (one, other), strict=True)
     resources = [
         msgspec.structs.replace(

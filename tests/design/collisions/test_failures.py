@@ -34,7 +34,6 @@ def test_group_without_preferred_owner_may_move_to_any_host() -> None:
 
 
 def test_group_moves_to_first_available_preferred_owner() -> None:
-    """A group goes to the first preferred owner that is up, and only there."""
     cluster = design(Group("GA", "N1", ("N1", "n3", "N2")), Group("GB", "N2"))
 
     assert failures(cluster).after(["N1"]).moved == (Failover("GA", "N1", ("N3",)),)
@@ -43,7 +42,6 @@ def test_group_moves_to_first_available_preferred_owner() -> None:
 
 
 def test_group_without_another_owner_does_not_move() -> None:
-    """A group without another possible owner makes no conflict live."""
     cluster = design(Group("GA", "N1"), Group("GB", "N1"), owners=("N1",))
     found = failures(cluster).after(["N1"])
 
@@ -54,7 +52,6 @@ def test_group_without_another_owner_does_not_move() -> None:
 @given(colliding_clusters(known=True))
 @settings(max_examples=60)
 def test_failure_count_is_sufficient_and_minimal(cluster: Cluster) -> None:
-    """The reported number of node failures can make a conflict live, and fewer cannot."""
     plain = Cluster(
         cluster.format,
         cluster.nodes,

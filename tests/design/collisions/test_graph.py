@@ -19,7 +19,6 @@ def design(*resources: Resource) -> Cluster:
 
 
 def test_edges_have_expected_relations_and_vertices() -> None:
-    """Each edge has the expected relation and connects the expected vertices."""
     graph = collision_graph(design(resource("A", r"S\X", r"S\X\Y\Z"), resource("B", owners=None)))
     told = {
         (type(start).__name__, edge["relation"], type(end).__name__)
@@ -39,7 +38,6 @@ def test_edges_have_expected_relations_and_vertices() -> None:
 
 
 def test_root_is_linked_only_to_its_nearest_ancestor() -> None:
-    """A root has no edge to more distant ancestors."""
     graph = collision_graph(design(resource("A", r"S\X", r"S\X\Y", r"S\X\Y\Z")))
     lies_under = [
         ("\\".join(start.folded), "\\".join(end.folded))

@@ -18,12 +18,11 @@ def nodes(*names: str) -> frozenset[Folded]:
 
 
 def exactly(*names: str) -> Hosts:
-    """Nodes about which nothing is unknown."""
+    """Return a fully known set of nodes."""
     return Hosts(nodes(*names), nodes(*names))
 
 
 def test_host_must_be_possible_owner_of_whole_group() -> None:
-    """Only a possible owner of every resource of the group can host any of them."""
     found = hosts(
         Resource("A", "G", possible_owners=("N1", "N2")),
         Resource("B", "g", possible_owners=("n2", "N3")),
@@ -33,7 +32,6 @@ def test_host_must_be_possible_owner_of_whole_group() -> None:
 
 
 def test_known_possible_owners_still_limit_the_hosts() -> None:
-    """With a resource of unknown possible owners, the others still bound the hosts."""
     found = hosts(
         Resource("A", "G", possible_owners=("N1", "N2")),
         Resource("B", "G"),
@@ -44,7 +42,6 @@ def test_known_possible_owners_still_limit_the_hosts() -> None:
 
 
 def test_current_owner_hosts_resources_that_allow_it() -> None:
-    """The owner of the group hosts those of its resources that it is a possible owner of."""
     found = hosts(
         Resource("A", "G", possible_owners=("N1", "N2")),
         Resource("B", "G", possible_owners=("N2",)),
@@ -55,7 +52,6 @@ def test_current_owner_hosts_resources_that_allow_it() -> None:
 
 
 def test_current_owner_must_host_all_dependencies() -> None:
-    """A resource can run on its group's current owner only if its dependencies can."""
     found = hosts(
         Resource("A", "G", possible_owners=("N2",)),
         Resource("B", "G", possible_owners=("N1",), dependencies=("a",)),
@@ -68,7 +64,6 @@ def test_current_owner_must_host_all_dependencies() -> None:
 
 
 def test_current_owner_is_a_host_despite_unknown_owners() -> None:
-    """Unknown possible owners elsewhere in the group do not rule out the current owner."""
     found = hosts(
         Resource("A", "G", possible_owners=("N1", "N2")),
         Resource("B", "G"),

@@ -41,7 +41,6 @@ def free(*resources: Resource, every_resource: bool = True) -> tuple[str, ...]:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_complete_design_without_overlap_is_collision_free() -> None:
-    """With complete lists and no shared key, no resource has a key collision."""
     assert free(resource("A", "Software\\A"), resource("B", "Software\\B")) == ("A", "B")
 
 
@@ -51,7 +50,6 @@ def test_partial_checkpoint_list_prevents_a_proof() -> None:
 
 
 def test_partial_list_is_irrelevant_without_common_node() -> None:
-    """Missing data about a resource does not affect one that never shares a node with it."""
     one = resource("A", "Software\\A", owners=("N1",))
 
     assert free(one, resource("B", lacks=True, owners=("N2",))) == ("A",)
@@ -59,7 +57,6 @@ def test_partial_list_is_irrelevant_without_common_node() -> None:
 
 
 def test_resource_without_checkpoints_is_collision_free() -> None:
-    """The checkpoints of other resources do not matter."""
     assert free(resource("A"), resource("B", lacks=True), every_resource=False) == ("A",)
 
 

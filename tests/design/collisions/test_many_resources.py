@@ -11,7 +11,7 @@ from tests.designs import clusters
 
 
 def as_a_crowd(cluster: Cluster) -> Analysis:
-    """The analysis with every shared root treated as one that very many share."""
+    """Run the analysis as if every shared root were shared by a large group of resources."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(overlaps, "MAX_PAIRS", 0)
         return find_conflicts(cluster)
@@ -19,7 +19,6 @@ def as_a_crowd(cluster: Cluster) -> Analysis:
 
 @given(clusters())
 def test_pair_subset_classifies_resources_like_all_pairs(cluster: Cluster) -> None:
-    """The conflicting and collision-free resources match those of an all-pairs analysis."""
     few, every = as_a_crowd(cluster), find_conflicts(cluster)
 
     assert {name for one in few.conflicts for name in one.resources} == {
@@ -51,7 +50,7 @@ def test_pair_subset_includes_the_nearest_conflict(cluster: Cluster) -> None:
 
 
 def test_key_shared_by_1000_resources_needs_few_pairs() -> None:
-    """A key of 1,000 instances takes some thousand pairs instead of half a million."""
+    """The analysis examines a few thousand pairs instead of half a million."""
     root = (RegistryCheckpoint(r"Software\X"),)
     nodes = ("N1", "N2")
     crowd = [Resource(f"R{place}", f"G{place}", "", "", nodes, (), root) for place in range(1_000)]

@@ -25,13 +25,12 @@ def design(*resources: Resource) -> Cluster:
 
 
 def overlaps(cluster: Cluster) -> list[tuple[str, str, str]]:
-    """Every pair that meets: the upper resource and its root, and the lower resource."""
+    """Return each overlapping pair as the upper resource, its root, and the lower resource."""
     pairs = (pair for one in overlap_sets(cluster) for pair in one.overlaps())
     return sorted((upper.resource, upper.text, lower.resource) for upper, lower in pairs)
 
 
 def test_overlap_is_returned_once_with_ancestor_first() -> None:
-    """Each pair of overlapping roots of two resources is returned once."""
     cluster = design(
         resource("A", r"S\X", r"S\X\Y"), resource("B", r"S\X\Y"), resource("C", r"S\Z")
     )
@@ -41,7 +40,6 @@ def test_overlap_is_returned_once_with_ancestor_first() -> None:
 
 @given(clusters())
 def test_overlaps_match_brute_force(cluster: Cluster) -> None:
-    """The overlapping pairs are exactly those in which one root covers the other."""
     every = [(one.name, entry.root) for one in cluster.resources for entry in roots_of(one)]
     tried = {
         frozenset([(one, root), (other, key)])
@@ -61,7 +59,6 @@ def test_overlaps_match_brute_force(cluster: Cluster) -> None:
 
 @given(clusters())
 def test_text_is_equal_iff_canonical_root_is_equal(cluster: Cluster) -> None:
-    """Two checkpoints have the same text if and only if they have the same canonical root."""
     texts: dict[str, Root] = {}
     for one in cluster.resources:
         for entry in entries_of(one):
@@ -72,7 +69,7 @@ def test_text_is_equal_iff_canonical_root_is_equal(cluster: Cluster) -> None:
 
 
 def test_many_roots_need_few_comparisons() -> None:
-    """Forty thousand roots below one root and beside each other are compared with few others."""
+    """The design has 40,000 sibling roots below one root."""
     keys = [rf"Software\Vendor\{place:05}" for place in range(20_000)]
     resources = [resource("A", "Software", *keys), resource("B", r"System\X")]
     found = overlap_sets(design(*resources, resource("C", *(f"{key}x" for key in keys))))
@@ -81,7 +78,6 @@ def test_many_roots_need_few_comparisons() -> None:
 
 
 def test_too_many_overlaps_are_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
-    """More overlapping pairs than the limit raise an error."""
     monkeypatch.setattr(analysis, "MAX_OVERLAPS", 2)
     with pytest.raises(TooManyOverlaps) as refused:
         find_conflicts(design(*(resource(name, r"Software\X") for name in "ABC")))

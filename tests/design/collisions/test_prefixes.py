@@ -18,7 +18,6 @@ def test_prefixes_are_returned_shortest_first() -> None:
 
 
 def test_prefixes_match_whole_components_only() -> None:
-    """A string prefix that ends inside a component does not match."""
     tree = PrefixTree(map(path, (r"A\B", r"A\B\C")))
 
     assert list(tree.above(path(r"A\BC"))) == []

@@ -41,7 +41,7 @@ def completions(cluster: Cluster) -> Iterator[Cluster]:
 
 
 def somewhere(cluster: Cluster) -> bool:
-    """Whether the design says where each group is, or lets it be somewhere."""
+    """Return whether every group has a known owner or a possible host."""
     return all(
         group.owner is not None or any(_can_host(cluster, group, node) for node in cluster.nodes)
         for group in cluster.groups
@@ -80,7 +80,6 @@ def found(cluster: Cluster) -> set[tuple[Names, Root, str]]:
 @pytest.mark.rule("CKPT-INSTANCES")
 @given(clusters())
 def test_conflicts_match_the_definition(cluster: Cluster) -> None:
-    """The analysis has a conflict over a key on a node if and only if the definition has."""
     assert found(cluster) == defined(cluster)
 
 
@@ -90,7 +89,7 @@ def test_conflicts_match_the_definition(cluster: Cluster) -> None:
 def test_pair_is_undecided_iff_unknown_owners_matter(cluster: Cluster) -> None:
     """A pair is undecided exactly if some possible owners make it a conflict and others do not.
 
-    Whether a container without a provider is the same as one with it is a question of its own.
+    Containers whose provider is omitted are a separate question.
     """
     every = [{pair for pair, _, _ in defined(one)} for one in completions(cluster)]
     analysis = find_conflicts(cluster)

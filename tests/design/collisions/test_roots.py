@@ -22,7 +22,7 @@ def container_of(given: str) -> CheckpointedRoot:
 
 
 def test_case_is_kept_and_not_compared() -> None:
-    """Spellings of one key have one root, and each keeps its spelling."""
+    """Keys that differ only in case have the same root, and each keeps its case."""
     one, other = root_of(r"Software\Example"), root_of(r"SOFTWARE\eXAMPLE")
 
     assert one.root == other.root
@@ -30,7 +30,6 @@ def test_case_is_kept_and_not_compared() -> None:
 
 
 def test_32bit_key_maps_to_wow6432node() -> None:
-    r"""A key of the 32-bit view is the key below `Wow6432Node` in the native view."""
     assert root_of(r"Software\X", "32").root == root_of(r"Software\Wow6432Node\X").root
     assert root_of(r"Software\X", "64").root == root_of(r"Software\X").root
     assert root_of(r"System\X", "32").root == root_of(r"System\X").root
@@ -53,7 +52,6 @@ def test_view_is_ignored_on_x86() -> None:
 
 
 def test_omitted_provider_equals_default_provider() -> None:
-    """A container is the same with the default provider named and left out."""
     named = container_of(rf"1\{DEFAULT_PROVIDERS[1]}\K")
 
     assert named.root == container_of(r"1\\k").root != container_of(r"1\P\K").root
@@ -61,13 +59,11 @@ def test_omitted_provider_equals_default_provider() -> None:
 
 
 def test_containers_do_not_nest_and_ignore_case() -> None:
-    """No container is below another, and names are compared case-insensitively."""
     assert container_of(r"1\P\K").root == container_of(r"1\p\k").root
     assert not container_of(r"1\P\K").root.covers(container_of(r"1\P\K\L").root)
 
 
 def test_key_and_container_with_same_name_differ() -> None:
-    """A key and a container of the same name are different things."""
     key = Root(CheckpointKind.REGISTRY, container_of(r"1\P\K").root.folded)
 
     assert not key.covers(container_of(r"1\P\K").root)
@@ -96,5 +92,4 @@ def test_duplicate_roots_of_a_resource_count_once() -> None:
     ],
 )
 def test_root_covers_itself_and_its_subkeys(upper: str, lower: str, covers: bool) -> None:  # noqa: FBT001 - the expectation
-    """A root covers itself and what lies below it, by whole components."""
     assert root_of(upper).root.covers(root_of(lower).root) is covers

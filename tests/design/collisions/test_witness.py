@@ -91,7 +91,7 @@ def test_witness_loses_data_across_nodes() -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_witness_starts_from_current_owners() -> None:
-    """The groups start where they are now, if the design says where that is."""
+    """This applies if the design gives the current owners."""
     cluster = design(resource("A", KEY), resource("B", KEY), owners={"GA": "N2", "GB": "N1"})
     (witness,) = witnesses(cluster)
 
@@ -104,7 +104,6 @@ def test_witness_starts_from_current_owners() -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_witness_moves_the_group_that_has_another_host() -> None:
-    """The resource that can move is the one that overwrites the data."""
     (witness,) = witnesses(design(resource("A", KEY), resource("B", KEY, owners=("N2",))))
 
     assert (witness.replaced, witness.replacing, witness.node) == ("B", "A", "N2")
@@ -114,7 +113,7 @@ def test_witness_moves_the_group_that_has_another_host() -> None:
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("group", ["", "G"])
 def test_witness_loses_data_on_a_single_node(group: str) -> None:
-    """In one group, or with one common host and no other, the two take turns on one node."""
+    """In one group, or with only one common host, the two resources alternate on one node."""
     one = resource("A", KEY, owners=("N2",), group=group)
     (witness,) = witnesses(design(one, resource("B", KEY, owners=("N2",), group=group)))
 
@@ -153,7 +152,7 @@ def test_witness_respects_dependencies(dependent: str, needed: str) -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_witness_is_unaffected_by_other_resources() -> None:
-    """Other resources in the groups, with roots around the key and unknown owners elsewhere."""
+    """The groups have other resources, with roots around the key and unknown possible owners."""
     cluster = design(
         resource("A", KEY, group="GA", needs=("Disk",)),
         resource("Disk", r"Software\X\Deeper", group="GA"),
@@ -219,7 +218,6 @@ def test_container_witness_adds_checkpoint_again_on_one_node(needs: tuple[str, .
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_witness_runs_quickly_with_many_nested_roots() -> None:
-    """However many roots of a resource are nested around the key, the witness is soon executed."""
     nested = ["\\".join(["Software", *"abcdefghijklmnopqrstuvwxyz"[:depth]]) for depth in range(27)]
     cluster = design(resource("A", *nested), resource("B", nested[-1]))
     found = find_conflicts(cluster).conflicts
@@ -230,7 +228,6 @@ def test_witness_runs_quickly_with_many_nested_roots() -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_witness_handles_maximum_key_depth() -> None:
-    """A key at the depth limit of a review still gets a witness."""
     deep = "\\".join(["Software", *("x" * (MAX_LEVELS - 1))])
     (witness,) = witnesses(design(resource("A", deep), resource("B", deep)))
 
@@ -297,7 +294,7 @@ def test_witness_trace_detects_cluster_that_keeps_the_data(name: str) -> None:
 
 
 def test_witness_waits_for_delayed_capture() -> None:
-    """Where changes are captured later, the witness waits, and keeps the copy if it may (A24)."""
+    """With delayed capture, the witness waits, and keeps the stored copy if allowed (A24)."""
     cluster = design(resource("A", KEY), resource("B", KEY))
     (witness,) = witnesses(cluster, rulebook(WINDOWS_OBSERVED))
 
@@ -314,7 +311,7 @@ def test_witness_waits_for_delayed_capture() -> None:
 
 
 def test_no_witness_is_claimed_without_data_loss() -> None:
-    """On a model that restores nothing, no witness is claimed."""
+    """The model used here restores nothing."""
     cluster = design(resource("A", KEY), resource("B", KEY))
 
     def kept(there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:

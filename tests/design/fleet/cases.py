@@ -41,7 +41,7 @@ def cluster(place: str, *contents: bytes) -> ClusterFiles:
 
 
 def written(folder: Path, **contents: bytes) -> Path:
-    """A folder with so many files."""
+    """Return a folder with the given number of files."""
     folder.mkdir(exist_ok=True)
     for name, raw in contents.items():
         (folder / name).write_bytes(raw)

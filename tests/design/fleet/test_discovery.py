@@ -42,7 +42,6 @@ def folder(tmp_path: Path) -> Path:
 def test_each_matching_file_or_folder_is_a_cluster(
     folder: Path, pattern: str, places: list[str]
 ) -> None:
-    """A matching folder includes everything below it."""
     assert [relative_name(folder, path) for path in clusters_in(folder, pattern)] == places
 
 
@@ -69,7 +68,6 @@ def test_unmatched_or_escaping_pattern_is_rejected(folder: Path, pattern: str) -
 
 
 def test_fleet_path_must_be_an_existing_folder(folder: Path) -> None:
-    """A file or a missing path is rejected."""
     with pytest.raises(UnusableInput) as refusal:
         clusters_in(folder / "a.json")
 
@@ -106,7 +104,6 @@ def test_symlinks_are_reported_and_not_followed(folder: Path) -> None:
 
 
 def test_fleet_folder_may_be_a_symlink(folder: Path, tmp_path: Path) -> None:
-    """A link that the user passes explicitly is followed."""
     link = tmp_path / "link"
     link.symlink_to(folder)
 
@@ -138,7 +135,6 @@ def test_file_over_the_size_limit_is_reported_and_skipped(
 def test_files_over_the_count_limit_are_not_read(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Exceeding the limit of files per cluster is reported once."""
     monkeypatch.setattr(discovery, "MAX_FILES", 1)
     read = read_cluster(folder, folder / "site", Task())
 
@@ -147,7 +143,6 @@ def test_files_over_the_count_limit_are_not_read(
 
 
 def test_file_deleted_during_the_run_is_reported(folder: Path) -> None:
-    """A file that is deleted while others are reviewed is a cluster that cannot be read."""
     read = read_cluster(folder, folder / "gone.json", Task())
 
     assert [one.came for one in read.refused] == ["no such file"]

@@ -29,7 +29,7 @@ TITLES = [
 
 
 def html(folder: Path, **contents: bytes) -> str:
-    """The page of a fleet with these files."""
+    """Return the HTML report of a fleet with these files."""
     with open_results(folder) as results:
         for place, raw in contents.items():
             results.add(review_cluster(cluster(place, raw), Task()))
@@ -37,7 +37,7 @@ def html(folder: Path, **contents: bytes) -> str:
 
 
 def fleet(folder: Path) -> str:
-    """The page of a fleet with something to tell in every part."""
+    """The HTML report of a fleet with content in every section."""
     hostile = colliding(HOSTILE, owners=("N1",))
     return html(folder, a=colliding("B"), b=colliding("b"), c=hostile, d=b"", e=sound())
 
@@ -74,7 +74,7 @@ def test_passing_fleet_has_no_empty_sections() -> None:
 
 @pytest.fixture(scope="module")
 def browser() -> Iterator[webdriver.Chrome]:
-    """A browser without a window, which can reach nothing but files."""
+    """A headless browser that can access only local files."""
     with chromium() as driver:
         yield driver
 

@@ -14,15 +14,15 @@ from tests.design.fleet.cases import cluster, colliding, sound
 
 
 class Hostile(FileContents):
-    """Contents that do something to the process that reads them."""
+    """File contents that run an action in the process that unpickles them."""
 
     def __init__(self, does: Callable[[int], object], argument: int) -> None:
-        """Take what they do there."""
+        """Store the action."""
         super().__init__("hostile", b"")
         self.does = does, (argument,)
 
     def __reduce__(self) -> tuple[Callable[[int], object], tuple[int]]:
-        """Do it as soon as they arrive."""
+        """Run the action when unpickled."""
         return self.does
 
 
@@ -66,5 +66,4 @@ def test_slow_review_times_out_and_its_process_ends() -> None:
 
 
 def test_no_process_starts_without_clusters() -> None:
-    """A fleet in which nothing is new needs no process."""
     assert list(review_in_processes(iter(()), Task(), jobs=2, timeout_s=1)) == []

@@ -24,7 +24,7 @@ REFUSED = (
 
 
 def run(folder: Path, results: Results, task: Task = Task(), most: int = 100) -> list[str]:  # noqa: B008
-    """Bring results up to date, in this process; the places of the clusters that were reviewed."""
+    """Update the results in this process, and return the locations of the reviewed clusters."""
     reviewed: list[str] = []
 
     def here(clusters: Iterator[ClusterFiles]) -> ResultStream:
@@ -102,7 +102,6 @@ def test_results_are_written_to_disk_within_a_second(
 
 
 def test_concurrent_run_on_same_results_is_rejected(tmp_path: Path) -> None:
-    """A second run with the same results is refused, and the first goes on."""
     with open_results(tmp_path) as results:
         results.add(review_cluster(cluster("a", sound()), Task()))
         with pytest.raises(UnusableInput) as refusal, open_results(tmp_path):
@@ -130,7 +129,6 @@ def test_unrelated_file_is_rejected_and_left_unchanged(tmp_path: Path) -> None:
 
 
 def test_file_is_rejected_as_results_folder(tmp_path: Path) -> None:
-    """A file in place of the results folder is reported."""
     (tmp_path / "results").write_text("")
     with pytest.raises(UnusableInput) as refusal, open_results(tmp_path / "results"):
         pass

@@ -28,7 +28,7 @@ ADVICE = (
 
 
 def local(workers: int, *, processes: bool = True) -> LocalCluster:
-    """A scheduler with so many workers on this machine, each with one thread."""
+    """Start a local scheduler with the given number of single-threaded workers."""
     return LocalCluster(
         n_workers=workers,
         threads_per_worker=1,
@@ -48,7 +48,7 @@ def address() -> Iterator[str]:
 
 
 def rows(answers: list[ClusterResult]) -> list[tuple[str, int, tuple[FindingRow, ...]]]:
-    """What is the same every time in answers, in the order of their clusters."""
+    """Return the deterministic part of the results, in cluster order."""
     ordered = sorted(answers, key=lambda one: one.cluster.cluster)
     return [(one.cluster.cluster, one.cluster.status, one.findings) for one in ordered]
 

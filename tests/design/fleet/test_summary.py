@@ -73,12 +73,12 @@ def fleet(folder: Path) -> FleetSummary:
 
 
 def row(place: str, **counts: Any) -> ClusterRow:
-    """A cluster with so many findings."""
+    """Return a cluster row with the given number of findings."""
     return ClusterRow(FLEET_FORMAT, place, **counts)
 
 
 def test_every_cluster_is_counted(tmp_path: Path) -> None:
-    """The clusters that fail, are open and hold are all of them; the status is the worst."""
+    """Failing, inconclusive and passing clusters add up to the total; the worst status wins."""
     found = fleet(tmp_path)
 
     assert (found.status, found.clusters) == (1, 6)
@@ -135,7 +135,6 @@ def test_shared_key_is_counted_once_per_cluster() -> None:
 def test_lists_are_truncated_but_totals_are_complete(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The summary lists a limited number of clusters and keys, and counts all of them."""
     for name in ("MAX_CLUSTERS", "MAX_DETAILED"):
         monkeypatch.setattr(module, name, 1)
     monkeypatch.setattr(module, "MAX_KEYS", 0)
@@ -147,7 +146,6 @@ def test_lists_are_truncated_but_totals_are_complete(
 
 
 def test_text_summary_has_tables_that_fit_a_terminal(tmp_path: Path) -> None:
-    """The text format shows the summary as tables."""
     console = Console(width=100, highlight=False)
     with console.capture() as capture:
         console.print(fleet_text(fleet(tmp_path)))

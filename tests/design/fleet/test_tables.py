@@ -16,7 +16,7 @@ from tests.design.fleet.cases import cluster, colliding
 
 @pytest.mark.parametrize("kind", [ClusterRow, FindingRow])
 def test_jsonl_and_parquet_have_the_same_rows(tmp_path: Path, kind: type[msgspec.Struct]) -> None:
-    """Every row is in both, in the order of the clusters, with every column."""
+    """Both tables have every row and column, in cluster order."""
     name = "clusters" if kind is ClusterRow else "findings"
     with open_results(tmp_path) as results:
         for place in ("b", "a"):
@@ -32,7 +32,6 @@ def test_jsonl_and_parquet_have_the_same_rows(tmp_path: Path, kind: type[msgspec
 
 
 def test_a_fleet_without_findings_has_empty_tables(tmp_path: Path) -> None:
-    """A table without rows has its columns all the same."""
     with open_results(tmp_path) as results:
         write_parquet(tmp_path, results)
     table = parquet.read_table(tmp_path / "findings.parquet")

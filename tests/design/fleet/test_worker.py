@@ -15,14 +15,14 @@ from tests.design.fleet.cases import KEY, NODES, cluster, colliding, sound
 
 
 def without_time(row: ClusterRow) -> ClusterRow:
-    """A row as it is every time."""
+    """Return a row without its timing."""
     assert row.seconds > 0
     return msgspec.structs.replace(row, seconds=0.0)
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_a_cluster_has_a_row_and_findings() -> None:
-    """A design that collides has its counts, and a row with the repair for each finding."""
+    """A colliding design has a row with its counts, and a row with the repair for each finding."""
     reviewed = review_cluster(cluster("a.json", colliding("SQL")), Task())
     (finding,) = reviewed.findings
 
@@ -53,7 +53,6 @@ def test_a_cluster_has_a_row_and_findings() -> None:
 
 
 def test_finding_in_the_baseline_does_not_fail_the_cluster() -> None:
-    """A finding that the baseline accepts is counted as accepted, and makes no cluster fail."""
     files = cluster("a.json", colliding())
     known = review_cluster(files, Task()).findings[0].fingerprint
     accepted = {known: Acceptance("never written", "2027-06-30")}
@@ -69,7 +68,7 @@ def test_finding_in_the_baseline_does_not_fail_the_cluster() -> None:
 
 @pytest.mark.parametrize("advice", ALL_ADVICE, ids=lambda advice: advice.id)
 def test_advice_has_rows_too(advice: Advice) -> None:
-    """Advice and notes are counted apart from each other, and have rows with their places."""
+    """Advice and notes are counted separately, and their rows have their locations."""
     reviewed = review_cluster(cluster("a.json", msgspec.json.encode(advice.example)), Task())
     found = {one.rule: one for one in reviewed.findings}[advice.id]
     grades = [one.severity for one in reviewed.findings]
@@ -81,14 +80,13 @@ def test_advice_has_rows_too(advice: Advice) -> None:
 
 
 def test_cluster_without_collisions_passes() -> None:
-    """A design without a collision has status 0 and no findings."""
     reviewed = review_cluster(cluster("a.json", sound()), Task())
 
     assert (reviewed.cluster.status, reviewed.cluster.reasons, reviewed.findings) == (0, (), ())
 
 
 def test_unknown_possible_owners_leave_cluster_undecided() -> None:
-    """Possible owners that no file gives leave a cluster undecided, with the reason."""
+    """The result includes the reason."""
     row = review_cluster(cluster("a.json", colliding(owners=None)), Task()).cluster
 
     assert (row.status, row.undecided, len(row.reasons)) == (3, 1, 1)
@@ -106,7 +104,7 @@ def test_bad_file_is_reported_and_the_rest_is_reviewed() -> None:
 
 
 def test_cluster_without_usable_files_is_an_error() -> None:
-    """A cluster of which no file can be used says why, with what to do next."""
+    """The error gives the reason and the next step."""
     row = review_cluster(cluster("a.json", b""), Task()).cluster
 
     assert (row.status, row.unreadable) == (3, 1)
@@ -117,7 +115,7 @@ def test_cluster_without_usable_files_is_an_error() -> None:
 
 
 def test_a_folder_with_two_clusters_is_an_error() -> None:
-    """Files about different clusters are not put together; a pattern can take them apart."""
+    """Files of different clusters are not merged; a pattern can separate them."""
     other = sound().replace(b'"N1","N2"', b'"M1","M2"')
     row = review_cluster(cluster("site", sound(), other), Task()).cluster
 
@@ -129,7 +127,7 @@ def test_a_folder_with_two_clusters_is_an_error() -> None:
 
 
 def test_an_empty_folder_is_an_error() -> None:
-    """A folder without files is no cluster that holds."""
+    """A folder without files does not count as a passing cluster."""
     row = review_cluster(ClusterFiles("a", ()), Task()).cluster
 
     assert row.status == 3

@@ -12,7 +12,7 @@ from tests.powershell.check import faults
     "name", ["SQL (A)", "[1] 'SQL' ?", "$(calc)*", "a\nb", "\N{RIGHT SINGLE QUOTATION MARK}"]
 )
 def test_commands_parse(name):
-    """Every command passes the static check, whatever things are called."""
+    """Every command passes the static check, for any names."""
     key = f"Software\\{name}"
     actions = [
         events.OnlineClusterResource(name),

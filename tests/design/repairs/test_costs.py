@@ -38,7 +38,7 @@ def test_rename_costs_downtime_and_an_application_change() -> None:
 
 
 def test_new_container_requires_re_encryption() -> None:
-    """Keys cannot be copied, so that the application has to encrypt with new ones."""
+    """Keys cannot be copied, so the application has to encrypt its data with new ones."""
     renamed = RenamedRoot("Web", r"1\P\K", r"1\P\K (Web)", kind=CheckpointKind.CRYPTO)
 
     assert list(costs(CLUSTER, Repair((renamed,)))) == [
@@ -63,7 +63,6 @@ def test_removing_owners_reduces_failover_targets() -> None:
 
 
 def test_many_affected_resources_are_summarized_by_count() -> None:
-    """The impact description stays short."""
     names = [f"R{place}" for place in range(20)]
     many = replace(CLUSTER, resources=tuple(Resource(name, "G") for name in names))
     repair = Repair(tuple(RenamedRoot(name, "S\\X", f"S\\{name}") for name in names))

@@ -18,7 +18,7 @@ RENAMED = {"long-path", "two-names"}
 
 
 def new_names(cluster: Cluster) -> list[RenamedRoot]:
-    """What a repair would call the registry keys of a design."""
+    """Return the new names that a repair would give the registry keys of a design."""
     repairs = repair_design(cluster, find_conflicts(cluster))
     return [one for repair in repairs for one in repair.renamed if one.kind == "registry"]
 

@@ -135,7 +135,7 @@ def test_removal_is_omitted_if_it_affects_another_container():
 
 
 def test_group_is_moved_before_its_owner_is_removed():
-    """Only a group on a node that it loses is moved, and before the node leaves the list."""
+    """A group is moved only if its current node is removed from its possible owners."""
     assert [text.split()[0] for text in texts(design(*PAIR), RepairStrategy.OWNERS)] == [
         "Set-ClusterOwnerNode"
     ] * 2
@@ -187,7 +187,7 @@ def copied_last(steps):
     ],
 )
 def test_replay_rejects_a_faulty_plan(strategy, owners, fault, violated):
-    """Each step is needed, at its place."""
+    """Each step is necessary, and so is its position in the plan."""
     cluster = design(*PAIR, WEB, owners=owners)
     layout, conflicts = DesignIndex(cluster), find_conflicts(cluster).conflicts
     repair = repair_of(cluster, strategy)
@@ -216,7 +216,7 @@ def test_a_rejected_plan_is_not_printed(monkeypatch):
 @pytest.mark.parametrize("strategy", RepairStrategy)
 @pytest.mark.parametrize("name", ["B", "Bob's", "B [1]", "$B"])
 def test_plan_commands_match_the_cmdlet_reference(name, strategy):
-    """Each command is one that the published reference allows, whatever the resource is called."""
+    """This holds for any resource name."""
     members = (resource(called, KEY, crypto=(BOX,)) for called in ("#", name))
     cluster = design(*members, owners=TOGETHER)
     repairs = repair_design(cluster, find_conflicts(cluster), strategy)
@@ -227,7 +227,7 @@ def test_plan_commands_match_the_cmdlet_reference(name, strategy):
 
 
 def test_only_single_quote_characters_are_doubled() -> None:
-    """Every character that ends a text in single quotes in PowerShell is doubled, and no other."""
+    """Every character that ends a single-quoted PowerShell string is doubled, and no other."""
     assert quoted_for_powershell("a'; Remove-Item C:\\ #") == "'a''; Remove-Item C:\\ #'"
     for quote in "\u2018\u2019\u201a\u201b":
         assert quoted_for_powershell(f"{quote}$x") == f"'{quote * 2}$x'"

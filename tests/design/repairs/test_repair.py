@@ -1,4 +1,4 @@
-"""A repair ends every conflict of its cause with the fewest changes, and loses nothing itself."""
+"""A repair removes every conflict of its cause with the fewest changes, and loses no data."""
 
 import msgspec
 import pytest
@@ -39,7 +39,7 @@ def resource(name: str, *keys: str | tuple[str, View], crypto: tuple[str, ...] =
 
 
 def repaired(*resources: Resource) -> list[Repair]:
-    """The repairs of a design; once made they leave no fault and no conflict in it."""
+    """Return the repairs of a design, and check that they leave it valid and free of conflicts."""
     cluster = design(*resources)
     found = repair_design(cluster, find_conflicts(cluster))
     renamed = repaired_cluster(cluster, found)
@@ -56,7 +56,7 @@ def design(*resources: Resource) -> Cluster:
 
 
 def names(*resources: Resource) -> list[tuple[str, str, str]]:
-    """What is renamed to what."""
+    """Return the old and new names of the renames."""
     return [
         (one.resource, one.before, one.after)
         for repair in repaired(*resources)
@@ -66,7 +66,7 @@ def names(*resources: Resource) -> list[tuple[str, str, str]]:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_rename_appends_resource_name_to_last_component() -> None:
-    """The first keeps its key; each other one gets its own name appended to the last component."""
+    """The first resource keeps its key."""
     found = repaired(resource("B", KEY), resource("A", KEY), resource("C", r"software\x"))
 
     assert found == [
@@ -80,28 +80,26 @@ def test_rename_appends_resource_name_to_last_component() -> None:
 
 
 def test_rename_below_another_root_changes_that_component() -> None:
-    """Below another resource's root, the component of that root is the one that changes."""
     assert names(resource("A", KEY), resource("B", r"software\X\Y\Z")) == [
         ("B", r"software\X\Y\Z", r"software\X (B)\Y\Z")
     ]
 
 
 def test_rename_above_another_root_changes_last_component() -> None:
-    """Above another resource's root, the last component changes."""
     assert names(resource("A", r"Software\X\Y"), resource("B", KEY)) == [
         ("B", KEY, r"Software\X (B)")
     ]
 
 
 def test_repair_renames_the_fewest_checkpoints() -> None:
-    """One checkpoint gets another name rather than two."""
+    """One checkpoint is renamed instead of two."""
     assert names(resource("A", KEY), resource("B", KEY, r"Software\X\Y")) == [
         ("A", KEY, r"Software\X (A)")
     ]
 
 
 def test_nested_roots_of_one_resource_stay_together() -> None:
-    """The roots of one resource move under one new name, if it is the one that moves."""
+    """If a resource is renamed, its nested roots move together under one new name."""
     bound = [
         msgspec.structs.replace(resource(name, KEY), possible_owners=(node,))
         for name, node in zip("ACD", NODES, strict=True)
@@ -119,7 +117,6 @@ def test_nested_roots_of_one_resource_stay_together() -> None:
 
 
 def test_renamed_32bit_key_stays_in_its_view() -> None:
-    """A key of the 32-bit view is renamed as it is written, and stays in that view."""
     (repair,) = repaired(
         resource("A", r"Software\Wow6432Node\X"), resource("B", (r"Software\X\Y", "32"))
     )
@@ -128,7 +125,6 @@ def test_renamed_32bit_key_stays_in_its_view() -> None:
 
 
 def test_container_rename_appends_the_resource_name() -> None:
-    """A container gets the name appended to its key."""
     assert names(resource("A", crypto=(r"1\P\K",)), resource("B", crypto=(r"1\P\k",))) == [
         ("B", r"1\P\k", r"1\P\k (B)")
     ]
@@ -146,7 +142,6 @@ def test_new_container_name_is_unused_by_all_providers() -> None:
 
 
 def test_backslash_in_resource_name_becomes_a_hyphen() -> None:
-    """A backslash, which no key name can have, becomes a hyphen."""
     assert names(resource("A", KEY), resource("SQL\\B", KEY)) == [
         ("SQL\\B", KEY, r"Software\X (SQL-B)")
     ]
@@ -160,14 +155,14 @@ def test_rename_avoids_names_in_use() -> None:
 
 
 def test_rename_avoids_other_checkpoints_of_the_resource() -> None:
-    """A resource does not get a name that another checkpoint of it has, in any view (A10)."""
+    """A new name differs from the resource's other checkpoints in every view (A10)."""
     assert names(resource("A", KEY), resource("B", KEY, (r"Software\X (B)", "32"))) == [
         ("B", KEY, r"Software\X (B 2)")
     ]
 
 
 def test_similar_resource_names_get_distinct_keys() -> None:
-    """Two resources whose names are the same once cleaned get different keys."""
+    """The two resource names are equal after sanitizing."""
     found = names(resource("A", KEY), resource("B-C", KEY), resource("B\\C", KEY))
 
     assert [after for _, _, after in found] == [r"Software\X (B-C)", r"Software\X (B-C 2)"]
@@ -269,7 +264,6 @@ def test_key_directly_below_hklm_is_not_renamed() -> None:
 
 
 def test_repairs_are_independent() -> None:
-    """Each repair removes its cause, whether or not the others are applied."""
     resources = [resource(name, rf"Software\{name[0]}") for name in ("A1", "A2", "B1", "B2")]
     cluster = design(*resources)
     first, second = repair_design(cluster, find_conflicts(cluster))
@@ -310,7 +304,6 @@ def test_owner_repair_splits_nodes_between_groups() -> None:
 
 
 def test_keys_are_renamed_if_there_are_too_few_nodes() -> None:
-    """There are too few nodes to separate the groups."""
     (repair,) = by_owners(on("12", "A"), on("12", "B"))
 
     assert [one.after for one in repair.renamed] == [r"Software\X (B)"]
@@ -405,7 +398,6 @@ def test_owner_repair_requires_known_possible_owners() -> None:
 
 
 def test_container_of_unknown_provider_type_is_not_renamed() -> None:
-    """A container cannot get another name if no file shows the type of its provider."""
     pair = (resource(name, crypto=(r"0\Acme\K",)) for name in "AB")
     (repair,) = repaired(*pair)
 

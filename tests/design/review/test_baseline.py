@@ -34,7 +34,6 @@ def baseline_of(review: Review, reason: str, until: date) -> Baseline:
 
 
 def test_finding_is_accepted_through_its_expiry_date() -> None:
-    """A finding is accepted on the last day, and counts again on the day after."""
     baseline = Baseline(BASELINE_FORMAT, (ENTRY,))
 
     assert list(accepted_on(baseline, LAST)) == [ENTRY.fingerprint]
@@ -54,7 +53,6 @@ def test_expired_and_unused_entries_are_reported() -> None:
 
 
 def test_generated_baseline_accepts_all_findings() -> None:
-    """A baseline made from a review accepts all that it found."""
     baseline = baseline_of(reviewed(), "known since the migration", LAST)
     again = reviewed(ReviewOptions(accepted=accepted_on(baseline, LAST)))
 
@@ -94,7 +92,6 @@ def test_entry_without_reason_or_valid_date_is_rejected(
 
 
 def test_duplicate_fingerprint_is_rejected(tmp_path: Path) -> None:
-    """A baseline may list each finding only once."""
     entry = '- {fingerprint: c2e76f07c10f, reason: x, until: "2027-06-30"}\n'
 
     assert refusal(tmp_path, entry * 2).startswith(
@@ -103,7 +100,7 @@ def test_duplicate_fingerprint_is_rejected(tmp_path: Path) -> None:
 
 
 def refusal(folder: Path, entries: str) -> str:
-    """The message with which a baseline is refused, without its path."""
+    """Return the error message for an invalid baseline, without its path."""
     path = folder / "baseline.yaml"
     path.write_text(HEAD + entries, encoding="utf-8")
     with pytest.raises(UnusableInput) as refused:

@@ -49,14 +49,14 @@ def _here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def invoke(new: Cluster, *options: str, since: str = "old.json") -> str:
-    """What the command prints about a new design."""
+    """Return the command's output for a new design."""
     Path("new.json").write_text(dump_cluster(new), encoding="utf-8")
     arguments = ["review", "new.json", "--since", since, *options]
     return CliRunner().invoke(app, arguments, catch_exceptions=False).output
 
 
 def comparison_output(new: Cluster, *options: str, since: str = "old.json") -> str:
-    """The same up to its first finding."""
+    """Return the output up to the first finding."""
     output = invoke(new, *options, since=since)
     return "\n".join(line.rstrip() for line in output.partition("\n1  ")[0].split("\n")).rstrip()
 
@@ -67,7 +67,6 @@ Resolved since old.json
 
 
 def test_findings_are_classified_as_resolved_new_or_unchanged() -> None:
-    """One finding is resolved, one is new and one is unchanged."""
     new = design(A=SHARED, B="Software\\B", C=OTHER, D=OTHER, E="Software\\E", F="Software\\E")
 
     assert comparison_output(new) == TOLD
@@ -85,7 +84,7 @@ def test_finding_with_an_added_resource_is_not_resolved() -> None:
 
 
 def without(what: str) -> Cluster:
-    """A new design that says less than the old one did."""
+    """Return a new design with less information than the old one."""
     apart = design(A=SHARED, B=r"Software\B", C=OTHER, D=r"Software\D")
     if what == "resource":
         return replace(apart, resources=apart.resources[2:], not_known=("resources",))
@@ -117,7 +116,7 @@ def test_missing_input_does_not_resolve_a_finding(what: str, reason: str) -> Non
 
 
 def test_saved_json_review_compares_like_its_export() -> None:
-    """A review that was kept as JSON says the same as the export that it was made from."""
+    """A review saved as JSON gives the same comparison as the export that it was made from."""
     arguments = ["review", "old.json", "--format", "json", "--output", "review.json"]
     CliRunner().invoke(app, arguments)
     new = design(A=SHARED, B="Software\\B", C=OTHER, D=OTHER, E="Software\\E", F="Software\\E")
@@ -157,7 +156,6 @@ def test_comparison_with_another_cluster_is_rejected() -> None:
 
 @pytest.mark.parametrize("unknown", ["possible_owners", "registry_checkpoints"])
 def test_finding_is_not_new_if_older_input_is_incomplete(unknown: str) -> None:
-    """A finding is not called new if the older files do not show that it was not there."""
     new, before = design(A=SHARED, B=SHARED), design(A=SHARED, B=SHARED)
     less = tuple(
         replace(one, possible_owners=None, not_known=(unknown,)) for one in before.resources
@@ -170,7 +168,6 @@ def test_finding_is_not_new_if_older_input_is_incomplete(unknown: str) -> None:
 
 
 def test_older_export_may_be_a_folder() -> None:
-    """The older export may be a folder, as the new one may."""
     Path("may").mkdir()
     Path("old.json").rename("may/old.json")
 

@@ -177,7 +177,7 @@ def test_owner_repair_is_not_advised_if_it_cannot_help(strategy):
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_repair_owners_is_advised_exactly_if_it_helps(seed):
-    """Otherwise, a rename says why it does not."""
+    """Otherwise, the rename explains why changing the possible owners does not help."""
     cluster = random_design(seed)
     cluster = replace(cluster, resources=cluster.resources[: 2 + seed % 4])
     default, owners = (clusckpt.review(cluster, repair=way) for way in ("names", "owners"))

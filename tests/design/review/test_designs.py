@@ -18,7 +18,7 @@ def reviewed(name: str) -> ReviewDocument:
 
 
 def last(witness: Witness) -> dict[str, tuple[str | None, str | None]]:
-    """What the last step changed, before and after."""
+    """Return the values that the last step changed, before and after."""
     return {
         f"{change.part} {change.of}": (change.before, change.after)
         for change in witness.steps[-1].changed
@@ -68,7 +68,6 @@ def test_shared_key_management_key_loses_data() -> None:
 
 
 def test_every_design_is_tested() -> None:
-    """There is no bundled design besides the two above."""
     assert {path.name for path in CLUSTERS.iterdir()} == {
         "page-example.yaml",
         "sql-key-management.yaml",

@@ -70,7 +70,6 @@ def test_sarif_doubles_literal_braces(tmp_path):
 
 
 def test_fleet_headline_counts_failed_restores(tmp_path):
-    """The fleet summary counts the clusters with a failed restore."""
     for name, paths in (("failed", FAILED), ("healthy", [cases.HEALTHY])):
         (tmp_path / name).mkdir()
         for path in paths:
@@ -82,7 +81,6 @@ def test_fleet_headline_counts_failed_restores(tmp_path):
 
 
 def test_pending_overwrite_is_a_warning(tmp_path):
-    """An export that differs from the saved checkpoint is a warning."""
     files = SQL / "CLUSDB", COPY, reg_file(tmp_path / "live.reg", {SHARED: {"Token": "hunter2"}})
     hidden = review_json(*files, "--stand-ins", tmp_path / "names.json")
 

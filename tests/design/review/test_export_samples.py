@@ -11,7 +11,7 @@ FOLDER = Path(__file__).resolve().parents[2] / "data" / "exports" / "as-found"
 
 
 class Right(NamedTuple):
-    """How many resources there are, and of them those that are free, and what was found."""
+    """The expected exit status, and the counts of resources, findings and undecided pairs."""
 
     status: int
     resources: int
@@ -42,7 +42,6 @@ ANSWERS = {
 
 @pytest.mark.parametrize("name", ANSWERS, ids=[kind for kind, _ in ANSWERS.values()])
 def test_each_export_kind_gives_the_expected_review(name: str) -> None:
-    """The status and the counts match the expected values for the file."""
     _, right = ANSWERS[name]
     review = review_design(read_design([FOLDER / name]))
 
@@ -56,5 +55,4 @@ def test_each_export_kind_gives_the_expected_review(name: str) -> None:
 
 
 def test_every_sample_has_an_expected_result() -> None:
-    """No sample file is missing from the table of expected results."""
     assert {path.name for path in FOLDER.iterdir()} == ANSWERS.keys() | {"README.md"}

@@ -57,7 +57,6 @@ def on_four_nodes(cluster: Cluster) -> Cluster:
 
 
 def test_every_export_format_gives_the_same_review() -> None:
-    """The review of a cluster does not depend on the format of its export."""
     powershell = EXPORTS / "powershell"
     folders = [path for path in sorted(powershell.iterdir()) if path.is_dir()]
     found = [reviewed(*sorted(folder.iterdir())) for folder in folders]
@@ -71,7 +70,7 @@ def test_every_export_format_gives_the_same_review() -> None:
 
 
 def test_combined_exports_predict_the_next_restore() -> None:
-    """A saved checkpoint, a live export and the database say together what the next online does."""
+    """The prediction combines a saved checkpoint, a live export and the cluster database."""
     document = document_of(reviewed(SQL / "CLUSDB", SQL / "N1.reg", COPY))
     (restore,) = document.restores
 
@@ -82,7 +81,6 @@ def test_combined_exports_predict_the_next_restore() -> None:
 
 
 def test_log_events_are_reported_with_their_source() -> None:
-    """Checkpoint events from a log appear beside the review of the design."""
     logs = EXPORTS / "logs"
     document = document_of(reviewed(logs / "exchange.yaml", logs / "clusterlog-2003-kb897666.txt"))
 
@@ -93,7 +91,7 @@ def test_log_events_are_reported_with_their_source() -> None:
 
 
 def console(without: str = "(?!)") -> Review:
-    """The review of what somebody copied from a console, without the lines that match."""
+    """Review text copied from a console, without the lines that match."""
     text = (EXPORTS / "console" / "finance.txt").read_text(encoding="utf-8")
     kept = "\n".join(line for line in text.splitlines() if not re.search(without, line))
     return review_design(

@@ -39,14 +39,14 @@ OTHER        SOFTWARE\Z
 
 
 def write(folder: Path, name: str, text: str) -> str:
-    """Write a file and give its path."""
+    """Write a file and return its path."""
     path = folder / name
     path.write_text(text, encoding="utf-8")
     return str(path)
 
 
 def refused(*paths: str) -> str:
-    """The message with which files are refused."""
+    """Return the error message for rejected files."""
     with pytest.raises(UnusableInput) as refusal:
         read_design(paths)
     return str(refusal.value)
@@ -54,7 +54,7 @@ def refused(*paths: str) -> str:
 
 @pytest.mark.parametrize("order", [1, -1], ids=["cluster first", "table first"])
 def test_table_adds_to_a_cluster(tmp_path: Path, order: int) -> None:
-    """A table adds what is new to the resources of the cluster, in any case, and new resources."""
+    """A table adds new resources, and adds checkpoints to existing ones matched in any case."""
     files = [write(tmp_path, "a.yaml", CLUSTER), write(tmp_path, "b.txt", TABLE)][::order]
     given = read_design(files)
 
@@ -102,7 +102,7 @@ def test_truncated_rows_in_published_tables_are_reported() -> None:
 
 
 def test_invalid_checkpoint_rows_are_listed_as_unreadable(tmp_path: Path) -> None:
-    """A whole row that no control code would accept is listed as unreadable, in its place."""
+    """A complete row that no control code would accept is reported with its location."""
     deep = "\\".join(["x"] * (MAX_LEVELS + 1))
     path = write(
         tmp_path,
@@ -144,7 +144,6 @@ def test_invalid_checkpoint_rows_are_listed_as_unreadable(tmp_path: Path) -> Non
 
 
 def test_table_resource_does_not_join_an_existing_group(tmp_path: Path) -> None:
-    """A resource that only a table names never slips into a group of the cluster."""
     cluster = CLUSTER.replace("{name: G}", "{name: G}, {name: Unknown group of OTHER}")
     given = read_design([write(tmp_path, "a.yaml", cluster), write(tmp_path, "b.txt", TABLE)])
 
@@ -152,14 +151,13 @@ def test_table_resource_does_not_join_an_existing_group(tmp_path: Path) -> None:
 
 
 def test_table_alone_has_no_nodes() -> None:
-    """Without a cluster, neither nodes nor possible owners are made up."""
+    """Without a cluster file, no nodes or possible owners are invented."""
     given = read_design([PUBLISHED])
 
     assert (given.cluster.nodes, given.cluster.name) == ((), "")
 
 
 def test_trace_is_rejected_with_a_command_hint(tmp_path: Path) -> None:
-    """A trace is not reviewed; the message names the command that reads it."""
     path = write(tmp_path, "a.jsonl", '{"format": "clusckpt-trace/1"}\n')
 
     assert refused(path) == (
@@ -169,7 +167,6 @@ def test_trace_is_rejected_with_a_command_hint(tmp_path: Path) -> None:
 
 
 def test_files_of_different_clusters_are_not_merged(tmp_path: Path) -> None:
-    """Two clusters are not mixed up into one."""
     one = write(tmp_path, "a.yaml", CLUSTER)
     other = write(tmp_path, "b.yaml", CLUSTER.replace("N1", "N3").replace("N2", "N4"))
 
@@ -198,7 +195,6 @@ def test_files_of_one_cluster_merge_and_report_conflicts(tmp_path: Path) -> None
 
 
 def test_repeated_file_is_read_once(tmp_path: Path) -> None:
-    """A file that is named twice is read once."""
     path = write(tmp_path, "a.txt", TABLE)
 
     assert read_design([path, path]).cluster == read_design([path]).cluster
@@ -215,18 +211,15 @@ def test_key_over_the_depth_limit_is_rejected(tmp_path: Path) -> None:
 
 
 def test_missing_file_is_rejected() -> None:
-    """The error says that the file does not exist."""
     assert refused("nowhere.yaml") == "nowhere.yaml: file not found"
 
 
 def test_empty_file_list_is_rejected() -> None:
-    """A review needs at least one file."""
     with pytest.raises(ValueError, match="no files to review"):
         read_design([])
 
 
 def test_table_with_10000_rows_is_read(tmp_path: Path) -> None:
-    """Ten thousand rows of one resource are read in one go."""
     rows = "\n".join(rf"A         Software\{place}" for place in range(10_000))
     path = write(tmp_path, "a.txt", f"Resource  Name\n--------  ----\n{rows}\n")
     given: ReviewInput = read_design([path])
@@ -246,7 +239,6 @@ def test_unknown_dependency_is_reported(tmp_path: Path) -> None:
 
 
 def test_second_file_completes_a_partial_checkpoint_list(tmp_path: Path) -> None:
-    """Checkpoints that one file omits leave no gap if another file lists them all."""
     names = "System.Collections.Specialized.StringCollection"
     resources = "Name,OwnerGroup,RegistryCheckpoints,CryptoCheckpoints\n"
     resources += "".join(f"{name},G,{names},{names}\n" for name in ("Server", "Other"))
@@ -270,7 +262,6 @@ def test_folder_is_read_recursively(tmp_path: Path) -> None:
 
 
 def test_folder_without_usable_files_is_rejected(tmp_path: Path) -> None:
-    """An empty folder, and one of which no file can be used, are refused."""
     assert refused(str(tmp_path)).startswith(f"{tmp_path}: got an empty folder; ")
     note = write(tmp_path, "note.txt", "Exported on Monday")
 
@@ -292,7 +283,6 @@ CHECKPOINTS = "Resource,Name,Type,Key\nA,software\\x,,\nB,software\\y,,\n"
 def test_complete_list_does_not_apply_to_another_cluster(
     tmp_path: Path, other: str, what: str
 ) -> None:
-    """A complete list for one cluster proves nothing about another cluster."""
     resources = write(tmp_path, "a.csv", RESOURCES.format("PROD", "P"))
     path = write(tmp_path, "b.csv", other)
 

@@ -40,7 +40,7 @@ def listed(name: str, *keys: str, owners: tuple[str, ...] | None = None) -> Reso
 
 
 def reviewed(**files: Facts) -> Review:
-    """The review of what some files say."""
+    """Return the review of the facts from some files."""
     return review_design(design_of(files))
 
 
@@ -86,7 +86,6 @@ def test_resource_without_checkpoints_is_collision_free() -> None:
 
 
 def test_file_without_resources_proves_nothing() -> None:
-    """A file that names no resource proves nothing."""
     review = reviewed(a=Facts(platform="x64", owner_lists=(OwnerList("G", OWNERS),)))
 
     assert (review.free, review.status) == ((), 3)
@@ -94,7 +93,7 @@ def test_file_without_resources_proves_nothing() -> None:
 
 
 def test_extra_resource_makes_a_resource_list_incomplete() -> None:
-    """A file that seems to list every resource does not, if another one names one more."""
+    """A resource list that seems complete is not, if another file names one more resource."""
     one = Facts(
         resources=(listed("A", "Software\\X", owners=OWNERS), listed("B", owners=OWNERS)),
         every_resource=True,
@@ -120,7 +119,7 @@ def test_ambiguous_owner_list_is_reported_and_not_used() -> None:
 
 
 def test_resources_online_on_one_node_share_a_host() -> None:
-    """Two resources that are online on one node can both be hosted by it, whatever is missing."""
+    """This holds whatever else is missing from the input."""
     resources = tuple(replace(listed(name, "Software\\X"), online=True) for name in "AB")
     facts = Facts(
         resources=resources,
@@ -153,7 +152,6 @@ def test_owner_list_of_a_non_group_belongs_to_a_resource() -> None:
 
 
 def test_truncated_owners_are_reported_only_if_relevant() -> None:
-    """Unreadable owners are reported only where they would decide the result."""
     owners = tuple(OwnerList(name, (), 1, "cut off") for name in "AB")
     same = (listed("A", "Software\\X"), listed("B", "Software\\X"))
     undecided = reviewed(a=Facts(resources=same, whole=ALL_KINDS, owner_lists=owners))
@@ -172,7 +170,6 @@ def test_truncated_owners_are_reported_only_if_relevant() -> None:
 def test_invalid_row_is_harmless_if_checkpoints_are_known(
     *, decides: bool, whole: Kinds, status: int
 ) -> None:
-    """The review stays conclusive if every checkpoint is known."""
     unread = Unread(1, "SQL Ser...", "cut off", decides)
     facts = Facts(resources=(listed("A", owners=OWNERS),), whole=whole, unread=(unread,))
 
@@ -198,7 +195,6 @@ def possible_owners(table: int, said: Facts) -> list[tuple[str, ...] | None]:
 
 
 def test_one_unambiguous_name_disambiguates_an_owner_table() -> None:
-    """One unambiguous name shows whether a table lists owners of groups or of resources."""
     assert possible_owners(7, Facts(every_group=True)) == [("N1",), ("N1",)]
     assert possible_owners(0, Facts(every_group=True)) == [("N1",), None]
     assert possible_owners(7, Facts(every_resource=True)) == [("N1",), ("N1",)]
@@ -211,7 +207,6 @@ def test_one_unambiguous_name_disambiguates_an_owner_table() -> None:
     ids=lambda files: "-".join(path.name for path in files),
 )
 def test_export_proves_no_more_than_its_source(files: list[Path], tmp_path: Path) -> None:
-    """A design written by `export` proves exactly as much as its source files."""
     review = review_design(read_design(files))
     exported = tmp_path / "exported.json"
     exported.write_text(dump_cluster(review.given.cluster), encoding="utf-8")

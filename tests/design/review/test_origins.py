@@ -86,7 +86,7 @@ def test_container_line_is_found_by_key_name() -> None:
 
 
 def test_a_key_far_from_its_resource_has_no_line(tmp_path: Path) -> None:
-    """A key that another record may be about is not guessed to be that of a resource."""
+    """The key could belong to another record, so its line is not guessed."""
     given = read_design([EXPORTS / "powershell/csv/checkpoints.csv"])
     file = tmp_path / "far.csv"
     between = ["-"] * 20
@@ -97,7 +97,7 @@ def test_a_key_far_from_its_resource_has_no_line(tmp_path: Path) -> None:
 
 
 def test_binary_files_have_no_lines() -> None:
-    """Of a registry hive only the file is known."""
+    """For a registry hive, only the file is known."""
     path = str(EXPORTS / "sql-key-management/CLUSDB")
 
     assert find_origins(read_design([path]))[fold("SQL Server (A)"), SHARED] == Origin(path)

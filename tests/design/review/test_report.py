@@ -1,4 +1,4 @@
-"""Findings, what is left open, and the exit status that follows."""
+"""Tests for findings, open questions and the resulting exit status."""
 
 from pathlib import Path
 
@@ -46,7 +46,6 @@ def reviewed(*resources: Resource, unreadable: tuple[Unreadable, ...] = ()) -> R
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_key_shared_by_three_instances_is_one_finding() -> None:
-    """One key on three instances is one finding, with all that is needed to repair it."""
     review = reviewed(resource("C", KEY), resource("B", r"software\x"), resource("A", KEY, "S"))
     (finding,) = review.findings
 
@@ -68,7 +67,6 @@ def test_fingerprint_depends_on_roots_not_spelling_or_order() -> None:
 
 
 def test_design_without_conflicts_passes() -> None:
-    """The review has no findings and no open questions."""
     review = reviewed(resource("A", KEY), resource("B", r"Software\Y"))
 
     assert (review.status, review.free, review.findings) == (0, ("A", "B"), ())
@@ -111,7 +109,6 @@ def test_overlap_only_in_32bit_view_is_undecided() -> None:
 
 
 def test_native_conflict_is_not_also_undecided() -> None:
-    """A pair that is in conflict in the native view is not listed as undecided beside it."""
     review = listed(resource("A", KEY), resource("B", KEY))
 
     assert ([one.cause.resources for one in review.findings], review.undecided) == (
@@ -128,14 +125,12 @@ def test_native_conflict_is_not_also_undecided() -> None:
 
 
 def test_unknown_view_is_irrelevant_without_common_node() -> None:
-    """The view does not matter for resources that no node can both host."""
     one = resource("A", KEY, owners=("N1",))
 
     assert listed(one, resource("B", r"Software\Wow6432Node\X", owners=("N2",))).status == 0
 
 
 def test_design_with_too_many_overlaps_is_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A design over the overlap limit gets an error instead of a partial review."""
     monkeypatch.setattr(conflicts, "MAX_OVERLAPS", 2)
     with pytest.raises(UnusableInput) as refusal:
         reviewed(*(resource(name, KEY) for name in "ABC"))
@@ -155,14 +150,12 @@ def severities(**owners: str | None) -> list[str]:
 
 
 def test_severity_depends_on_number_of_node_failures() -> None:
-    """Severity counts the node failures needed to put both resources on one node."""
     assert severities(A="N2", B="N2") == ["now"]
     assert severities(A="N1", B="N2") == ["one-failure"]
     assert severities(A=None, B="N2") == ["now"]
 
 
 def test_conflict_on_a_third_node_needs_two_failures() -> None:
-    """Groups that share only a node where neither is meet after two failures."""
     resources = resource("A", KEY, owners=("N1", "N3")), resource("B", KEY, owners=("N2", "N3"))
     groups = Group("GA", "N1"), Group("GB", "N2")
     cluster = Cluster("clusckpt-cluster/1", NODES, groups, resources)
@@ -180,7 +173,6 @@ def test_owner_change_finding_does_not_fail_the_review() -> None:
 
 
 def test_findings_below_fail_on_do_not_fail_the_review() -> None:
-    """Findings less severe than asked for do not make the review fail."""
     given = ReviewInput(design(resource("A", KEY), resource("B", KEY)), ("a",))
     apart = msgspec.structs.replace(given.cluster, groups=(Group("GA", "N1"), Group("GB", "N2")))
     one_failure = ReviewInput(apart, ("a",))

@@ -22,7 +22,7 @@ resources:
 
 
 def conclusions(review: Review) -> tuple[object, ...]:
-    """What a review says of resources."""
+    """Return the conclusions of a review about each resource."""
     found = [(one.fingerprint, one.severity) for one in review.findings]
     open_pairs = [one.resources for one in review.undecided]
     unknown = [(one.resources, one.missing) for one in review.not_known]
@@ -39,7 +39,6 @@ def conclusions(review: Review) -> tuple[object, ...]:
     ids=lambda files: files[0].name,
 )
 def test_exported_design_gives_the_same_review(files: list[Path], tmp_path: Path) -> None:
-    """A design that was exported is reviewed as its files were."""
     given = read_design(files)
     exported = tmp_path / "cluster.json"
     exported.write_text(dump_cluster(given.cluster), encoding="utf-8")
@@ -48,7 +47,6 @@ def test_exported_design_gives_the_same_review(files: list[Path], tmp_path: Path
 
 
 def test_current_node_does_not_limit_possible_owners() -> None:
-    """That a resource is online on one node does not say that it can be on no other."""
     review = review_design(read_design(WITHOUT_OWNERS))
 
     assert (review.status, len(review.undecided)) == (3, 1)
@@ -68,7 +66,6 @@ def test_conflicting_owner_lists_prove_nothing(tmp_path: Path) -> None:
 
 
 def test_complete_list_does_not_apply_to_another_cluster(tmp_path: Path) -> None:
-    """All checkpoints of one cluster prove nothing of another with resources of the same names."""
     names = "ABC"
     resources = [{"Cluster": "PROD", "Name": one, "OwnerGroup": f"G{one}"} for one in names]
     checkpoints = [

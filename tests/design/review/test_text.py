@@ -128,7 +128,7 @@ def reviewed(*resources: Resource, unreadable: tuple[Unreadable, ...] = ()) -> R
 
 
 def shown(review: Review, *, witness: bool = False, width: int = 88) -> str:
-    """What is printed on a console without colours."""
+    """Return the output on a console without colours."""
     stream = io.StringIO()
     document = document_of(review, with_witnesses=witness)
     show_review(Console(file=stream, width=width, soft_wrap=True), document)
@@ -136,12 +136,11 @@ def shown(review: Review, *, witness: bool = False, width: int = 88) -> str:
 
 
 def unfilled(text: str) -> str:
-    """A text without the blanks that fill up its lines."""
+    """Return a text without trailing spaces on its lines."""
     return "\n".join(line.rstrip() for line in text.rstrip("\n").split("\n"))
 
 
 def test_text_has_every_part_of_a_finding() -> None:
-    """The text has severity, resources, keys, nodes, what makes it live, repair, rule."""
     review = reviewed(resource("A", KEY), resource("B", r"Software\X\Y"), resource("C"))
 
     text = unfilled(shown(review))
@@ -158,7 +157,6 @@ def test_witness_is_printed_as_a_table_of_steps() -> None:
 
 
 def test_undecided_and_unreadable_items_have_next_steps() -> None:
-    """Undecided pairs, unreadable lines and free resources are listed with what to do next."""
     unreadable = (Unreadable("t.txt", 7, "A    Cut...", "the Name is cut off"),)
     text = shown(
         reviewed(resource("A", KEY), resource("B", KEY, known=False), unreadable=unreadable)
@@ -205,7 +203,7 @@ def test_many_resources_are_listed_in_natural_order() -> None:
 
 
 def test_trigger_is_one_sentence_if_all_resources_meet() -> None:
-    """What makes conflicts live is one sentence where all meet, and one for each pair elsewhere."""
+    """Otherwise, there is one sentence for each pair."""
     meeting = reviewed(*(resource(name, KEY) for name in "ABCD"))
     apart = reviewed(*(resource(name, *keys) for name, keys in zip("ABC", CHAIN, strict=True)))
 
@@ -219,7 +217,6 @@ def test_trigger_is_one_sentence_if_all_resources_meet() -> None:
     "name", ["[red]A[/red]", "[/]", ":smile:", "A\u202eB", "A\x1b[31mB", "[link=http://x]A", "\\["]
 )
 def test_markup_is_literal_and_unprintables_are_escaped(name: str) -> None:
-    """Markup in names is printed literally, and unprintable characters are escaped."""
     below = "\\".join([KEY, name.replace("\\", "")])
     review = reviewed(resource(name, KEY), resource(f"{name}2", below))
     text = shown(review, witness=True)
@@ -240,7 +237,6 @@ def test_long_names_wrap_on_a_narrow_console() -> None:
 
 
 def test_refused_rename_gets_reason_and_alternatives() -> None:
-    """Where nothing repairs a finding, the text says why, and what to do instead."""
     text = shown(reviewed(resource("A", "Software"), resource("B", KEY)), width=200)
 
     assert "No repair: Software of B cannot be renamed: many programs keep their keys" in text

@@ -14,7 +14,6 @@ from tests.designs import clusters
 @given(clusters())
 @settings(max_examples=60)
 def test_skipped_32bit_analysis_would_find_nothing(cluster: Cluster) -> None:
-    """Without a root in the 32-bit view, the second analysis would find nothing new."""
     listed = {
         (fold(one.name), fold(entry.key))
         for one in cluster.resources

@@ -19,7 +19,7 @@ def design(one: tuple[str, ...], other: tuple[str, ...]) -> Cluster:
 
 
 def failed(cluster: Cluster, *nodes: str) -> list[tuple[str, ...]]:
-    """The failures that are told."""
+    """Return the reported node failures."""
     return [one.failed for one in find_failures(cluster, find_conflicts(cluster), nodes)]
 
 
@@ -29,7 +29,6 @@ def test_single_node_failures_that_matter_are_listed() -> None:
 
 
 def test_node_pair_is_listed_only_if_it_adds_an_effect() -> None:
-    """Two nodes are listed if their joint failure causes what neither causes alone."""
     assert failed(design(("N1", "N3"), ("N2", "N3"))) == [("N1",), ("N2",), ("N1", "N2")]
 
 
@@ -39,5 +38,4 @@ def test_requested_nodes_fail_together() -> None:
 
 
 def test_no_failures_are_listed_without_conflicts() -> None:
-    """No node failure matters in a design without conflicts."""
     assert failed(design(("N1",), ("N2",))) == []

@@ -64,7 +64,6 @@ def strings(name: str, *entries: str) -> Value:
 
 
 def test_database_facts_match_the_design() -> None:
-    """Nodes, groups, and resources with their owners and checkpoints are those of the design."""
     assert database_facts(TREE, whole=True) == Facts(
         nodes=("N1", "N2"),
         groups=(GroupFacts("G", GROUP[1]),),
@@ -76,7 +75,6 @@ def test_database_facts_match_the_design() -> None:
 
 
 def test_possible_owners_resolve_by_node_id_or_name() -> None:
-    """Possible owners count by the number or by the name of a node."""
     facts = database_facts(with_value(WEB, strings("PossibleOwners", "n2")), whole=True)
 
     assert facts.resources[0].possible_owners == ("N2",)
@@ -146,7 +144,6 @@ def test_partial_export_leaves_other_facts_unknown() -> None:
 def test_invalid_values_are_reported_with_location(
     path: tuple[str, ...], value: Value, place: str, reason: str
 ) -> None:
-    """A value with unexpected content is reported with its location."""
     facts = database_facts(with_value(path, value), whole=True)
 
     assert Unread(None, place, reason) in facts.unread

@@ -31,7 +31,7 @@ ALLOWED = (
 
 
 def place(sign: bytes, number: int = 0, hive: bytes = GOOD) -> int:
-    """Where the first record of a kind begins, or a later one: after the size of its cell."""
+    """Return the offset of the first or a later record of a kind, after the size of its cell."""
     at = hive.index(sign, 4128)
     for _ in range(number):
         at = hive.index(sign, at + 1)
@@ -39,7 +39,7 @@ def place(sign: bytes, number: int = 0, hive: bytes = GOOD) -> int:
 
 
 def changed(at: int, new: int, hive: bytes = GOOD, size: str = "I") -> bytes:
-    """A hive with another number at a byte, and the checksum that the header then has."""
+    """Return a hive with one number replaced and the header checksum updated."""
     written = bytearray(hive)
     struct.pack_into(f"<{size}", written, at, new)
     return with_valid_checksum(bytes(written))
@@ -142,7 +142,7 @@ def test_damaged_hives_are_rejected(hive: bytes, came: str) -> None:
 
 
 def test_cyclic_or_overnested_subkey_list_is_rejected() -> None:
-    """A list of lists that names itself is refused, and so is any that is more than two deep."""
+    """An index root that lists itself is rejected, as is nesting deeper than two levels."""
     tree = EMPTY_KEY
     for number in range(501):
         tree = put_key(tree, (str(number),), EMPTY_KEY)
@@ -159,13 +159,11 @@ def test_cyclic_or_overnested_subkey_list_is_rejected() -> None:
 @settings(max_examples=30)
 @given(tree=trees(), minor=st.integers(3, 6))
 def test_every_hive_version_round_trips(tree: RegistryKey, minor: int) -> None:
-    """In every version, with every kind of list, a hive is read as it was written."""
     assert read_hive(hive_file(tree, minor=minor), "hive") == tree
 
 
 @pytest.mark.parametrize("minor", [3, 5])
 def test_subkeys_in_several_lists_are_all_read(minor: int) -> None:
-    """A key with more subkeys than fit in one list has them all."""
     tree = EMPTY_KEY
     for number in range(1201):
         tree = put_key(tree, (f"Key {number}",), EMPTY_KEY)
@@ -174,7 +172,7 @@ def test_subkeys_in_several_lists_are_all_read(minor: int) -> None:
 
 
 def test_tree_at_maximum_depth_is_read() -> None:
-    """As many levels as the model follows are read; Python itself cannot compare such trees."""
+    """The depth is the model's limit, at which Python itself cannot compare trees."""
     found = compare_trees(read_hive(hive_file(DEEP), "hive"), DEEP)
 
     assert found == Differences(created=(), deleted=(), values=())

@@ -30,7 +30,6 @@ def test_hive_written_by_hivex_is_read(tree: RegistryKey) -> None:
 @settings(max_examples=10)
 @given(tree=trees(), minor=st.sampled_from([3, 5]))
 def test_hivex_reads_generated_test_hives(tree: RegistryKey, minor: int) -> None:
-    """The hives that other tests generate are valid for hivex."""
     with TemporaryDirectory() as folder:
         hive = Path(folder) / "hive"
         hive.write_bytes(hive_file(tree, minor=minor))
@@ -40,5 +39,4 @@ def test_hivex_reads_generated_test_hives(tree: RegistryKey, minor: int) -> None
 
 @pytest.mark.parametrize("path", HIVES, ids=lambda path: path.name)
 def test_reader_matches_hivex_on_committed_hives(path: Path) -> None:
-    """In every committed hive the reader finds what hivex finds."""
     assert read_hive(path.read_bytes(), str(path)) == read_by_hivex(path)

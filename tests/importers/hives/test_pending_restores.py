@@ -37,14 +37,13 @@ DATABASE = Facts(
 
 
 def read(path: Path) -> Facts:
-    """What the reader that recognises a file finds in it."""
+    """Return the facts that the matching reader finds in a file."""
     contents = FileContents(str(path), path.read_bytes())
     [reader] = [reader for reader in READERS if reader.recognises(contents)]
     return reader.read(contents)
 
 
 def test_committed_files_match_their_generator() -> None:
-    """The committed hives and exports are those that their generator writes."""
     found = {path.relative_to(FOLDER).as_posix() for path in FOLDER.rglob("*") if path.is_file()}
 
     assert found == set(key_management_files())
@@ -53,12 +52,12 @@ def test_committed_files_match_their_generator() -> None:
 
 
 def test_hive_and_export_agree() -> None:
-    """The cluster database says the same as a hive and as a `.reg` file."""
+    """The cluster database gives the same facts as a hive and as a `.reg` file."""
     assert read(FOLDER / "CLUSDB") == read(FOLDER / "cluster.reg")
 
 
 def test_restore_overwrites_other_instance_in_shared_key() -> None:
-    """When B comes online on N1, it replaces what A has in the key that both checkpoint."""
+    """When B comes online on N1, it replaces A's data in the key that both checkpoint."""
     found = predict_restores(read(path) for path in sorted(FOLDER.rglob("*")) if path.is_file())
     [restore] = found.compared
     shared = r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider"
@@ -87,7 +86,6 @@ def test_created_and_deleted_keys_are_reported_once() -> None:
 
 
 def test_case_only_differences_are_not_overwrites() -> None:
-    """Nothing is overwritten where the names of keys and values differ in case only."""
     other = put_key(EMPTY_KEY, ("NEW",), EMPTY_KEY.with_value(value_of("PORT", 80)))
 
     assert compare_trees(other, SAVED) == Differences((), (), ())
@@ -95,7 +93,6 @@ def test_case_only_differences_are_not_overwrites() -> None:
 
 @pytest.mark.parametrize("root", [("Software", "Acme"), ("SOFTWARE",), ()])
 def test_export_of_key_or_ancestor_supplies_live_values(root: tuple[str, ...]) -> None:
-    """An export of the key or of an ancestor gives the live contents."""
     tree = put_key(EMPTY_KEY, ("Software", "Acme")[len(root) :], LIVE)
     found = predict_restores(
         [DATABASE, Facts(keys=(CHECKPOINT, ExportedKey(tree, root, file="N1.reg")))]
@@ -106,7 +103,6 @@ def test_export_of_key_or_ancestor_supplies_live_values(root: tuple[str, ...]) -
 
 
 def test_checkpoint_is_compared_with_every_node() -> None:
-    """A checkpoint is compared with the live key of each node."""
     other = replace(THERE, tree=SAVED, file="N2.reg")
     found = predict_restores([DATABASE, Facts(keys=(CHECKPOINT, THERE, other))])
 

@@ -15,7 +15,7 @@ IDENTIFIER = "3d0208ae-e09d-56b8-83e6-e4fb7dc93cd0"
 
 
 def database() -> RegistryKey:
-    """The least that a cluster database has."""
+    """Return a minimal cluster database."""
     tree = put_key(EMPTY_KEY, ("Groups",), EMPTY_KEY)
     tree = put_key(tree, ("Resources",), EMPTY_KEY)
     return put_key(tree, ("Nodes", "1"), EMPTY_KEY.with_value(value_of("NodeName", "N1")))
@@ -39,7 +39,6 @@ def test_stored_copy_is_identified_by_path(path: str, resource: str, number: str
 
 
 def test_database_is_recognized_under_any_file_name() -> None:
-    """A cluster database is one whatever its file is called."""
     facts = HIVE_READER.read(FileContents("00000001.CPT", hive_file(database())))
 
     assert (facts.nodes, facts.keys) == (("N1",), ())
@@ -56,7 +55,7 @@ def test_database_is_found_in_reg_export(path: tuple[str, ...]) -> None:
 
 
 def test_only_complete_database_lists_all_resources() -> None:
-    """A whole cluster database says which resources there are; a part or a damaged one does not."""
+    """A partial or damaged database does not give a complete resource list."""
     top = ("HKEY_LOCAL_MACHINE", "Cluster")
     whole = format_reg_file(database(), top)
     part = format_reg_file(EMPTY_KEY, (*top, "Resources", IDENTIFIER))
@@ -71,7 +70,7 @@ def test_only_complete_database_lists_all_resources() -> None:
 
 
 def test_only_machine_keys_are_taken_from_exports() -> None:
-    """A `.reg` file says where its keys are; only those of the machine matter."""
+    """A `.reg` file gives the full path of its keys; only keys under HKLM are used."""
     export = format_reg_file(ACME, ("HKEY_LOCAL_MACHINE", "Software", "Acme"))
     rest = "[HKEY_USERS\\S-1]\r\n".encode("utf-16-le")
     facts = REG_READER.read(FileContents("a.reg", export + rest))
@@ -102,7 +101,6 @@ def test_unreadable_content_marks_key_incomplete() -> None:
     ],
 )
 def test_files_are_recognized_by_signature(raw: bytes, names: list[str]) -> None:
-    """Either reader knows its own files by how they begin."""
     contents = FileContents("file", raw)
 
     assert [reader.name for reader in READERS if reader.recognises(contents)] == names

@@ -101,7 +101,6 @@ def test_only_full_undamaged_database_query_is_complete(tmp_path, old, new, stat
 
 
 def test_conflicting_queries_are_not_merged_silently(tmp_path):
-    """The output of two nodes in one file is not merged silently."""
     text = COMMAND + PRINTED + COMMAND + PRINTED.replace("00FF", "00")
 
     facts = read_facts(saved(tmp_path, text))

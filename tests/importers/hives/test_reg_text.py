@@ -20,7 +20,7 @@ ROOT = tuple(KEY.split("\\"))
 
 
 def read(*lines: str, version: str = VERSION_5, encoding: str = "utf-16") -> RegExport:
-    """What is read of a file with one key, whose values begin at line 4."""
+    """Parse a file with one key, whose values begin at line 4."""
     text = "\r\n".join([f"{version}[{KEY}]", *lines, ""])
     return read_reg(text.encode(encoding), "acme.reg")
 
@@ -49,7 +49,6 @@ def only_value(found: RegExport) -> Value:
     ],
 )
 def test_every_value_syntax_gives_exact_type_and_bytes(line: str, value: Value) -> None:
-    """Every way to write a value gives its exact type and bytes."""
     assert only_value(read(line)) == value
 
 
@@ -83,7 +82,6 @@ def test_last_duplicate_value_wins() -> None:
     ],
 )
 def test_unparsable_line_is_reported_and_skipped(line: str, reason: str) -> None:
-    """An unparsable line is reported with its number, and the rest is read."""
     found = read('"First"="1"', "; a comment", line)
 
     assert found.unread == (Unread(6, line, reason),)
@@ -104,7 +102,7 @@ def test_values_of_unparsable_key_are_dropped() -> None:
 
 
 def test_values_after_missing_quote_are_not_misattributed() -> None:
-    """Where a missing quote may have hidden a key, no value is given to the key before it."""
+    """If a missing quote may have hidden a key, later values are not given to the previous key."""
     found = read('"Path"="C:\\', "[HKEY_LOCAL_MACHINE\\Other]", '"Port"=dword:1', '"Size"=dword:1')
 
     assert find(found.tree, ROOT) == RegistryKey()
@@ -115,7 +113,6 @@ def test_values_after_missing_quote_are_not_misattributed() -> None:
 
 
 def test_export_roots_are_keys_without_listed_ancestor() -> None:
-    """An export begins with a key that is listed while none above it is."""
     found = read(
         "[HKEY_LOCAL_MACHINE\\Software\\Acme\\Web]", "[HKEY_USERS\\S-1]", "[HKEY_USERS\\S-2]"
     )
@@ -124,7 +121,7 @@ def test_export_roots_are_keys_without_listed_ancestor() -> None:
 
 
 def test_regedit4_strings_use_one_byte_per_character() -> None:
-    """REGEDIT4 has one byte a letter, also in the types that hold text."""
+    """This also applies to the value types that hold text."""
     found = read('"Path"=hex(2):41,00', version="REGEDIT4\r\n", encoding="cp1252")
 
     assert only_value(found) == Value("Path", 2, b"A\0\0\0")
@@ -132,7 +129,7 @@ def test_regedit4_strings_use_one_byte_per_character() -> None:
 
 @pytest.mark.parametrize("line", ['"Name"="Müller"', '"Name"=hex(2):fc,00', "[HKEY_USERS\\ü]"])
 def test_non_ascii_text_in_regedit4_is_reported(line: str) -> None:
-    """What is not ASCII in a file of version 4 could be any letter, and is reported."""
+    """A version 4 file does not declare its code page, so a non-ASCII byte is ambiguous."""
     found = read(line, version="REGEDIT4\r\n", encoding="cp1252")
 
     assert [one.reason for one in found.unread] == [
@@ -141,7 +138,7 @@ def test_non_ascii_text_in_regedit4_is_reported(line: str) -> None:
 
 
 def test_export_resaved_as_utf_8_is_read() -> None:
-    """An export that somebody saved again as UTF-8 is read, and as anything else is reported."""
+    """A UTF-8 export is read; in a Windows-1252 one, the non-ASCII line is reported."""
     assert only_value(read('"Name"="Müller"', encoding="utf-8")).content[2:4] == b"\xfc\0"
     assert read('"Name"="Müller"', encoding="cp1252").unread[0].line == 4
 
@@ -156,7 +153,6 @@ def test_export_resaved_as_utf_8_is_read() -> None:
     ],
 )
 def test_invalid_or_empty_export_is_rejected(raw: bytes, line: int | None, came: str) -> None:
-    """A file that is no export, or holds none, is refused."""
     with pytest.raises(UnusableInput) as refused:
         read_reg(raw, "acme.reg")
 
@@ -164,7 +160,7 @@ def test_invalid_or_empty_export_is_rejected(raw: bytes, line: int | None, came:
 
 
 def test_line_count_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A file of more lines than memory is sure to hold is refused where it gets too long."""
+    """A file with too many lines is rejected at the line that exceeds the limit."""
     monkeypatch.setattr(reg_text, "MAX_LINES", 5)
 
     assert read('"Port"=dword:1', "").unread == ()
@@ -175,7 +171,6 @@ def test_line_count_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
 @settings(max_examples=30)
 @given(tree=trees())
 def test_export_round_trips(tree: RegistryKey) -> None:
-    """Every type, byte and name comes back from an export."""
     found = read_reg(format_reg_file(tree, ROOT), "acme.reg")
 
     assert found.unread == ()
@@ -206,7 +201,6 @@ PIECES = (
     encoding=st.sampled_from(["utf-8", "utf-16"]),
 )
 def test_random_text_never_crashes_the_parser(pieces: list[str], encoding: str) -> None:
-    """Whatever follows the first line, it is read or refused."""
     text = "".join([VERSION_5, *pieces])
 
     assert survives(REG_READER, FileContents("acme.reg", text.encode(encoding, "surrogatepass")))

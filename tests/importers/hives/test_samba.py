@@ -16,7 +16,7 @@ ROOT = ("HKEY_LOCAL_MACHINE", "Software", "Acme")
 
 
 def converted(export: bytes, *options: str) -> RegistryKey | None:
-    """The tree of an export that Samba has read and written anew."""
+    """Return the tree of an export that Samba has read and rewritten."""
     with TemporaryDirectory() as folder:
         given_file, new = Path(folder) / "given.reg", Path(folder) / "new.reg"
         given_file.write_bytes(export)
@@ -31,7 +31,6 @@ def converted(export: bytes, *options: str) -> RegistryKey | None:
 @settings(max_examples=10)
 @given(tree=trees(usual_values()))
 def test_version_5_export_round_trips_through_samba(tree: RegistryKey) -> None:
-    """Samba understands an export as the reader does, and the reader what Samba writes of it."""
     export = format_reg_file(tree, ROOT)
 
     assert find(read_reg(export, "given.reg").tree, ROOT) == tree
@@ -41,5 +40,5 @@ def test_version_5_export_round_trips_through_samba(tree: RegistryKey) -> None:
 @settings(max_examples=10)
 @given(tree=trees(usual_values(ascii_only=True), names(ascii_only=True)))
 def test_ascii_regedit4_written_by_samba_is_read(tree: RegistryKey) -> None:
-    """REGEDIT4 as Samba writes it holds the same, if all its letters are ASCII."""
+    """This holds if all characters are ASCII."""
     assert converted(format_reg_file(tree, ROOT), "regedit4,enc=ASCII") == tree

@@ -47,7 +47,7 @@ def test_failed_save_in_kb897666_is_read() -> None:
 
 
 def test_names_are_read_from_resource_kit_log() -> None:
-    """The lines of the Resource Kit give the cluster, a group, and what the group contains."""
+    """The lines from the Resource Kit name the cluster, a group and the group's resources."""
     with (DATA / "clusterlog-2000-format.txt").open("rb") as stream:
         facts = read_log(stream, "cluster.log")
     group = "254ef0e7-1937-11d3-b3fe-00a0c986aa14"
@@ -80,7 +80,6 @@ def test_save_outcome_is_inferred_from_later_lines(
 
 
 def test_other_threads_do_not_affect_save_outcome() -> None:
-    """What another thread writes says nothing about a save."""
     other = WRITTEN.replace("00000fa0", "00000fb0")
 
     assert _read(BEGUN, other, FAILED).sightings[0].kind is SightingKind.NOT_SAVED
@@ -88,7 +87,6 @@ def test_other_threads_do_not_affect_save_outcome() -> None:
 
 
 def test_unfinished_save_is_reported() -> None:
-    """A save whose outcome is missing at the end of the log is reported."""
     assert _read(BEGUN).unread == (
         Unread(1, BEGUN.split("[CP] ")[1], "the log does not show whether this save succeeded"),
     )
@@ -103,14 +101,13 @@ def test_repeated_saves_are_merged_and_counted() -> None:
 
 
 def test_wrapped_lines_continue_their_entry() -> None:
-    """A line that was wrapped between its words is read as a whole."""
     wrapped = BEGUN.replace(" to id 3 ", "\nto id 3 ")
 
     assert _read(wrapped, WRITTEN).sightings[0].about == r"Software\Acme"
 
 
 def test_missing_key_is_read_from_sql_server_error() -> None:
-    """After a bad checkpoint the resource of SQL Server names the key that is missing."""
+    """After a bad checkpoint, the SQL Server resource logs the name of the missing key."""
     key = r"Software\Microsoft\Microsoft SQL Server\MSSQL10.I03\Replication"
     text = (
         "[sqsrvres] GetRegKeyAccessMask: Could not get registry access mask for registry key "
@@ -122,7 +119,7 @@ def test_missing_key_is_read_from_sql_server_error() -> None:
 
 
 def test_unrecognized_lines_are_counted() -> None:
-    """The first line that belongs to no entry is shown, and how many more there are."""
+    """The report shows the first unrecognized line and the number of others."""
     facts = _read("a", "", "b", "c", WRITTEN)
 
     assert facts.unread == (
@@ -140,7 +137,6 @@ def test_service_and_powershell_encodings_are_read(encoding: str) -> None:
 
 
 def test_name_in_unknown_code_page_is_omitted() -> None:
-    """A name in an undeclared encoding is omitted rather than misspelled."""
     name = "Name for Group 254ef0e7-1937-11d3-b3fe-00a0c986aa14 is 'Büro'."
     raw = f"{STAMP} INFO [FM] {name}".encode("cp1252")
     facts = read_log(BytesIO(raw), "cluster.log")
@@ -152,7 +148,6 @@ def test_name_in_unknown_code_page_is_omitted() -> None:
 
 
 def test_oversized_line_is_reported_and_skipped() -> None:
-    """An oversized line is not parsed, and the following lines are."""
     facts = _read(f"{STAMP} INFO [CP] {'x' * 3_000_000}", BEGUN, FAILED)
 
     assert [(one.line, one.reason) for one in facts.unread] == [
@@ -163,7 +158,6 @@ def test_oversized_line_is_reported_and_skipped() -> None:
 
 @pytest.mark.parametrize("raw", [b"", b"\n\n", b"\x00\xff" * 500, b"just text"])
 def test_file_without_log_entries_is_rejected(raw: bytes) -> None:
-    """A file without a single entry is not taken for a log."""
     assert not CLUSTER_LOG.recognises(FileContents("a.log", raw))
     with pytest.raises(UnusableInput) as refused:
         CLUSTER_LOG.read(FileContents("a.log", raw))

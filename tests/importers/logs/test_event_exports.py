@@ -58,7 +58,7 @@ def test_csv_events_are_read() -> None:
 
 
 def test_a_localised_text_is_not_guessed() -> None:
-    """A German event is known by its number; what it names is said to be unread."""
+    """A German event is identified by its ID, and the names in it are reported as unread."""
     facts = _read("events-german.csv")
 
     assert _summary(facts) == [("not restored", "", "", "")]
@@ -81,7 +81,7 @@ def test_a_localised_text_is_not_guessed() -> None:
     ],
 )
 def test_events_are_read_with_or_without_root_element(written: str) -> None:
-    """Events are found with and without a root around them, and beside damaged ones."""
+    """Events are also found next to damaged ones."""
     assert _summary(read_event_xml(BytesIO(written.encode()), "a.xml")) == [
         ("not restored", "N1", "SQL", r"Software\Acme")
     ]
@@ -115,7 +115,7 @@ def test_question_marks_in_ascii_export_make_name_uncertain() -> None:
     ],
 )
 def test_exports_without_an_event_are_refused(read: object, raw: bytes, came: str) -> None:
-    """A file without a single event is an error and not an empty log."""
+    """A file without events is an error, not an empty log."""
     assert callable(read)
     with pytest.raises(UnusableInput) as refused:
         read(BytesIO(raw), "a")

@@ -64,7 +64,6 @@ FORMS = {
 @pytest.mark.parametrize("form", FORMS)
 @pytest.mark.parametrize(("line_end", "encoding"), [("\n", "utf-8"), ("\r\n", "utf-16")])
 def test_failed_restore_gives_resource_and_key(tmp_path, form, line_end, encoding):
-    """The resource and the key are read, and nothing blocks the verdict."""
     path = saved(tmp_path, f"{FORMS[form]}\n".replace("\n", line_end), encoding)
 
     status, report, _ = review(DESIGN, path)
@@ -76,7 +75,7 @@ def test_failed_restore_gives_resource_and_key(tmp_path, form, line_end, encodin
 @pytest.mark.parametrize("width", range(40, 130, 3))
 @pytest.mark.parametrize("wrap", [wrapped, broken])
 def test_wrapped_key_is_rejoined(tmp_path, wrap, width):
-    """A key with blanks and dots is put together as it was."""
+    """The key contains spaces and dots."""
     key = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.INST1\MSSQLServer"
     path = saved(tmp_path, wrap(MESSAGE.replace("SOFTWARE\\Acme", key), width))
 
@@ -102,7 +101,7 @@ def test_truncated_message_is_reported_without_names(tmp_path, length):
 
 
 def test_several_events_keep_their_own_labels(tmp_path):
-    """Each event has its node; one about something else says nothing."""
+    """Each event keeps its node, and an unrelated event is ignored."""
     crypto = (
         "Encrypted settings for cluster resource 'B' could not be successfully applied to the "
         "container name 'Keys' on this node."

@@ -56,7 +56,6 @@ def test_kb897666_finding_takes_key_from_the_log() -> None:
     ],
 )
 def test_each_finding_kind_has_advice_and_source(sighting: Sighting, begins: str) -> None:
-    """The text gives the names from the log, the next step and the published source."""
     (finding,) = log_findings([sighting])
 
     assert finding.meaning.sentence.startswith(begins)
@@ -65,7 +64,6 @@ def test_each_finding_kind_has_advice_and_source(sighting: Sighting, begins: str
 
 
 def test_successful_save_is_not_reported() -> None:
-    """A successful save produces no finding."""
     assert log_findings([Sighting(SightingKind.SAVED, about="Software\\A", status=0)]) == ()
 
 

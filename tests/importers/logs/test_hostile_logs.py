@@ -52,7 +52,7 @@ def damaged(draw: st.DrawFn, reader: Reader) -> bytes:
 @settings(max_examples=40)
 @given(data=st.data())
 def test_damaged_logs_are_read_or_refused(reader: Reader, data: st.DataObject) -> None:
-    """A reader gives facts or `UnusableInput`, and what it saw can be retold and judged."""
+    """A reader raises `UnusableInput`, or returns facts that can be replayed as a trace."""
     raw = data.draw(damaged(reader))
     assert reader.stream is not None
     reader.recognises(FileContents("a", raw))

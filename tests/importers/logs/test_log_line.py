@@ -44,12 +44,11 @@ def test_lines_of_each_windows_generation_are_parsed(
     ],
 )
 def test_line_without_date_or_time_is_not_an_entry(line: str) -> None:
-    """Lines of Windows NT 4 have no date, and what is cut has no time: neither is an entry."""
+    """Windows NT 4 lines have no date, and truncated lines have no time."""
     assert parse_log_line(1, line) is None
 
 
 def test_entry_with_invalid_timestamp_is_kept() -> None:
-    """An entry with month 13 is kept without a timestamp."""
     entry = parse_log_line(1, "388.4e8::1999/13/09-20:20:57.281 [NM] A")
 
     assert entry is not None

@@ -113,7 +113,6 @@ def test_logs_of_several_nodes_are_merged_by_timestamp() -> None:
 
 
 def test_successful_save_gives_a_conforming_trace(tmp_path: Path) -> None:
-    """The trace survives a round trip through a file and conforms."""
     trace = _trace([replace(NOT_SAVED, kind=SightingKind.SAVED, status=0, node="NODE1")])
     (tmp_path / "trace.jsonl").write_text(dump_trace(trace))
 

@@ -15,13 +15,13 @@ def listed(name: str, provider_type: object = "", key: str = "") -> CmdletObject
 
 
 def test_object_without_type_and_key_is_registry_checkpoint() -> None:
-    """Without Type and Key the Name is a key, even one without a backslash."""
+    """The Name is then a registry key, even without a backslash."""
     assert checkpoint_of(listed(r"software\x")) == RegistryCheckpoint(r"software\x")
     assert checkpoint_of(listed("software")) == RegistryCheckpoint("software")
 
 
 def test_object_with_type_and_key_is_crypto_checkpoint() -> None:
-    """With Type and Key it is a container, written as the control codes take it."""
+    """The container is written in the syntax that the control codes accept."""
     assert checkpoint_of(listed("Provider", 1, "Crypto")) == r"1\Provider\Crypto"
     assert checkpoint_of(listed("", "24", "Crypto")) == r"24\\Crypto"
 
@@ -35,7 +35,7 @@ def test_object_with_type_and_key_is_crypto_checkpoint() -> None:
     ],
 )
 def test_blank_type_is_inferred_from_provider(provider: str, number: int) -> None:
-    """The name of a provider tells its type, or stands alone for it."""
+    """A known provider name determines the type; an unknown provider gets type 0."""
     assert checkpoint_of(listed(provider, "", "Crypto")) == rf"{number}\{provider}\Crypto"
 
 
@@ -61,7 +61,6 @@ def test_blank_type_is_inferred_from_provider(provider: str, number: int) -> Non
     ],
 )
 def test_incomplete_or_malformed_checkpoint_is_reported(given: CmdletObject, reason: str) -> None:
-    """Each missing or malformed property is reported."""
     with pytest.raises(UnclearInput) as refused:
         checkpoint_of(given)
 

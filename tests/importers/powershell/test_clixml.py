@@ -20,14 +20,14 @@ VALUES = st.recursive(
 
 
 def written(value: object) -> object:
-    """A value as the other implementation takes it."""
+    """Convert a value to the form that psrpcore accepts."""
     if isinstance(value, dict):
         return PSCustomObject(**{name: written(inner) for name, inner in value.items()})
     return [written(inner) for inner in value] if isinstance(value, list) else value
 
 
 def as_read(value: object) -> object:
-    """A value as it is read: numbers are text."""
+    """Return a value as the reader returns it, with numbers as text."""
     if isinstance(value, dict):
         return {name: as_read(inner) for name, inner in value.items()}
     if isinstance(value, list):
@@ -37,7 +37,7 @@ def as_read(value: object) -> object:
 
 @given(st.lists(VALUES, max_size=3))
 def test_psrpcore_output_is_read(values: list[object]) -> None:
-    """Whatever psrpcore writes is read back, with every character and the objects it repeats."""
+    """Every character and every repeated object survives the round trip."""
     objects = [written(value) for value in values]
     text = serialize_clixml([*objects, *objects], PSCryptoProvider())
 
@@ -51,7 +51,7 @@ def objs(inside: str) -> FileContents:
 
 
 def test_enums_are_read_as_text_and_errors_have_lines() -> None:
-    """An enumeration is taken as it prints, and what cannot be read is reported with its line."""
+    """An enumeration is read as its display text, and an unreadable value has its line number."""
     state = "<Obj N='{}'><TN><T>System.Enum</T></TN><ToString>Up</ToString><I32>0</I32></Obj>"
     named = "<S N='Name'>{}</S>"
     key = named.format("Software\\A")
@@ -75,7 +75,7 @@ def test_enums_are_read_as_text_and_errors_have_lines() -> None:
 
 
 def test_collections_and_dictionaries_give_their_entries() -> None:
-    """Of a collection its entries count, not its properties; a dictionary is like an object."""
+    """A collection gives its entries, not its properties; a dictionary is read like an object."""
     nodes = "<IE><S>N1</S><S>N2</S></IE><Props><I32 N='Count'>2</I32></Props>"
     named = "<En><S N='Key'>{}</S><S N='Value'>{}</S></En>"
     group = named.format("Name", "G") + named.format("GroupType", "Unknown")
@@ -87,7 +87,7 @@ def test_collections_and_dictionaries_give_their_entries() -> None:
 
 
 def test_lone_surrogate_is_not_passed_on() -> None:
-    """Text that no file in UTF-8 can hold is not passed on."""
+    """Such text cannot be written to a UTF-8 file."""
     named = "<Obj><Props><S N='Name'>R</S><S N='OwnerGroup'>{}</S></Props></Obj>"
     facts = CLIXML.read(objs(named.format("_xD83D_") + named.format("_xD83D__xDE00_")))
 
@@ -96,7 +96,7 @@ def test_lone_surrogate_is_not_passed_on() -> None:
 
 
 def test_cyclic_and_shared_references_are_read_once() -> None:
-    """An object that refers to itself is cut there; lists of lists of lists are read once."""
+    """The input has a self-referencing object, and lists that are shared 200 levels deep."""
     itself = "<Obj RefId='0'><Props><S N='Name'>R</S><Ref N='OwnerGroup' RefId='0'/></Props></Obj>"
     lists = "<Obj RefId='a0'><LST><S>x</S></LST></Obj>" + "".join(
         f"<Obj RefId='a{at + 1}'><LST><Ref RefId='a{at}'/><Ref RefId='a{at}'/></LST></Obj>"
@@ -121,7 +121,7 @@ def test_cyclic_and_shared_references_are_read_once() -> None:
     ],
 )
 def test_escapes_are_decoded_as_utf_16(text: str, reason: str) -> None:
-    """Escapes are code units of UTF-16, and everything else stays."""
+    """Text that is not an escape is unchanged."""
     assert unescape(text) == reason
 
 
@@ -139,7 +139,7 @@ LAUGHS = '<!DOCTYPE a [<!ENTITY a "ha"><!ENTITY b "&a;&a;">]>\n<Objs><S>&b;</S><
     ],
 )
 def test_malicious_or_truncated_xml_is_rejected(text: str, came: str) -> None:
-    """Entities, unfinished text and deep nesting are refused with the line."""
+    """Entities, truncated text and deep nesting are rejected with the line number."""
     with pytest.raises(UnusableInput) as refused:
         CLIXML.read(FileContents("a.xml", text.encode()))
 
@@ -150,7 +150,7 @@ def test_malicious_or_truncated_xml_is_rejected(text: str, came: str) -> None:
 
 
 def test_number_of_elements_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A file with more elements than the limit is refused, since each takes memory."""
+    """The limit exists because every element uses memory."""
     monkeypatch.setattr(clixml_tree, "ELEMENT_LIMIT", 3)
 
     assert ClixmlTree("<Objs><S/><S/></Objs>", "a.xml").content == ["", ""]
@@ -160,5 +160,4 @@ def test_number_of_elements_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.parametrize("text", ["<Events/>", "Objs", "{}", LAUGHS])
 def test_other_xml_is_not_recognized(text: str) -> None:
-    """Other XML is left to other readers."""
     assert not CLIXML.recognises(FileContents("a.xml", text.encode()))

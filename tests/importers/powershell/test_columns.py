@@ -20,7 +20,7 @@ COLUMNS = Columns.of(HEADER, DASHED)
 
 
 def refusal(line: str, columns: Columns = COLUMNS) -> str:
-    """The reason why a line has no cells."""
+    """Return the reason why a line cannot be split into cells."""
     with pytest.raises(UnclearInput) as refused:
         columns.cells(line)
     return str(refused.value)
@@ -39,7 +39,6 @@ def test_other_lines_are_not_dashed_lines(line: str) -> None:
 
 
 def test_columns_come_from_header_and_dashes() -> None:
-    """Names are taken from the header, places from the dashes."""
     assert Columns(("resource", "name", "type", "key"), (0, 14, 28, 34), (8, 18, 32, 37)) == COLUMNS
 
 
@@ -57,7 +56,7 @@ def test_columns_come_from_header_and_dashes() -> None:
     ],
 )
 def test_aligned_row_is_split_into_cells(line: str, cells: tuple[str, ...]) -> None:
-    """A line that lines up has a cell for each column, and missing cells are empty."""
+    """Missing cells are empty."""
     assert COLUMNS.cells(line) == dict(zip(COLUMNS.names, cells, strict=True))
 
 
@@ -71,12 +70,11 @@ def test_aligned_row_is_split_into_cells(line: str, cells: tuple[str, ...]) -> N
     ],
 )
 def test_misaligned_row_is_rejected(line: str) -> None:
-    """Text across the start of a column, or away from it, is not cut into cells."""
+    """Text that crosses the start of a column, or is offset from it, is not split into cells."""
     assert refusal(line) == "the columns do not line up with the dashed line"
 
 
 def test_indented_table() -> None:
-    """A table may be indented as a whole."""
     columns = Columns.of(f"    {HEADER}", f"    {DASHED}")
 
     assert columns.cells("    R             software\\x") == COLUMNS.cells(
@@ -95,7 +93,7 @@ def test_control_characters_make_columns_uncertain(line: str) -> None:
 
 @pytest.mark.parametrize("name", ["クラスター", "e\N{COMBINING ACUTE ACCENT}"])
 def test_wide_and_zero_width_characters_only_in_last_column(name: str) -> None:
-    """Characters that take no or two columns are refused, except in the last column."""
+    """Characters of width 0 or 2 are rejected in every other column."""
     assert refusal(f"{name:14}software\\x") == (
         "the row contains double-width or zero-width characters, so its columns are ambiguous"
     )
@@ -103,7 +101,7 @@ def test_wide_and_zero_width_characters_only_in_last_column(name: str) -> None:
 
 
 def test_right_aligned_cells_are_read() -> None:
-    """Numbers and states may be aligned to the right, where they may be longer than their names."""
+    """Numbers and states may be right-aligned, and then be longer than their column names."""
     columns = Columns.of("Name         ID   State OwnerGroup", "----         --   ----- ----------")
 
     assert columns.cells("IP Address 1  7  Online Group") == {
@@ -119,21 +117,20 @@ def test_right_aligned_cells_are_read() -> None:
 
 
 def test_trailing_empty_cells_may_be_omitted() -> None:
-    """Between pipes or tabs, cells that are empty at the end of a row may be left out."""
     columns = Columns.of("Resource | Name | Type | Key", "---|---|---|---")
 
     assert columns.cells("R | P") == {"resource": "R", "name": "P", "type": "", "key": ""}
 
 
 def test_duplicate_columns_are_ignored() -> None:
-    """Of two columns with the same name neither is taken."""
+    """If two columns have the same name, neither is used."""
     assert refusal("R     a", Columns.of("Name  NAME", "----  ----")) == (
         "two columns have the same name"
     )
 
 
 def test_number_of_columns_is_limited() -> None:
-    """A table with more columns than any cmdlet prints would take long for each of its rows."""
+    """A table with more columns than any cmdlet prints would make each row slow to parse."""
     names = " ".join(f"N{at:03}" for at in range(COLUMN_LIMIT + 1))
     columns = Columns.of(names, "---- " * (COLUMN_LIMIT + 1))
 
@@ -145,7 +142,7 @@ def test_number_of_columns_is_limited() -> None:
     "cell", ["Cluste...", "...clusname", "Microsoft Enh…", "{N1, N2...}", "{N1, N2…}", "a…b"]
 )
 def test_ellipsis_marks_a_truncated_cell(cell: str) -> None:
-    """A cell with an ellipsis at one of its ends is cut off, and so is a list."""
+    """The ellipsis may be at either end of a cell, and also marks a truncated list."""
     again = "after setting $FormatEnumerationLimit = -1" if "}" in cell else f"with {PRINT_WHOLE}"
 
     assert cell_value(f" {cell} ") == LostValue(f'is truncated: "{cell}"; print it {again}')
@@ -153,7 +150,6 @@ def test_ellipsis_marks_a_truncated_cell(cell: str) -> None:
 
 @pytest.mark.parametrize("cell", ["", r"software\a...b", "{N1, N2}", "a.."])
 def test_dots_inside_a_key_are_not_truncation(cell: str) -> None:
-    """Dots in the middle of a key are a part of it."""
     assert cell_value(f"{cell}  ") == cell
 
 
@@ -166,7 +162,6 @@ def test_empty_required_column_is_detected() -> None:
 
 
 def test_markdown_row_is_split_at_pipes() -> None:
-    """Cells of a Markdown table are between pipes, in any position."""
     columns = Columns.of("| Resource | Name |", "|:---|---:|")
 
     assert columns.cells(r"| A | `SOFTWARE\X` |") == {"resource": "A", "name": r"SOFTWARE\X"}

@@ -26,7 +26,7 @@ REGISTRY = frozenset({CheckpointKind.REGISTRY})
     ],
 )
 def test_unfiltered_command_lists_everything(command: str, kinds: Kinds) -> None:
-    """Formatting, and going through all groups or resources, leaves nothing out."""
+    """Formatting commands, and pipelines over all groups or resources, omit nothing."""
     (asked,) = parse_commands(command)
 
     assert (asked.kind, asked.names, asked.checkpoints) == ("checkpoint", (), kinds)
@@ -45,7 +45,6 @@ def test_unfiltered_command_lists_everything(command: str, kinds: Kinds) -> None
 def test_command_with_names_is_complete_for_those_names(
     command: str, of: str, names: tuple[str, ...]
 ) -> None:
-    """A command with names lists everything for those resources or groups."""
     (asked,) = parse_commands(command)
 
     assert (asked.kind, asked.of, asked.names, asked.whole) == ("checkpoint", of, names, True)
@@ -76,12 +75,11 @@ def test_command_with_names_is_complete_for_those_names(
     ],
 )
 def test_filtered_or_unknown_command_is_incomplete(command: str) -> None:
-    """Filters, variables, wildcards and whatever is not understood may leave something out."""
+    """Filters, variables, wildcards and unknown words may omit objects."""
     assert not any(one.whole for one in parse_commands(command))
 
 
 def test_chained_commands_are_parsed_separately() -> None:
-    """Each command in a sequence is parsed, even if another is not understood."""
     kinds = [
         (one.kind, one.whole) for one in parse_commands("Get-ClusterNode; cls; Get-ClusterGroup")
     ]
@@ -91,7 +89,6 @@ def test_chained_commands_are_parsed_separately() -> None:
 
 
 def test_redirected_output_is_not_expected_in_console() -> None:
-    """What goes into a file does not show in the console."""
     assert parse_commands("Get-ClusterNode | Export-Csv a.csv") == (
         ParsedCommand("node", whole=True, prints=False),
     )
@@ -109,7 +106,6 @@ def test_redirected_output_is_not_expected_in_console() -> None:
     ],
 )
 def test_unfiltered_wmi_query_is_complete(command: str, kind: str | None, *, whole: bool) -> None:
-    """A WMI class is listed completely unless the query restricts it."""
     (asked,) = parse_commands(command)
 
     assert (asked.kind, asked.whole) == (kind, whole)
@@ -130,5 +126,4 @@ def test_unfiltered_wmi_query_is_complete(command: str, kind: str | None, *, who
     ],
 )
 def test_cluster_exe_listings_map_to_cmdlets(command: str, asked: ParsedCommand) -> None:
-    """A cluster.exe listing is parsed like the equivalent cmdlet."""
     assert parse_commands(command) == (replace(asked, cmdlet=asked.kind is None),)

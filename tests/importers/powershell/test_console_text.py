@@ -53,7 +53,6 @@ def unread(text: str) -> list[tuple[int | None, str]]:
 
 
 def test_microsoft_example_is_read_except_truncated_rows() -> None:
-    """Of Microsoft's own example the registry rows are read and the cut rows are reported."""
     facts = PRINTED.read(FileContents(str(PUBLISHED), PUBLISHED.read_bytes()))
 
     assert facts.resources == (
@@ -73,7 +72,7 @@ def test_microsoft_example_is_read_except_truncated_rows() -> None:
 
 
 def test_unicode_ellipsis_marks_truncation() -> None:
-    """The output of newer PowerShell, which cuts with one character, is read the same."""
+    """Newer PowerShell versions mark truncation with a single ellipsis character."""
     published = PUBLISHED.read_text(encoding="utf-8")
 
     assert [line for line, _ in unread(published.replace("...", "\N{HORIZONTAL ELLIPSIS}  "))] == [
@@ -85,7 +84,7 @@ def test_unicode_ellipsis_marks_truncation() -> None:
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 def test_output_is_read_in_every_powershell_encoding(encoding: str) -> None:
-    """The output is read in each encoding that PowerShell saves it in, with its line breaks."""
+    """Each encoding is tested with its own line breaks."""
     raw = f"\n{HEAD}{REGISTRY}\n{CRYPTO}\n\n\n".replace("\n", "\r\n").encode(encoding)
     facts = PRINTED.read(FileContents("a.txt", raw))
 
@@ -114,7 +113,6 @@ def test_output_is_read_in_every_powershell_encoding(encoding: str) -> None:
     ],
 )
 def test_blank_lines_prompts_and_comments_are_ignored(line: str) -> None:
-    """Blank lines, prompts, comments and transcript boilerplate are not data."""
     facts = read(f"{line}\n{HEAD}{REGISTRY}\n\n{line}\n{line}")
 
     assert facts.resources[0].registry_checkpoints == LISTED.registry_checkpoints
@@ -122,7 +120,7 @@ def test_blank_lines_prompts_and_comments_are_ignored(line: str) -> None:
 
 
 def test_color_codes_do_not_shift_columns() -> None:
-    """The colours that PowerShell 7 prints a header in take no room."""
+    """PowerShell 7 prints headers with colour codes."""
     coloured = HEAD.replace("Resource  ", "\x1b[32;1mResource  \x1b[0m\x1b[32;1m", 1)
 
     assert read(f"{coloured}{REGISTRY}").resources == (LISTED,)
@@ -136,14 +134,13 @@ def test_prompt_ends_a_table() -> None:
 
 
 def test_comment_inside_a_table() -> None:
-    """A comment between rows is skipped, unless it may as well be a row."""
+    """A comment between rows is skipped, unless it could also be a row."""
     text = f"{HEAD}# only text that runs over columns\n#1 Disk   software\\x\n{REGISTRY}"
 
     assert unread(text) == [(4, "the line may be a comment or a row")]
 
 
 def test_header_ends_the_previous_table() -> None:
-    """A header ends the table above it."""
     facts = read(f"Resource    Name\n--------    ----\nQ           software\\y\n{HEAD}{CRYPTO}\n")
 
     assert [resource.name for resource in facts.resources] == ["Q", "R"]
@@ -151,7 +148,6 @@ def test_header_ends_the_previous_table() -> None:
 
 
 def test_localized_table_rows_are_reported() -> None:
-    """Every row of a table in another language is reported."""
     text = f"Ressource  Name\n---------  ----\nR          software\\x\n\n{HEAD}{REGISTRY}"
 
     assert read(text).resources == (LISTED,)
@@ -213,7 +209,6 @@ def test_truncated_cell_does_not_discard_its_row() -> None:
 
 
 def test_owner_lists_are_attributed_by_command() -> None:
-    """The command determines whether an owner list belongs to a group or a resource."""
     table = "\nClusterObject  OwnerNodes\n-------------  ----------\nSQL            {N1, N2}\n\n"
     facts = read(
         f"PS C:\\>Get-ClusterGroup |\n>> Get-ClusterOwnerNode{table}"
@@ -229,7 +224,6 @@ def test_owner_lists_are_attributed_by_command() -> None:
 
 
 def test_dashed_line_without_header_starts_no_table() -> None:
-    """Dashes under nothing open no table."""
     assert unread(f"\n--------  ----\n{REGISTRY}\n\n{HEAD}{REGISTRY}") == [
         (2, "the dashed line has no header above it"),
         (3, "the line is not part of a table or list"),
@@ -241,12 +235,11 @@ def test_dashed_line_without_header_starts_no_table() -> None:
     ["Resource  Name\n", "nodes: [N1]\n---\n", "# x\n\n-- -\n", '{"a": "\n-- --\n"}', "<a/>"],
 )
 def test_text_without_table_or_list_is_not_recognized(text: str) -> None:
-    """Text without a dashed line of two columns, and without a list, is no such output."""
     assert not PRINTED.recognises(FileContents("a.txt", text.encode()))
 
 
 def test_markdown_table() -> None:
-    """A table of Markdown is read like one of a console, and prose below it is no row."""
+    """A Markdown table is read like a console table, and prose below it is not a row."""
     table = "| Resource | Name |\n|---|---|\n| R | software\\x |\n\nThat was it.\n"
 
     assert read(table).resources == (LISTED,)
@@ -257,7 +250,6 @@ def test_markdown_table() -> None:
 
 
 def test_tabs_are_separators_or_expanded_to_spaces() -> None:
-    """A tab separates cells if tabs separate all dash groups; otherwise it is expanded."""
     table = "Resource\tName\tType\tKey\n--------\t----\t----\t---\nLong name\tsoftware\\x\t\t\n"
     blanks = "Resource   Name\n--------   ----\nLong name  software\\x\n"
     listed = (replace(LISTED, name="Long name"),)
@@ -268,7 +260,7 @@ def test_tabs_are_separators_or_expanded_to_spaces() -> None:
 
 
 def test_rows_separated_by_blank_lines_are_read() -> None:
-    """Rows with gaps between them, as web pages and mails leave them, are rows; prose is not."""
+    """Web pages and emails insert blank lines between rows. Prose is not read as a row."""
     prose = "Everything above was copied from the console on N1"
 
     assert read(f"{HEAD}\n{REGISTRY}\n\n{CRYPTO}\n\n{prose}\n").resources == (
@@ -280,7 +272,6 @@ def test_rows_separated_by_blank_lines_are_read() -> None:
     ("command", "kind"), [("Get-ClusterResource", "resources"), ("Get-ClusterGroup", "groups")]
 )
 def test_command_determines_kind_of_ambiguous_table(command: str, kind: str) -> None:
-    """Columns that every kind of object has are those of what the command lists."""
     facts = read(f"PS C:\\>{command} | ft State, Name\n\nState   Name\n-----   ----\nOnline  A\n")
 
     assert [one.name for one in getattr(facts, kind)] == ["A"]
@@ -297,7 +288,7 @@ def test_command_determines_kind_of_ambiguous_table(command: str, kind: str) -> 
     ],
 )
 def test_command_is_found_in_custom_prompt_or_title(line: str) -> None:
-    """A prompt of one's own or a title names the command, which may not ask for everything."""
+    """A custom prompt or a title can name the command, which may be filtered."""
     table = f"\n{HEAD}{REGISTRY}\nQ         software\\y\n\n"
 
     for command, whole in (
@@ -309,7 +300,7 @@ def test_command_is_found_in_custom_prompt_or_title(line: str) -> None:
 
 
 def test_prose_around_cmdlet_is_not_parsed_as_command() -> None:
-    """Words behind a cmdlet are no arguments, and an error that shows a line is no command."""
+    """Words after a cmdlet are not arguments, and a line quoted in an error is not a command."""
     table = f"\n{HEAD}{REGISTRY}\nQ         software\\y\n\n"
 
     assert read(f"What Get-ClusterCheckpoint gives on SQL01\n{table}").whole == ALL_KINDS
@@ -318,7 +309,6 @@ def test_prose_around_cmdlet_is_not_parsed_as_command() -> None:
 
 @pytest.mark.parametrize("header", ["Object    Name   Value", "Resource  Name   Value"])
 def test_resource_parameter_is_not_a_checkpoint(header: str) -> None:
-    """A setting of a resource is no checkpoint, whatever key it names."""
     settings = f"{header}\n--------  ----   -----\nR         Path   SOFTWARE\\y\n"
 
     assert read(f"{HEAD}{REGISTRY}\n\n{settings}") == read(f"{HEAD}{REGISTRY}\n")
@@ -360,7 +350,6 @@ def test_checkpoint_edits_are_applied_in_order(console: str, keys: list[str], wh
 
 
 def test_last_owner_list_wins_after_a_change() -> None:
-    """Where something was changed, owners are those that were listed last."""
     table = "\n\nName  OwnerNode  State\n----  ---------  -----\nG     {}         Online\n\n"
     before, after = f"PS C:\\> Get-ClusterGroup{table}", "PS C:\\> Move-ClusterGroup G -Node N2"
 
@@ -372,7 +361,7 @@ def test_last_owner_list_wins_after_a_change() -> None:
 
 
 def test_short_last_row_is_treated_as_truncated() -> None:
-    """Rows are as long as each other, so one that is shorter at the end of a file was cut off."""
+    """Rows have equal length, so a shorter row at the end of a file was truncated."""
     rows = f"{REGISTRY:39}\nQ         software\\lon"
 
     assert unread(f"{HEAD}{rows}") == [(4, r'the Name is truncated: "software\lon..."' + WHOLE)]
@@ -380,7 +369,7 @@ def test_short_last_row_is_treated_as_truncated() -> None:
 
 
 def test_wrapped_value_before_prompt_is_not_used() -> None:
-    """A value that goes on is not used, and a prompt below a list is no part of it."""
+    """A prompt below a list is not part of the value."""
     item = "Resource : R\nName     : software\\x"
 
     assert read(f"{item}\nPS C:\\> cls").resources == (LISTED,)
@@ -388,7 +377,7 @@ def test_wrapped_value_before_prompt_is_not_used() -> None:
 
 
 def test_narrow_row_after_blank_line_is_read_or_reported() -> None:
-    """A row with one blank between its cells is a row below a gap too, or it is reported."""
+    """After a blank line, a row with single spaces between cells is either read or reported."""
     table = "Resource Name        Type Key\n-------- ----        ---- ---\nSQL (A1) software\\a  \n"
     rows = "SQL (A1) software\\xyz\n\nSQL (A2) P           1    K\n"
 
@@ -399,7 +388,6 @@ def test_narrow_row_after_blank_line_is_read_or_reported() -> None:
 
 
 def test_output_of_two_clusters_is_not_mixed() -> None:
-    """What commands about two clusters list is not mixed."""
     node = "\n\nName  State\n----  -----\n{}    Up\n\n"
     here, there = (f"PS C:\\> Get-ClusterNode{more}{node}" for more in ("", " -Cluster C"))
     named = "PS C:\\> Get-ClusterNode | fl *\n\nCluster : C\nName    : N1\nState   : Up\n\n"
@@ -428,7 +416,6 @@ def test_output_of_two_clusters_is_not_mixed() -> None:
 
 
 def test_unusable_output_is_rejected_with_first_reason() -> None:
-    """If no line can be used, the first reason is the message."""
     with pytest.raises(UnusableInput) as refused:
         read("Ressource  Name\n---------  ----\nR          software\\x\n")
 
@@ -448,7 +435,6 @@ CELLS = st.text("ab\\. -#1ä", max_size=8).map(str.strip)
 def test_format_table_output_is_read_exactly_or_not_at_all(
     rows: list[tuple[str, ...]], width: int
 ) -> None:
-    """What Format-Table prints, cut or not, is read back exactly or not at all."""
 
     def printed(cells: tuple[str, ...]) -> str:
         cut = [c if len(c) <= width else f"{c[: width - 3]}..." for c in cells]

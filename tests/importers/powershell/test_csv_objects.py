@@ -29,14 +29,13 @@ def read(text: str) -> Facts:
 @pytest.mark.parametrize("delimiter", [",", ";", "\t"])
 @pytest.mark.parametrize("above", ["", "#TYPE Selected.System.Object\n", "\n"])
 def test_delimiter_is_detected_from_header(delimiter: str, above: str) -> None:
-    """Commas, semicolons and tabs are known by the header, with or without a #TYPE line."""
+    """Commas, semicolons and tabs are detected, with or without a #TYPE line."""
     text = f'{above}Name{delimiter}"OwnerGroup"\n"A,; ""B"""{delimiter}G\n'
 
     assert read(text) == Facts(resources=(ResourceFacts('A,; "B"', group="G"),))
 
 
 def test_type_name_in_place_of_list_is_reported() -> None:
-    """A type name in place of a list is reported, and the row is still used."""
     lists = "System.Collections.Specialized.StringCollection"
 
     assert read(f"Name,PreferredOwners\nG,{lists}\n") == Facts(
@@ -52,7 +51,7 @@ def test_type_name_in_place_of_list_is_reported() -> None:
 
 
 def test_question_mark_is_uncertain_only_in_ascii_file() -> None:
-    """In ASCII a question mark may be any letter; in other text it is one."""
+    """In an ASCII file, a question mark may replace any character; elsewhere it is literal."""
     assert read(f'{HEAD}"Gr??e","G"\r\n"B","G"\r\n').unread == (
         Unread(2, "G", 'the Name contains "?", which may replace a non-ASCII character: "Gr??e"'),
     )
@@ -81,7 +80,6 @@ def test_row_with_wrong_cell_count_is_reported() -> None:
     ],
 )
 def test_csv_without_known_columns_is_not_recognized(text: str) -> None:
-    """A header that names no known properties is left to other readers."""
     assert not CSV.recognises(FileContents("a.csv", text.encode()))
 
 
@@ -98,7 +96,6 @@ def test_csv_without_known_columns_is_not_recognized(text: str) -> None:
     ],
 )
 def test_unclosed_quote_and_oversized_cell_are_rejected(rows: str, came: str) -> None:
-    """An unfinished quote and a huge cell are refused with the line."""
     with pytest.raises(UnusableInput) as refused:
         read(f"{HEAD}{rows}")
 
@@ -109,7 +106,6 @@ def test_unclosed_quote_and_oversized_cell_are_rejected(rows: str, came: str) ->
 
 
 def test_error_contains_no_raw_tab() -> None:
-    """A tab delimiter does not appear literally in the message."""
     with pytest.raises(UnusableInput, match=r"\('\\u0009' expected after '\"'\)"):
         read('Name\tOwnerGroup\n"A"x\tG\n')
 
@@ -124,7 +120,7 @@ def test_error_contains_no_raw_tab() -> None:
     ],
 )
 def test_lines_above_the_header_are_skipped(above: str) -> None:
-    """What Excel and people write above the header is passed over, and lines count from the top."""
+    """Excel and users add such lines. Line numbers still count from the top of the file."""
     facts = read(f'{above}{HEAD}"A","G"\r\n  \r\n"B"\r\n')
 
     assert facts.resources == (ResourceFacts("A", group="G"),)
@@ -132,7 +128,6 @@ def test_lines_above_the_header_are_skipped(above: str) -> None:
 
 
 def test_header_is_searched_only_in_first_lines() -> None:
-    """A header is looked for in the first lines only."""
     assert not CSV.recognises(FileContents("a.csv", ("x\n" * 21 + HEAD).encode()))
 
 
@@ -145,7 +140,7 @@ def keys(facts: Facts) -> list[str]:
 
 
 def test_trailing_empty_cells_are_ignored() -> None:
-    """Excel leaves out empty cells at the end of a row, or adds some; they say nothing."""
+    """Excel omits or adds empty cells at the end of a row."""
     facts = read(f"{CHECKPOINTS}A,software\\x\nB,software\\y,,,,\nC,software\\z,,,x\n")
 
     assert keys(facts) == ["software\\x", "software\\y"]
@@ -153,7 +148,7 @@ def test_trailing_empty_cells_are_ignored() -> None:
 
 
 def test_truncated_last_row_is_reported() -> None:
-    """The last row of a file that ends inside it may lack more than empty cells."""
+    """If a file ends inside its last row, the missing cells may not be empty."""
     facts = read(f"{CHECKPOINTS}A,software\\x,,\nB,softw")
 
     assert keys(facts) == ["software\\x"]
@@ -179,7 +174,6 @@ def test_appended_tables_use_their_own_headers() -> None:
     ],
 )
 def test_preceding_command_determines_completeness(command: str, whole: Kinds) -> None:
-    """A command copied with its CSV determines whether the list is complete."""
     prompt = f"PS C:\\> {command} | ConvertTo-Csv -NoTypeInformation\n"
     facts = read(f"{prompt}{CHECKPOINTS}A,software\\x,,\nB,software\\y,,\nPS C:\\> ")
 

@@ -18,7 +18,6 @@ from clusckpt.importers.reader import UnclearInput
     ],
 )
 def test_names_are_returned_once_in_order(expression: str, names: tuple[str, ...]) -> None:
-    """Every name counts once, in the order of the expression."""
     assert parse_dependencies(expression) == names
 
 
@@ -27,6 +26,6 @@ def test_names_are_returned_once_in_order(expression: str, names: tuple[str, ...
     ["A", "[A", "[A] [B]", "[A] and", "([A]", "[A[1]", "[]", "[A] xor [B]", "([A] and " * 10_000],
 )
 def test_malformed_expression_is_rejected(expression: str) -> None:
-    """A bracket without its pair, a cut expression and other text are refused."""
+    """The cases are an unmatched bracket, a truncated expression and unrelated text."""
     with pytest.raises(UnclearInput, match="the DependencyExpression cannot be parsed: "):
         parse_dependencies(expression)

@@ -36,7 +36,7 @@ def nodes_in(source: str) -> Iterator[Node]:
 
 
 def texts(source: str, kind: str) -> set[str]:
-    """What the nodes of one kind say."""
+    """Return the text of the nodes of one kind."""
     return {node.text.decode() for node in nodes_in(source) if node.type == kind and node.text}
 
 
@@ -47,7 +47,7 @@ def changing(source: str) -> set[str]:
 
 
 def test_script_is_read_only() -> None:
-    """It calls cmdlets that get something, and writes the one file that it is asked for."""
+    """The script calls no changing cmdlet, opens keys read-only, and writes only one file."""
     source = SCRIPT.read_text(encoding="utf-8")
 
     assert changing(source) == set()
@@ -68,7 +68,7 @@ def test_script_is_read_only() -> None:
 
 
 def test_sample_output_has_the_script_properties() -> None:
-    """The example of its output, which the reader is tested with, has just its properties."""
+    """The sample that the reader is tested with has exactly the properties of the script."""
     # The output of -CompareRegistry is tested on the mock, in run_export_registry.py.
     source = SCRIPT.read_text(encoding="utf-8")
     keys = texts(source[source.index("$design = [ordered]") :], "key_expression")
@@ -83,7 +83,7 @@ def test_sample_output_has_the_script_properties() -> None:
 
 
 def test_help_states_purpose_and_untested_status() -> None:
-    """Whoever opens it reads what it does, and that its authors have not run it on a cluster."""
+    """The help says what the script does, and that it has not been run on a cluster."""
     source = SCRIPT.read_text(encoding="utf-8")
     sections = (".SYNOPSIS", ".DESCRIPTION", ".PARAMETER Path", ".PARAMETER Cluster", ".EXAMPLE")
 

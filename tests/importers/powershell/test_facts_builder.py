@@ -13,12 +13,11 @@ from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 
 def read(objects: Iterable[CmdletObject]) -> Facts:
-    """What the objects say, of which no command is shown."""
+    """Return the facts from objects whose command is not shown."""
     return build_facts("a", [CommandOutput([*objects])])
 
 
 def test_checkpoints_are_deduplicated_per_resource() -> None:
-    """Checkpoints are listed by resource, each once, whatever the case."""
     rows = [("R", r"Software\A"), ("S", r"Software\A"), ("r", r"software\a"), ("r", r"Software\B")]
     facts = read(make_object({"Resource": one, "Name": name}) for one, name in rows)
 
@@ -32,7 +31,6 @@ def test_checkpoints_are_deduplicated_per_resource() -> None:
 
 
 def test_objects_of_two_clusters_are_not_mixed() -> None:
-    """An object of a second cluster is not mixed with those of the first."""
     rows = [("C1", "G"), ("c1", "H"), ("", "I"), ("C2", "G")]
     objects = [
         make_object({"Cluster": cluster, "Name": name, "GroupType": "Unknown"})
@@ -48,7 +46,7 @@ def test_objects_of_two_clusters_are_not_mixed() -> None:
 
 
 def test_nodes_are_deduplicated_and_exclude_networks() -> None:
-    """Each node counts once; a network, which may also be Up, has no name that a node can have."""
+    """A network can also be Up, but its name is not a valid node name."""
     every = read(make_object({"Name": name, "State": "Up"}) for name in ("N1", "N2", "n1"))
 
     assert every.nodes == ("N1", "N2")
@@ -72,7 +70,6 @@ def test_only_unreadable_checkpoints_block_the_verdict() -> None:
 
 
 def test_object_without_name_is_reported() -> None:
-    """An object without the property that names it is reported."""
     objects = [
         make_object({"Name": "", "OwnerGroup": "G"}),
         make_object({"ClusterObject": "R", "OwnerNodes": None}),

@@ -86,7 +86,7 @@ def read(path: Path) -> Facts:
 def facts_by_name(
     entries: Iterator[GroupFacts] | Iterator[ResourceFacts],
 ) -> dict[str, dict[str, object]]:
-    """What is said of each name, without identifiers, states and what is said to be none."""
+    """Return the facts for each name, without identifiers, states and empty values."""
     by_name: dict[str, dict[str, object]] = {}
     for entry in entries:
         known = by_name.setdefault(entry.name, {})
@@ -102,7 +102,6 @@ def facts_by_name(
 
 @pytest.mark.parametrize("form", FORMS)
 def test_every_export_format_gives_the_same_facts(form: str) -> None:
-    """The same cluster, saved in each form, has the same nodes, groups, resources, checkpoints."""
     every = [read(path) for path in sorted((EXPORTS / form).iterdir())]
     resources = facts_by_name(one for facts in every for one in facts.resources)
 

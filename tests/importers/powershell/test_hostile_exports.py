@@ -59,7 +59,7 @@ PIECES = st.binary(max_size=4) | st.sampled_from(
 
 @st.composite
 def spoilt_files(draw: st.DrawFn) -> bytes:
-    """Draw a good file with a few pieces replaced, doubled or put in."""
+    """Draw a valid file with a few pieces replaced, duplicated or inserted."""
     raw = draw(st.sampled_from(GOOD))
     for _ in range(draw(st.integers(1, 4))):
         start = draw(st.integers(0, len(raw)))
@@ -69,7 +69,7 @@ def spoilt_files(draw: st.DrawFn) -> bytes:
 
 
 def outcome(reader: Reader, raw: bytes) -> Facts | str:
-    """What a reader gives: facts, or a message on one line."""
+    """Return the facts from a reader, or its one-line error message."""
     contents = FileContents("a", raw)
     try:
         reader.recognises(contents)
@@ -79,7 +79,7 @@ def outcome(reader: Reader, raw: bytes) -> Facts | str:
 
 
 def survives(reader: Reader, raw: bytes) -> bool:
-    """Whether a reader gives facts that can be written, or a message that can be printed."""
+    """Return whether a reader returns serializable facts or a printable error message."""
     found = outcome(reader, raw)
     return found.isprintable() if isinstance(found, str) else bool(msgspec.json.encode(found))
 
@@ -92,7 +92,6 @@ def survives(reader: Reader, raw: bytes) -> bool:
 @example(raw=b"cluster res /addcheck:x")
 @settings(max_examples=50)
 def test_random_text_never_crashes_a_reader(reader: Reader, raw: bytes) -> None:
-    """Random text never raises anything else."""
     assert survives(reader, raw)
 
 
@@ -100,5 +99,4 @@ def test_random_text_never_crashes_a_reader(reader: Reader, raw: bytes) -> None:
 @given(raw=spoilt_files())
 @settings(max_examples=50)
 def test_corrupted_files_never_crash_a_reader(reader: Reader, raw: bytes) -> None:
-    """Valid files with corrupted bytes are either read or rejected."""
     assert survives(reader, raw)

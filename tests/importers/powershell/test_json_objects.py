@@ -44,7 +44,6 @@ def test_every_output_shape_gives_the_same_result(document: object) -> None:
 
 
 def test_values_truncated_by_depth_are_reported() -> None:
-    """A value nested deeper than -Depth is reported with its line."""
     cut = {"Name": "R", "ResourceType": "@{Name=IP Address}", "OwnerGroup": "G"}
     lists = {"ClusterObject": GROUP, "OwnerNodes": "@{Name=N1} @{Name=N2}"}
 
@@ -63,7 +62,7 @@ def test_values_truncated_by_depth_are_reported() -> None:
 
 
 def test_objects_from_other_cmdlets_are_skipped() -> None:
-    """What other cmdlets gave is passed over, and reported if it may be about a checkpoint."""
+    """Such an object is reported if it may describe a checkpoint."""
     network = {"Name": "Cluster Network 1", "Role": 3, "Cluster": {"Name": "C"}}
     key = {"Path": r"SOFTWARE\A"}
 
@@ -77,12 +76,10 @@ def test_objects_from_other_cmdlets_are_skipped() -> None:
     "text", ["Name : A", '{"format": "clusckpt-trace/1", "resource": "R"}', "[1, 2]", "<a/>"]
 )
 def test_json_without_cluster_properties_is_not_recognized(text: str) -> None:
-    """JSON without a property that only these cmdlets give is left to other readers."""
     assert not JSON.recognises(FileContents("a.json", text.encode()))
 
 
 def test_truncated_document_is_rejected() -> None:
-    """A document that is cut off is refused with its line."""
     with pytest.raises(UnusableInput) as refused:
         read_text('{\n "State": 0,\n "Name": "A"')
 
@@ -93,7 +90,7 @@ def test_truncated_document_is_rejected() -> None:
 
 
 def test_document_without_known_objects_is_rejected() -> None:
-    """A document without any object that is known is refused with the line of the first."""
+    """The error has the line of the first object."""
     with pytest.raises(UnusableInput) as refused:
         read_text('[\n {"State": 0}]')
 
@@ -105,7 +102,7 @@ CHECKPOINTS = [{"Resource": name, "Name": rf"software\{name}"} for name in ("A",
 
 
 def test_appended_documents_are_read_separately() -> None:
-    """Outputs that were appended to one file are read one by one, with the lines of the file."""
+    """Line numbers still refer to the whole file."""
     network = {"Path": r"SOFTWARE\A"}
     text = f"{json.dumps([GROUP], indent=1)}\n\n{json.dumps(CHECKPOINTS)}\n"
     facts = read_text(f"{text}{json.dumps(network)}\n")
@@ -122,7 +119,6 @@ def test_appended_documents_are_read_separately() -> None:
     ],
 )
 def test_preceding_commands_determine_completeness(command: str, whole: Kinds) -> None:
-    """Commands copied with their JSON determine which lists are complete."""
     first = f"PS C:\\> Get-ClusterGroup | ConvertTo-Json\r\n{json.dumps(GROUP)}\r\n"
     text = f"{first}PS C:\\> {command} | ConvertTo-Json\r\n{json.dumps(CHECKPOINTS)}\r\nPS C:\\> "
     facts = read_text(text)

@@ -36,7 +36,6 @@ def test_kind_is_inferred_only_when_unambiguous(header: str, kind: str | None) -
 
 @pytest.mark.parametrize("header", ["Name State", "Name ID State", "Name State Type"])
 def test_nodes_are_known_by_their_state(header: str) -> None:
-    """What Get-ClusterNode prints is known by a state that only nodes have."""
     names = header.lower().split()
 
     assert kind_of(dict.fromkeys(names, "Paused")) == "node"

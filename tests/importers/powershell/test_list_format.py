@@ -9,25 +9,24 @@ WHOLE = "; print it after setting $FormatEnumerationLimit = -1"
 
 
 def entry(*lines: str) -> tuple[ListEntry, list[bool]]:
-    """An entry, and which of the lines it took."""
+    """Return an entry and the lines that it consumed."""
     begun = ListEntry(1, lines[0])
     return begun, [begun.add_line(line) for line in lines]
 
 
 @pytest.mark.parametrize("line", ["Name : A", "Name       : A", "CSDVersion :", "Name : "])
 def test_property_line_is_parsed(line: str) -> None:
-    """A name, blanks and a colon make a property, with or without a value."""
+    """A property is a name, spaces and a colon, with or without a value."""
     assert is_property(line)
 
 
 @pytest.mark.parametrize("line", ["", "Name: A", " Name : A", "two words : A", "1 : A", "Name :A"])
 def test_other_lines_are_not_properties(line: str) -> None:
-    """Format-List writes blanks around the colon and begins on the left."""
+    """Format-List writes spaces around the colon, and starts in the first column."""
     assert not is_property(line)
 
 
 def test_properties_with_aligned_colons_form_one_entry() -> None:
-    """Properties belong to one entry while their colons are in the same column."""
     begun, taken = entry("Name  : A : B", "State :", "Id : 1", "")
 
     assert taken == [True, True, False, False]
@@ -35,7 +34,6 @@ def test_properties_with_aligned_colons_form_one_entry() -> None:
 
 
 def test_repeated_property_starts_a_new_object() -> None:
-    """A property that is there already begins another object."""
     assert entry("Name  : A", "State : Up", "Name  : B")[1] == [True, True, False]
 
 
@@ -51,7 +49,6 @@ def test_wrapped_and_truncated_values_are_not_used() -> None:
 
 
 def test_value_containing_next_property_is_not_used() -> None:
-    """A value with the next property in it is not used."""
     begun, _ = entry("Name     : software\\x Type     : ", "Key      : ")
 
     assert begun.to_object().properties == {"name": LostValue("spans several lines"), "key": ""}

@@ -18,7 +18,7 @@ NODE: dict[str, object] = {"Name": "N1", "State": "Up"}
     ],
 )
 def test_objects_are_found_in_lists_and_wrappers(content: object) -> None:
-    """Lists, wrapped lists and objects without a name of their own hold others."""
+    """Lists, wrapped lists and unnamed objects can contain other objects."""
     assert [given.properties for given in objects_in(content, {id(NODE): 4})] == [
         {"name": "N1", "state": "Up"}
     ]
@@ -37,7 +37,6 @@ def test_nested_properties_are_not_separate_objects() -> None:
 
 
 def test_scalars_are_reported_once_per_list() -> None:
-    """The values of a list that are not objects are reported together."""
     assert [given.display_text() for given in objects_in([1, "a", [None]], {})] == [
         '"1", "a"',
         '"None"',

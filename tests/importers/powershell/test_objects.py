@@ -28,7 +28,6 @@ from clusckpt.importers.reader import UnclearInput
     ],
 )
 def test_strings_numbers_and_named_objects_are_read_as_text(written: object, text: str) -> None:
-    """Text, numbers and objects with a name are taken as text."""
     assert text_of(make_object({"Name": written}), "Name") == text
 
 
@@ -59,7 +58,6 @@ def test_strings_numbers_and_named_objects_are_read_as_text(written: object, tex
     ],
 )
 def test_truncated_or_missing_text_is_rejected(written: object, reason: str) -> None:
-    """What was cut off or not written out is refused with the reason."""
     with pytest.raises(UnclearInput) as refused:
         text_of(make_object({"Name": written}), "Name")
 
@@ -105,7 +103,6 @@ def test_node_list_is_read_in_every_notation(
     ],
 )
 def test_truncated_or_missing_node_list_is_rejected(written: object, reason: str) -> None:
-    """A list that was cut or left out is refused."""
     with pytest.raises(UnclearInput) as refused:
         node_names_of(make_object({"OwnerNodes": written}), "OwnerNodes")
 
@@ -113,12 +110,11 @@ def test_truncated_or_missing_node_list_is_rejected(written: object, reason: str
 
 
 def test_space_separated_node_names_in_table_are_rejected() -> None:
-    """In a printed line a blank may be where the list was cut, or the next column."""
+    """In a printed line, a space may mark a truncated list or the next column."""
     with pytest.raises(UnclearInput, match='"N1 N2" in the OwnerNodes is not a single node name'):
         node_names_of(CmdletObject({"ownernodes": "N1 N2"}, 3, "R  N1 N2"), "OwnerNodes")
 
 
 def test_display_text_is_source_line_or_property_values() -> None:
-    """A message shows the line of a printed object, or else its text."""
     assert CmdletObject({"name": "A"}, 3, "A    Online").display_text() == "A    Online"
     assert CmdletObject({"name": "A", "state": 2, "id": "", "type": "IP"}).display_text() == "A  IP"

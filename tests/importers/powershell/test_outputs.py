@@ -28,12 +28,12 @@ C     Online  G           IP Address
 
 
 def read(text: str) -> Facts:
-    """What the file `a` says."""
+    """Return the facts from the file `a`."""
     return read_contents(FileContents("a", text.encode()))
 
 
 def whole(facts: Facts) -> dict[str, Kinds]:
-    """The kinds of checkpoints that are whole, by resource."""
+    """Return the kinds of checkpoints whose lists are complete, by resource."""
     found: dict[str, Kinds] = {}
     for one in facts.resources:
         found[one.name] = found.get(one.name, facts.whole) | one.whole
@@ -59,7 +59,6 @@ def test_list_is_complete_for_named_resources(asked: str) -> None:
 
 
 def test_group_list_is_complete_for_its_resources() -> None:
-    """A list for a group is complete for every resource in it."""
     command = "Get-ClusterGroup G | Get-ClusterResource | Get-ClusterCheckpoint"
     row_of_b = "B         software\\y\n"
     facts = read(f"{RESOURCES}PS C:\\> {command}\n{TABLE.replace(row_of_b, '')}")
@@ -83,7 +82,6 @@ def test_group_list_is_complete_for_its_resources() -> None:
     ],
 )
 def test_empty_output_before_prompt_means_no_checkpoints(output: str, kinds: Kinds) -> None:
-    """Empty output counts as an empty list only if the next prompt follows."""
     assert read(f"{RESOURCES}{output}").whole == kinds
 
 
@@ -120,7 +118,6 @@ def test_truncated_row_affects_only_its_resource() -> None:
 
 
 def test_list_without_command_is_assumed_complete() -> None:
-    """A list of several resources is assumed complete, and the assumption is reported."""
     several, one = read(TABLE), read(TABLE.replace("B    ", "A    "))
     said = "no command is shown, so these lists are assumed to be complete"
 
@@ -176,7 +173,6 @@ RegistryCheckpoints : {}
 
 
 def test_output_of_two_clusters_is_not_mixed() -> None:
-    """What a command asked of a second cluster is not mixed with what the first has."""
     command = "PS C:\\> Get-ClusterCheckpoint -Cluster"
     facts = read(f"{command} C1.example.com\n{TABLE}\n{command} C2\n{TABLE.replace('x', 'z')}\n")
 
@@ -191,7 +187,6 @@ def test_output_of_two_clusters_is_not_mixed() -> None:
 
 
 def test_empty_output_of_another_cluster_is_ignored() -> None:
-    """That a second cluster has no checkpoints says nothing of the first."""
     resources = RESOURCES.replace("Get-ClusterResource", "Get-ClusterResource -Cluster C1")
     silent = "PS C:\\> Get-ClusterCheckpoint -Cluster {}\n\nPS C:\\> "
 

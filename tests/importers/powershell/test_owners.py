@@ -25,7 +25,6 @@ from clusckpt.importers.powershell.outputs import owned_kind
     ],
 )
 def test_owner_kind_is_inferred_from_command(command: str, kind: str | None) -> None:
-    """The command determines the kind if it passes only groups or only resources."""
     assert owned_kind(CmdletObject({"clusterobject": "SQL"}), parse_commands(command)) == kind
 
 
@@ -39,5 +38,4 @@ def test_owner_kind_is_inferred_from_command(command: str, kind: str | None) -> 
     ],
 )
 def test_owner_kind_is_inferred_from_properties(owned: dict[str, object], kind: str | None) -> None:
-    """The properties of an expanded object determine the kind."""
     assert owned_kind(CmdletObject({"clusterobject": owned}), ()) == kind

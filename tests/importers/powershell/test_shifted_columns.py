@@ -13,7 +13,7 @@ ALL = "Listing status for all available resources:\n\n"
 
 
 def read(text: str) -> Facts:
-    """What a console says."""
+    """Return the facts from console output."""
     return read_contents(FileContents("a.txt", text.encode()))
 
 
@@ -33,7 +33,7 @@ def row(resource: str, group: str, node: str = "N1") -> str:
     ],
 )
 def test_cells_shifted_by_long_names_are_read(resource: str, group: str) -> None:
-    """Each cell is found, in doubt with the groups that other lines name."""
+    """If a row is ambiguous, the groups that other lines name resolve it."""
     facts = read(TABLE + row(resource, group) + row("IP", "SQL Server (MSSQLSERVER)"))
 
     assert (facts.resources[0].name, facts.resources[0].group) == (resource, group)
@@ -52,7 +52,6 @@ def test_ambiguous_row_is_reported() -> None:
 
 
 def test_listing_is_complete_if_its_heading_says_so() -> None:
-    """Resources, groups and nodes are all there are if the line above says so."""
     groups = (
         "Group                Node            Status\n-------------------- --------------- ------\n"
     )
@@ -79,7 +78,6 @@ def test_listing_without_command_is_assumed_complete() -> None:
 
 
 def test_localized_columns_are_identified_by_width() -> None:
-    """Column widths identify the columns in any language."""
     resources = f"Ressource            Gruppe               Knoten          Status\n{TABLE[65:]}"
 
     assert read(resources + row("IP", "G")) == read(TABLE + row("IP", "G"))
@@ -87,7 +85,6 @@ def test_localized_columns_are_identified_by_width() -> None:
 
 @pytest.mark.parametrize("quote", ["", "'"])
 def test_checkpoint_table_is_read_as_incomplete(quote: str) -> None:
-    """The keys are read, but the list is not considered complete."""
     key = f"{quote}SOFTWARE\\Microsoft\\SQL Server\\A{quote}"
     table = f"Resource             Registry Checkpoint\n{'-' * 20} {'-' * 50}\n"
     facts = read(
@@ -107,7 +104,7 @@ def test_checkpoint_table_is_read_as_incomplete(quote: str) -> None:
 
 
 def test_listowners_gives_possible_or_preferred_owners() -> None:
-    """The one column below /listowners can host a resource, or are preferred by a group."""
+    """The single /listowners column has a resource's possible or a group's preferred owners."""
     table = "\nPossible Owner Nodes\n--------------------\nN1\nN2\n\n"
     facts = read(
         f'C:\\>cluster res "A B" /listowners\n{table}C:\\>cluster group G /listowners\n{table}'

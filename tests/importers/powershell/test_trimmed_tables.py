@@ -16,7 +16,7 @@ LISTED = {"SQL Server (A)": ["Software\\Acme Inc\\A"], "SQL Network Name": ["Sys
 
 
 def squeezed(text):
-    """Collapse blanks, as a web page does."""
+    """Collapse spaces, as a web page does."""
     return re.sub(" +", " ", text)
 
 
@@ -57,7 +57,7 @@ def keys_in(path):
     ],
 )
 def test_rows_of_trimmed_table_are_read(tmp_path, text):
-    """Every row is read without the header or the dashes, and with changed blanks."""
+    """Rows are read without the header or the dashes, and with changed spacing."""
     assert keys_in(saved(tmp_path, text)) == LISTED
 
 
@@ -71,14 +71,12 @@ def test_rows_of_trimmed_table_are_read(tmp_path, text):
     ],
 )
 def test_missing_resource_column_is_taken_from_command(tmp_path, output):
-    """The column Resource may be left out if the command names one resource."""
     text = f"PS C:\\> Get-ClusterCheckpoint -ResourceName R {output}"
 
     assert keys_in(saved(tmp_path, text)) == {"R": ["Software\\A", "System\\B"]}
 
 
 def test_empty_output_means_no_checkpoints(tmp_path):
-    """A command that prints nothing before the next prompt lists no checkpoint."""
     text = "PS C:\\> Get-ClusterCheckpoint -ResourceName R\nPS C:\\> "
 
     (resource,) = read_facts(saved(tmp_path, text)).resources
@@ -87,7 +85,6 @@ def test_empty_output_means_no_checkpoints(tmp_path):
 
 
 def test_rows_around_omission_marker_are_read(tmp_path):
-    """The rows around a mark for omitted ones are read."""
     facts = read_facts(saved(tmp_path, TABLE.replace("\nSQL Net", "\n...\nSQL Net")))
 
     assert [len(resource.registry_checkpoints) for resource in facts.resources] == [1, 1]
@@ -95,7 +92,7 @@ def test_rows_around_omission_marker_are_read(tmp_path):
 
 
 def test_table_with_collapsed_spaces_is_read(tmp_path):
-    """Both kinds of checkpoints are read from a table with single blanks."""
+    """Both kinds of checkpoints are read from a table with single spaces."""
     provider = "Microsoft Enhanced Cryptographic Provider v1.0"
     text = f"Resource Name Type Key\n-------- ---- ---- ---\nCluster Name {provider} 1 b5a5\n"
 
@@ -119,7 +116,7 @@ def test_table_with_collapsed_spaces_is_read(tmp_path):
 )
 @pytest.mark.parametrize("paste", [str, squeezed])
 def test_trimmed_list_is_not_complete(tmp_path, old, new, paste):
-    """A list that shows signs of cutting proves nothing."""
+    """A list that shows signs of truncation proves nothing."""
     before, command, table = HEALTHY.partition(COMMAND)
     text = before + command + paste(table.replace(old, new))
 

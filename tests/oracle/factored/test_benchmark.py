@@ -11,7 +11,6 @@ from tests.benchmarks import oracle
 
 
 def test_generated_trace_has_the_requested_size(tmp_path: Path) -> None:
-    """The number of events and the number of distinct values are both parameters."""
     path = tmp_path / "trace.jsonl"
     oracle.write_trace(path, 200, 2, later=False)
     lines = load_trace(path).lines
@@ -26,7 +25,7 @@ def test_generated_trace_has_the_requested_size(tmp_path: Path) -> None:
 def test_check_command_and_replay_agree(
     tmp_path: Path, reading: Reading, values: int, *, lost: bool
 ) -> None:
-    """The command and the replay accept a legal trace, and refuse one that loses a change."""
+    """Both accept a legal trace, and reject one that loses a change."""
     path, later = tmp_path / "trace.jsonl", oracle.is_later(reading)
     oracle.write_trace(path, 20, 1_000, values, later=later, lost=lost)
 
@@ -35,7 +34,6 @@ def test_check_command_and_replay_agree(
 
 
 def test_unexpected_verdict_is_not_timed(tmp_path: Path) -> None:
-    """A time is reported only for a run with the expected verdict."""
     path = tmp_path / "trace.jsonl"
     oracle.write_trace(path, 20, 2, later=False)
 

@@ -43,7 +43,7 @@ def verdict(header, lines, **options):
     ],
 )
 def test_a_realistic_trace_violates_at_its_last_line(name):
-    """Each has too many states to list."""
+    """Each trace has too many states to list."""
     trace = trace_file(TRACES / f"{name}.jsonl")
     report = verdict(trace.header, trace.lines, keep_going=True)
 

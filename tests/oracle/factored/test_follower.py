@@ -94,7 +94,6 @@ def compare(header, lines, rules):
 @settings(max_examples=30)
 @given(random=randoms)
 def test_states_and_verdict_match_the_reference_follower(name, random):
-    """Factoring neither loses a state nor adds one."""
     rules = random_rules(random, name)
     compare(*random_trace(random, rules), rules)
 

@@ -119,7 +119,6 @@ WRONG = line(
 
 @pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED])
 def test_verdict_matches_the_reference_replay(reading: Reading) -> None:
-    """This holds for any writes, restores and observations."""
     rules, kinds = rulebook(reading), set()
     for seed in range(10):
         chance = Random(seed)  # noqa: S311 - the same traces every time

@@ -23,13 +23,13 @@ def check(path):
 
 
 def verdict(*lines):
-    """Judge lines about one online resource."""
+    """Check lines about one online resource."""
     lines = line(events.OnlineClusterResource("A"), 0), *lines
     return replay(header(), lines, WINDOWS_OBSERVED_RULES).kind.value
 
 
 def writes(values):
-    """Unobserved writes on the owner."""
+    """Return unobserved writes on the owner."""
     return [line(events.RegSetValueEx("N1", KEY, "v", value)) for value in values]
 
 
@@ -52,7 +52,7 @@ def stored(value):
     ],
 )
 def test_other_implementations_get_the_expected_verdicts(name, expected):
-    """Each gets its verdict, and a violation is in the last line."""
+    """Each violation is in the last line."""
     path = KIT / f"{name}.jsonl"
     output = check(path)
 
@@ -92,7 +92,7 @@ def test_model_steps_grow_linearly(tmp_path):
 
 @pytest.mark.parametrize("legal", [True, False])
 def test_many_nested_roots_are_decided(tmp_path, legal):
-    """Even one value of them has too many states, but nobody wrote the wrong data."""
+    """Even a single value has too many states, but no line ever wrote the wrong data."""
     lines = wide_trace(1, 14, "moves", legal=legal)
     lines[0]["cluster"]["resources"][0]["registry_checkpoints"].append({"key": "Software\\App0"})
     output = check(save(tmp_path / "t.jsonl", lines))

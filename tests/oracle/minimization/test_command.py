@@ -63,7 +63,6 @@ def test_violation_that_cannot_be_sliced_prints_the_reason(
 
 
 def test_slice_violates_the_same_rule_as_its_trace(tmp_path: Path) -> None:
-    """Checking the slice file reproduces the violation."""
     _run("check", "--reading", "mscs-page", BREAKING, "--slice", tmp_path)
     result = _run("check", "--reading", "mscs-page", tmp_path / f"{BREAKING.stem}.slice.jsonl")
 
@@ -72,7 +71,6 @@ def test_slice_violates_the_same_rule_as_its_trace(tmp_path: Path) -> None:
 
 
 def test_traces_with_the_same_name_get_separate_slices(tmp_path: Path) -> None:
-    """Two traces with the same name give two slices."""
     _run("check", "--reading", "mscs-page", BREAKING, BREAKING, "--slice", tmp_path)
 
     assert (tmp_path / "rc11-login-mode-flips-2.slice.jsonl").exists()
@@ -91,7 +89,6 @@ def test_names_that_differ_only_in_case_get_separate_slices(
 
 
 def test_unwritable_slice_folder_is_only_a_warning(tmp_path: Path) -> None:
-    """A file where the folder should be gives a warning, and the violation keeps its status."""
     (tmp_path / "file").write_text("", encoding="utf-8")
     result = _run("check", "--reading", "mscs-page", BREAKING, "--slice", tmp_path / "file")
 

@@ -214,7 +214,6 @@ EVENTS: st.SearchStrategy[AnyEvent] = st.one_of(
 def test_slice_is_minimal_and_violates_the_same_rule(
     events: list[AnyEvent], at: int, seed: int
 ) -> None:
-    """The slice of a run with a wrong value breaks the same rule, and every line is needed."""
     whole = run(header(2), events, seed)
     whole = _fault(whole, min(at, len(whole.lines) - 1), 99)
     found = _slice(whole)

@@ -51,7 +51,6 @@ def _slice(whole):
     ],
 )
 def test_slices_of_replicator_bugs_keep_the_needed_lines(name, rule, lines):
-    """Each trace violates the expected rule, and its slice has the lines that the bug needs."""
     found = _slice(load_trace(str(REFUSED / f"{name}.jsonl")))
 
     assert (found.violation.rule, found.lines) == (rule, lines)

@@ -52,7 +52,6 @@ def test_model_and_transition_system_agree(scope: FiniteScope) -> None:
 
 
 def test_every_scope_has_pinned_results() -> None:
-    """The pinned results cover exactly the finite scopes that exist."""
     assert {scope.name for scope in FINITE_SCOPES} == set(PINNED)
 
 
@@ -79,7 +78,7 @@ def test_model_that_skips_restore_disagrees() -> None:
 
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE")
 def test_a_model_that_keeps_copies_disagrees() -> None:
-    """A model that keeps the copies of a deleted resource comes to another state."""
+    """A model that keeps the copies of a deleted resource reaches a different state."""
 
     def keeping(state: ClusterState, resource: Folded) -> ClusterState:
         return replace(delete_with_copies(state, resource), copies=state.copies)
@@ -102,7 +101,6 @@ def test_step_missing_from_model_is_detected() -> None:
 
 
 def test_abstraction_ignores_persistent_state() -> None:
-    """States that differ only in a resource's persistent state map to one state."""
     state = SMALLEST.start
     resource = replace(state.resources[fold("R1")], persistent_online=True)
     other = state.with_resource(fold("R1"), resource)
@@ -113,7 +111,6 @@ def test_abstraction_ignores_persistent_state() -> None:
 
 
 def test_every_built_in_reading_has_a_scope() -> None:
-    """Agreement is checked under every built-in reading."""
     assert {scope.reading.name for scope in FINITE_SCOPES} == set(READINGS)
 
 

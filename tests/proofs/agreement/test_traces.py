@@ -11,7 +11,6 @@ SET_UP = (("write", (0, 0, 1)), ("write", (0, 0, 2)), ("add_checkpoint", (0, 0))
 
 
 def test_each_step_becomes_an_event_with_an_observation() -> None:
-    """The trace has one event per step, with its result and the observation after it."""
     trace = retold(SCOPE, (*SET_UP, ("begin_online", (0,))), "a title")
     created, written, added, online = trace.lines
 
@@ -34,7 +33,6 @@ def test_several_steps_can_be_one_event() -> None:
 
 
 def test_step_without_a_model_event_is_rejected() -> None:
-    """A step that matches no event of the model cannot be converted."""
     with pytest.raises(ValueError, match="no event for") as refused:
         retold(SCOPE, (("restore", (0, 0)),), "")
 

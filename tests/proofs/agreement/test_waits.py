@@ -23,7 +23,7 @@ from tests.proofs.agreement.wait_comparison import (
 
 @cache
 def calls() -> tuple[Program, Concrete]:
-    """Two resource DLLs, nobody calling anybody."""
+    """Two resource DLLs with no calls in progress."""
     return call_program(MSCS_PAGE)
 
 

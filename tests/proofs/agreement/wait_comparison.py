@@ -23,7 +23,7 @@ from tests.core.waits.wait_graph import (
 
 @dataclass(frozen=True)
 class CallCodes:
-    """What the transition system leaves open: the entry point that issues, and the codes."""
+    """The details that the transition system leaves open: the calling entry point and the codes."""
 
     inside: EntryPoint = EntryPoint.ONLINE
     checkpoint_code: Code = ControlCode.ADD_REGISTRY_CHECKPOINT
@@ -36,7 +36,7 @@ USUAL = CallCodes()
 
 @dataclass(frozen=True)
 class WaitComparison:
-    """How many states were compared, how many of them are stuck, and where the two differ."""
+    """The numbers of compared and deadlocked states, and the states where the two differ."""
 
     states: int
     stuck: int
@@ -62,7 +62,7 @@ def compare_waits(program: Program, start: Concrete, codes: CallCodes = USUAL) -
 
 
 def reachable(program: Program, start: Concrete) -> "nx.DiGraph[Concrete]":
-    """Every state that can come of the first one, with an edge for each step."""
+    """Return the graph of states reachable from the first one, with an edge for each step."""
     graph: nx.DiGraph[Concrete] = nx.DiGraph()
     graph.add_node(start)
     waiting = [start]
@@ -76,7 +76,7 @@ def reachable(program: Program, start: Concrete) -> "nx.DiGraph[Concrete]":
 
 
 def stuck_states(program: Program, steps: "nx.DiGraph[Concrete]") -> Iterator[Concrete]:
-    """The states in which some code has been issued that will never be answered."""
+    """Return the states in which an issued control code can never return."""
     issued = {state: frozenset(_issued(_tables(program, state))) for state in steps}
     backward = steps.reverse(copy=False)
     stuck: set[Concrete] = set()

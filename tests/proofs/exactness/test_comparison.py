@@ -66,7 +66,6 @@ def test_one_differing_method_is_a_disagreement() -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_nothing_is_executed_without_a_conflict() -> None:
-    """Where no node may host both, the model has no schedule to execute."""
     apart = replace(SHARED, hosts=((0,), (1,)))
 
     assert executed(apart, MSCS_PAGE) == frozenset()

@@ -18,7 +18,6 @@ def _of(fate: Fate, name: str, *, toured: bool) -> set[str]:
 
 
 def test_mutants_that_break_a_claim_are_killed_by_proof() -> None:
-    """Exactly the expected mutants of both actions are killed."""
     assert _of(Fate.PROOF, "light", toured=False) == {
         "light/known.1/drop-update/0",
         "light/known.1/and-or/0",
@@ -90,7 +89,6 @@ def test_survivor_description_shows_the_changed_effect() -> None:
 
 
 def test_guard_mutant_is_described_as_enabling_the_action() -> None:
-    """The mutant enables the action in a state where the original does not."""
     judgement = fates("light")["light/guard/drop-guard/0"]
     assert judgement.case is not None
     story = list(describe_difference(harness("light"), judgement.mutant.clause, judgement.case))
@@ -100,7 +98,6 @@ def test_guard_mutant_is_described_as_enabling_the_action() -> None:
 
 @pytest.mark.parametrize("name", ["light", "dim"])
 def test_mutants_and_their_names_are_unique(name: str) -> None:
-    """No two mutants of a clause are the same, and each has a name of its own."""
     chosen = harness(name)
     every = list(mutants(SYSTEM, chosen.clause))
     said = [
@@ -114,7 +111,6 @@ def test_mutants_and_their_names_are_unique(name: str) -> None:
 
 
 def test_solver_timeout_gives_unknown() -> None:
-    """A timeout does not count as a kill."""
     chosen = harness("dim", toured=False)
     chosen.instance.timeout_milliseconds = 1
     judge = Classifier(chosen, timeout_milliseconds=1)

@@ -22,7 +22,6 @@ def _run(monkeypatch: pytest.MonkeyPatch, *arguments: str) -> int:
 def test_text_output_ends_with_score_and_seed(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The text ends with the score and the seed."""
     _run(monkeypatch, *CHOSEN, "--sample", "4", "--seed", "7")
     last = capsys.readouterr().out.splitlines()[-1]
 
@@ -53,7 +52,6 @@ def test_json_output_counts_every_outcome(
 def test_outcomes_do_not_depend_on_job_count(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """One process and two processes classify the mutants identically."""
     chosen = [*CHOSEN, "--action", "call_entry_point", "--format", "json"]
     _run(monkeypatch, *chosen)
     one = json.loads(capsys.readouterr().out)

@@ -30,7 +30,7 @@ def ground(clause: Clause) -> ScopeCheck:
 
 @pytest.fixture(scope="module")
 def slips(clause: Clause) -> dict[str, Mutant]:
-    """Every mutant of it, by what is told of it beside the action."""
+    """Every mutant of the clause, by its name without the action prefix."""
     return {one.name.partition("/")[2]: one for one in mutants(SYSTEM, clause)}
 
 
@@ -52,7 +52,6 @@ def test_model_disagrees_with_mutated_deletion(
 
 
 def test_model_agrees_with_original_clause(ground: ScopeCheck, clause: Clause) -> None:
-    """An unchanged clause causes no disagreement."""
     assert not ground.disagrees(clause)
 
 

@@ -32,7 +32,6 @@ def test_only_the_redundant_guard_mutant_is_equivalent() -> None:
 
 @pytest.mark.parametrize("name", [entry.name for entry in CALLS.actions])
 def test_unchanged_clause_has_the_relation_of_its_action(name: str) -> None:
-    """The straight-line form preserves the transition relation."""
     action = next(entry for entry in CALLS.actions if entry.name == name)
     clause = straight_line(CALL_SYSTEM, action)
 

@@ -26,7 +26,7 @@ ALL, ANY = z3.BoolVal(True), z3.BoolVal(False)  # noqa: FBT003 - z3 constants
 
 
 def _made(operator: str, term: Term, *elements: Term, guard: bool = False) -> list[str]:
-    """What the operator makes of the term as a whole, as text on one line each."""
+    """Return the mutants that the operator generates for the whole term, one line of text each."""
     versions = {"up": (S.up, UP_LATER)}
     context = Context(FUNCTIONS, elements, versions, guard=guard)
     return [" ".join(str(new).split()) for new in OPERATORS[operator](term, context)]
@@ -80,7 +80,6 @@ CASES = [
 def test_operator_generates_the_expected_mutants(
     operator: str, term: Term, elements: tuple[Term, ...], expected: list[str]
 ) -> None:
-    """The operator generates exactly these mutants of the term."""
     assert _made(operator, term, *elements) == expected
 
 
@@ -91,14 +90,13 @@ def test_drop_guard_applies_only_to_guards() -> None:
 
 
 def test_every_operator_has_a_case() -> None:
-    """No operator goes untested: all but the one above have a case."""
+    """The only exception is the drop-guard operator, which has its own test."""
     tested = {operator for operator, *_ in CASES} | {"drop-guard"}
 
     assert tested == set(OPERATORS)
 
 
 def test_irreplaceable_variable_has_no_mutants() -> None:
-    """No operator mutates a variable that has no possible substitute."""
     assert [name for name in OPERATORS if _made(name, N, N)] == []
 
 

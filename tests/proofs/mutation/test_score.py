@@ -34,7 +34,6 @@ def _finding(fate: Fate, *killers: str) -> Finding:
 
 
 def test_no_mutant_is_unknown_and_survivors_are_explained(calls: Score) -> None:
-    """Every mutant of the small system is decided, and each survivor says where it differs."""
     survivors = calls.fates(Fate.SURVIVED)
 
     assert calls.fates(Fate.UNKNOWN) == []
@@ -44,7 +43,7 @@ def test_no_mutant_is_unknown_and_survivors_are_explained(calls: Score) -> None:
 
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 def test_passing_on_a_checkpoint_code_is_caught(calls: Score) -> None:
-    """A service that may pass any code on breaks the claim about codes that were passed on."""
+    """A service that may forward any code violates the claim about forwarded codes."""
     name = "pass_on/guard/drop-guard/1"
     found = next(one for one in calls.findings if one.name == name)
 
@@ -71,7 +70,6 @@ def test_mutant_is_killed_by_the_claim_for_its_rule(name: str, killer: str) -> N
 
 
 def test_identical_actions_share_results_across_readings(calls: Score) -> None:
-    """An action that is the same under two readings has the same findings under both."""
     one, other = (
         [replace(found, reading="") for found in calls.findings if found.reading == reading.name]
         for reading in (MSCS_PAGE, KB174070)
@@ -85,7 +83,7 @@ def test_identical_actions_share_results_across_readings(calls: Score) -> None:
 
 @pytest.mark.parametrize("specification", [one for one in SPECIFICATIONS if one != "checkpoints"])
 def test_every_small_system_can_be_mutated(specification: str) -> None:
-    """Of every action of every small system, a few mutants are judged without a fault."""
+    """A few mutants of every action of every small system are classified without an error."""
     chosen = [
         replace(task, sample=2, quick=True)
         for task in plan_tasks([MSCS_PAGE])
@@ -142,7 +140,6 @@ def test_violated_claim_is_not_provable_for_the_mutant() -> None:
 
 
 def test_samples_are_drawn_with_a_seed() -> None:
-    """The same seed draws the same mutants, and another seed others."""
     harness = classifier_for(Task(("mscs-page",), "calls", "answer")).harness
 
     def names(seed: int) -> list[str]:
@@ -155,7 +152,6 @@ def test_samples_are_drawn_with_a_seed() -> None:
 
 
 def test_every_action_is_planned() -> None:
-    """No action of any reading is left out."""
     planned_actions = {
         (task.readings[0], task.action) for task in plan_tasks(list(READINGS.values()))
     }
@@ -180,7 +176,6 @@ def test_only_a_full_score_exits_with_status_0(fates: tuple[Fate, ...], status: 
 
 
 def test_score_excludes_equivalent_mutants() -> None:
-    """The score is the fraction of non-equivalent mutants that were killed."""
     fates = (Fate.PROOF, Fate.WITNESS, Fate.EQUIVALENT, Fate.SURVIVED, Fate.UNKNOWN)
 
     assert Score(tuple(_finding(fate) for fate in fates)).ratio == 0.5

@@ -20,7 +20,7 @@ SCOPE = Scope(node=1, resource=2, key=1, data=2)
 
 @dataclass(frozen=True)
 class Lamps(Symbols):
-    """Which lamps are lit, which ever were, and which are dusty, of which nothing is claimed."""
+    """The lamps that are lit, were ever lit, or are dusty. No claim mentions dust."""
 
     lit: Symbol = symbol(  # noqa: RUF009 - as in State
         Role.PROPER, "resource -> bool", "lit(r): lamp r is lit"
@@ -42,7 +42,7 @@ def light(s: Lamps, resource: Term) -> Transition:
 
 @action(resource="resource")
 def dim(s: Lamps, resource: Term) -> Transition:
-    """A lamp is put out, which was lit and is known."""
+    """Switch off a lamp that is lit and known."""
     after = s.updated(lit=lambda r: And(s.lit(r), r != resource))
     return Transition(And(s.lit(resource), s.known(resource)), after)
 
@@ -79,6 +79,6 @@ def harness(name: str, *, toured: bool = True) -> Harness:
 
 
 def fates(name: str, *, toured: bool = True) -> dict[str, Classification]:
-    """The judgement of every mutant of one of the two actions, by the mutant's name."""
+    """Return the outcome of every mutant of one of the two actions, by mutant name."""
     judge = Classifier(harness(name, toured=toured))
     return {mutant.name: judge.classify(mutant) for mutant in mutants(SYSTEM, judge.harness.clause)}

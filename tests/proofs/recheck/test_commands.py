@@ -38,12 +38,11 @@ def test_allowed_commands_are_accepted() -> None:
     ],
 )
 def test_other_commands_are_rejected(old: str, new: str, message: str) -> None:
-    """Any other command, a second one on a line, and text in quotes are refused."""
+    """The cases are another command, a second command on a line, and quoted text."""
     assert unsafe_reason(GOOD.replace(old, new)) == message
 
 
 def test_an_empty_text_is_refused() -> None:
-    """A file that asks nothing is refused."""
     assert unsafe_reason("") == "the file must have exactly one (check-sat), on its last line"
 
 
@@ -57,7 +56,6 @@ def test_assertions_are_added_before_check_sat() -> None:
 
 
 def test_declaration_lookup_matches_whole_names() -> None:
-    """A prefix of a declared name does not count as declared."""
     assert declares(GOOD, "a")
     assert not declares(GOOD.replace("fun a", "fun a_next"), "a")
 

@@ -20,7 +20,6 @@ def test_required_obligations_match_the_engine(name: str) -> None:
 
 @pytest.mark.parametrize("name", ["mscs-page", "live-pair"])
 def test_required_terms_match_the_engine(name: str) -> None:
-    """Both derive the same terms in the same order."""
     chosen = [
         one
         for one in obligations([READINGS[name]])

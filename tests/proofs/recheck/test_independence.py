@@ -16,7 +16,7 @@ print(*sorted(name for name in sys.modules if name.startswith("clusckpt")), sep=
 
 
 def _imported(path: Path) -> set[str]:
-    """Every module of ours that a file imports, wherever in it."""
+    """Return every project module that a file imports, at any nesting level."""
     names: set[str] = set()
     for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
         if isinstance(node, ast.Import):
@@ -27,7 +27,7 @@ def _imported(path: Path) -> set[str]:
 
 
 def _foreign(names: set[str]) -> set[str]:
-    """The modules of ours that are neither the specification nor the re-check."""
+    """Return the project modules that belong to neither the specification nor the re-check."""
     return {
         name
         for name in names
@@ -38,7 +38,7 @@ def _foreign(names: set[str]) -> set[str]:
 
 
 def test_no_module_imports_the_engine() -> None:
-    """No file of the re-check imports anything of ours but the re-check and the specification."""
+    """The re-check may import only itself and the specification."""
     modules = sorted((PACKAGE / "recheck").glob("*.py"))
     imported = {name for path in modules for name in _imported(path)}
 
@@ -52,7 +52,6 @@ def test_import_check_detects_an_engine_import() -> None:
 
 
 def test_recheck_loads_no_engine_or_model_module() -> None:
-    """A process that runs the re-check loads no module of the engine, nor of the model."""
     finished = subprocess.run(  # noqa: S603 - our own command
         [sys.executable, "-c", LISTED], capture_output=True, check=True, text=True, timeout=120
     )

@@ -26,7 +26,7 @@ STEP = "mscs-page/calls/step/one_code_at_a_time/pass_on"
 
 @pytest.fixture
 def copy(tmp_path: Path) -> Path:
-    """A copy that a test may spoil."""
+    """A copy that a test may modify."""
     return Path(shutil.copytree(WRITTEN, tmp_path / "copy"))
 
 

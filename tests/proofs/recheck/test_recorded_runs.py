@@ -25,7 +25,7 @@ def _as_read(run: Run | None) -> Run:
 
 @pytest.fixture(scope="module")
 def runs() -> dict[str, Run]:
-    """The runs of all obligations about the calls, and of a theorem, by what they are about."""
+    """The runs of all obligations about the calls and of one theorem, by subject."""
     applied = (one for one in witness_obligations(LISTS, MSCS_PAGE) if one.name.endswith(THEOREM))
     calls = (*witness_obligations(CALLS, MSCS_PAGE), *needed_obligations(CALLS, MSCS_PAGE))
     every = (*calls, *applied)
@@ -33,7 +33,6 @@ def runs() -> dict[str, Run]:
 
 
 def test_every_recorded_run_demonstrates_its_claim(runs: dict[str, Run]) -> None:
-    """Nothing is wrong with the runs that the engine recorded."""
     assert {type(run.shows) for run in runs.values()} == {Happens, Met, Applies, Breaks, Stuck}
     assert {name: execution_fault(run) for name, run in runs.items()} == dict.fromkeys(runs)
 
@@ -91,7 +90,7 @@ def _number_for_truth(run: Run) -> Run:
 def test_invalid_run_is_rejected_with_the_cause(
     runs: dict[str, Run], change: Callable[[Run], Run], message: str
 ) -> None:
-    """A run with a wrong state, step, element or table is refused, and the fault is named."""
+    """The run has a wrong state, step, element or table."""
     assert execution_fault(change(runs["witness/pass_on"])) == message
 
 

@@ -29,7 +29,6 @@ def test_the_schema_is_up_to_date() -> None:
 
 
 def test_manifests_and_runs_are_valid() -> None:
-    """A manifest and a run are valid by the schema, which is a schema itself."""
     Draft202012Validator.check_schema(schema())
     validator = Draft202012Validator(schema())
     run = next(iter(witness_obligations(CALLS, MSCS_PAGE))).discharge().run
@@ -39,7 +38,6 @@ def test_manifests_and_runs_are_valid() -> None:
 
 
 def test_a_path_outside_is_not_valid() -> None:
-    """A manifest that points outside its directory is not valid by the schema."""
     document = json.loads(encode_manifest(MANIFEST))
     document["files"][0]["path"] = "../outside.smt2"
 

@@ -41,7 +41,7 @@ def written(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def copy(written: Path, tmp_path: Path) -> Path:
-    """A copy that a test may spoil; its files are hard links, so `_write` changes them."""
+    """A copy that a test may modify. Its files are hard links, so change them with `_write`."""
     return Path(shutil.copytree(written, tmp_path / "copy", copy_function=os.link))
 
 
@@ -55,13 +55,13 @@ def _first(manifest: Manifest, kind: str) -> Certificate:
 
 
 def _asked(directory: Path, manifest: Manifest, path: str, limit: int = PLENTY) -> list[Finding]:
-    """What both solvers, or the execution, find about one file."""
+    """Return the results of both solvers, or of the execution, for one file."""
     every = coverage.tasks(directory, manifest, limit)
     return check_files([task for some in every for task in some if task.file.path == path])
 
 
 def _replaced(directory: Path, path: str, change: Callable[[str], str]) -> Manifest:
-    """The manifest after a file was changed, as a careful forger writes it: hash and all."""
+    """Return the manifest after a file was changed, with the file's hash updated to match."""
     content = change((directory / path).read_text(encoding="ascii")).encode()
     _write(directory / path, content)
     manifest = load(directory)
@@ -86,7 +86,6 @@ def test_each_kind_of_certificate_passes(written: Path) -> None:
 
 
 def test_certificate_files_are_distinct_and_used(written: Path) -> None:
-    """No two files have the same content, and each belongs to an obligation."""
     manifest = load(written)
     contents = {(written / file.path).read_bytes() for file in manifest.files}
     needed = {path for entry in manifest.obligations for path in entry.files}
@@ -96,7 +95,6 @@ def test_certificate_files_are_distinct_and_used(written: Path) -> None:
 
 
 def test_missing_file_is_detected(copy: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """A file that the manifest lists and that is not there is a disagreement."""
     path = load(copy).files[0].path
     (copy / path).unlink()
     faults = list(file_faults(copy, load(copy)))
@@ -109,7 +107,6 @@ def test_missing_file_is_detected(copy: Path, capsys: pytest.CaptureFixture[str]
 
 
 def test_unlisted_file_is_detected(copy: Path) -> None:
-    """A file that the manifest does not list is a disagreement, wherever it lies."""
     (copy / "unsat" / "more.smt2").write_text("(check-sat)\n", encoding="ascii")
 
     assert [str(one) for one in file_faults(copy, load(copy))] == [
@@ -118,7 +115,6 @@ def test_unlisted_file_is_detected(copy: Path) -> None:
 
 
 def test_altered_file_is_detected(copy: Path) -> None:
-    """A file that is not the one of the manifest is a disagreement."""
     path = _first(load(copy), "step").files[0]
     _write(copy / path, (copy / path).read_bytes() + b"\n")
 
@@ -128,7 +124,7 @@ def test_altered_file_is_detected(copy: Path) -> None:
 
 
 def test_a_link_is_not_followed(copy: Path, tmp_path: Path) -> None:
-    """A file that is a link is not read, even if what it leads to is the file of the manifest."""
+    """A link is not read, even if its target matches the manifest."""
     path = _first(load(copy), "step").files[0]
     (copy / path).rename(tmp_path / "elsewhere")
     (copy / path).symlink_to(tmp_path / "elsewhere")
@@ -152,7 +148,6 @@ def test_proof_of_different_terms_is_detected(copy: Path) -> None:
 
 
 def test_satisfiable_refutation_is_detected(copy: Path) -> None:
-    """Satisfiable terms are not a refutation."""
     entry = _first(load(copy), "initial")
     path = entry.files[0]
     manifest = _replaced(
@@ -170,7 +165,7 @@ def test_satisfiable_refutation_is_detected(copy: Path) -> None:
 
 
 def test_wrong_verdict_in_the_manifest_is_detected(written: Path) -> None:
-    """Where the manifest expects `sat` of a proof, both solvers disagree."""
+    """If the manifest expects `sat` for a proof, both solvers disagree with it."""
     manifest = load(written)
     entry = _first(manifest, "initial")
     path = entry.files[0]
@@ -198,7 +193,7 @@ def test_solver_timeout_gives_unknown(written: Path) -> None:
 
 
 def test_a_command_that_writes_is_refused(copy: Path) -> None:
-    """A file with a command that would make a solver write files is not given to one."""
+    """A file with a command that would make a solver write files is never passed to a solver."""
     path = _first(load(copy), "step").files[0]
     outside = copy.parent / "outside"
     command = f'(set-option :diagnostic-output-channel "{outside}")\n'
@@ -211,7 +206,6 @@ def test_a_command_that_writes_is_refused(copy: Path) -> None:
 
 
 def test_run_with_a_disabled_step_is_detected(copy: Path) -> None:
-    """A run with a step that the clauses do not allow is no evidence."""
     path = _first(load(copy), "witness").files[0]
     wrong = '"steps":[{"action":"begin_offline","elements":[0]},'
     manifest = _replaced(copy, path, lambda text: text.replace('"steps":[', wrong))
@@ -222,7 +216,6 @@ def test_run_with_a_disabled_step_is_detected(copy: Path) -> None:
 
 
 def test_witness_of_another_action_is_detected(written: Path) -> None:
-    """A run that shows one action is no evidence that another one can happen."""
     manifest = load(written)
     first, second = [one for one in manifest.obligations if one.kind == "witness"][:2]
     swapped = msgspec.structs.replace(first, files=second.files)
@@ -259,7 +252,6 @@ def test_manifest_lists_required_obligations_and_known_rules(written: Path) -> N
 
 
 def test_omitted_obligation_is_detected(written: Path) -> None:
-    """The manifest must list every obligation that the specification requires."""
     manifest = load(written)
     left_out = _first(manifest, "step")
     fewer = tuple(one for one in manifest.obligations if one is not left_out)
@@ -270,7 +262,6 @@ def test_omitted_obligation_is_detected(written: Path) -> None:
 
 
 def test_unknown_rule_is_detected(written: Path) -> None:
-    """A rule that the register does not have is a disagreement."""
     manifest = load(written)
     last = manifest.obligations[-1]
     citing = msgspec.structs.replace(last, rules=("CKPT-NONE",))
@@ -283,7 +274,7 @@ def test_unknown_rule_is_detected(written: Path) -> None:
 
 
 def test_rule_without_certificate_is_detected(written: Path) -> None:
-    """A rule of the register that nothing certifies, and that is not pending, is a disagreement."""
+    """A registered rule that has no certificate and is not pending is a disagreement."""
     manifest = load(written)
     rule = "CKPT-DELETE-STATES"
     others = tuple(one for one in manifest.obligations if rule not in one.rules)
@@ -323,7 +314,7 @@ def test_an_unusable_manifest_has_status_2(
     change: dict[str, object],
     message: str,
 ) -> None:
-    """A manifest of another format, about unknown readings, or with a path outside is not used."""
+    """The cases are another format, unknown readings, and a path outside the directory."""
     document = msgspec.json.decode(encode_manifest(load(written))) | change
     (tmp_path / MANIFEST).write_bytes(msgspec.json.encode(document))
 
@@ -332,7 +323,6 @@ def test_an_unusable_manifest_has_status_2(
 
 
 def test_no_manifest_has_status_2(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Where there is no manifest there is nothing to check."""
     assert main([str(tmp_path / "missing")]) == 2
     assert "file not found; create it with `clusckpt prove" in capsys.readouterr().err
 
@@ -348,7 +338,7 @@ def test_missing_cvc5_prints_an_install_hint(
 
 
 def test_a_disagreement_has_status_1(tmp_path: Path, written: Path) -> None:
-    """A manifest from which all files are gone has status 1."""
+    """The test removes all files that the manifest lists."""
     (tmp_path / MANIFEST).write_bytes((written / MANIFEST).read_bytes())
 
     assert main([str(tmp_path), "--jobs", "1"]) == 1

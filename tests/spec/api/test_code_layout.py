@@ -32,13 +32,11 @@ numbers = st.builds(
 
 @given(layouts)
 def test_compose_then_decode_returns_the_layout(layout: CodeLayout) -> None:
-    """Decoding gives back every part that a number was composed of."""
     assert decode_layout(encode_layout(layout)) == layout
 
 
 @given(numbers)
 def test_decode_then_compose_returns_the_number(number: int) -> None:
-    """Composing gives back every bit of a number that was decoded."""
     assert encode_layout(decode_layout(number)) == number
 
 
@@ -46,7 +44,7 @@ def test_decode_then_compose_returns_the_number(number: int) -> None:
     ("bit", "flag"), [(23, "for_all"), (22, "modify"), (21, "user"), (20, "internal")]
 )
 def test_each_flag_is_one_published_bit(bit: int, flag: str) -> None:
-    """Each flag of the layout is the bit that the architecture page gives it."""
+    """Each flag is the bit that Microsoft's control code architecture page assigns to it."""
     layout = decode_layout(ControlObject.RESOURCE << 24 | 1 << bit)
     flags = ("for_all", "modify", "user", "internal")
 
@@ -55,7 +53,7 @@ def test_each_flag_is_one_published_bit(bit: int, flag: str) -> None:
 
 
 def test_the_operation_code_holds_function_and_access() -> None:
-    """The low twenty bits are the function, and below it two bits of access."""
+    """The low 20 bits hold the function and, below it, two access bits."""
     layout = CodeLayout(ControlObject.CLUSTER, 3, Access.READ | Access.WRITE, modify=True)
 
     assert layout.operation == 0b1111
@@ -64,7 +62,7 @@ def test_the_operation_code_holds_function_and_access() -> None:
 
 @pytest.mark.parametrize("number", [-1, 0, 0x03000001, 2**32])
 def test_a_number_without_a_published_object_is_refused(number: int) -> None:
-    """A number of another width or object is no control code, and the objects are named."""
+    """A number with another width or object is rejected, and the error lists the objects."""
     with pytest.raises(InvalidControlCode) as raised:
         decode_layout(number)
 
@@ -77,7 +75,7 @@ def test_a_number_without_a_published_object_is_refused(number: int) -> None:
 
 @pytest.mark.parametrize("function", [-1, 2**18])
 def test_a_function_that_does_not_fit_is_refused(function: int) -> None:
-    """A function needs its 18 bits; a larger or negative one is not cut."""
+    """A function has 18 bits; a larger or negative one is not truncated."""
     with pytest.raises(InvalidControlCode) as raised:
         encode_layout(CodeLayout(ControlObject.RESOURCE, function, Access.ANY))
 

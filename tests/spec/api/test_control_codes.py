@@ -30,27 +30,25 @@ CHANGES = {code for code in ControlCode if "GET" not in code.name}
 
 @pytest.mark.parametrize("name", PUBLISHED)
 def test_code_has_its_published_number(name: str) -> None:
-    """Composed from its parts, each code is the number that two kinds of source print."""
+    """Each code, composed from its parts, equals the number that two kinds of source publish."""
     in_hexadecimal, in_decimal = PUBLISHED[name]
 
     assert control_code(name).value == in_hexadecimal == in_decimal
 
 
 def test_every_code_is_published() -> None:
-    """There is no code beyond those of the table, and none is missing."""
     assert [code.published_name for code in ControlCode] == list(PUBLISHED)
 
 
 @pytest.mark.parametrize("code", ControlCode)
 def test_code_is_found_by_name_and_number(code: ControlCode) -> None:
-    """A code is found by its name and by its number, and has a rule."""
     assert control_code(code.published_name) is control_code(code.value) is code
     assert code.rule.value.startswith("CKPT-")
 
 
 @pytest.mark.parametrize("code", ControlCode)
 def test_flags_match_whether_the_code_modifies_or_reads(code: ControlCode) -> None:
-    """A code that changes writes and needs All access; a list reads; none is global or internal."""
+    """A modifying code needs All access, a GET code reads, and no code is global or internal."""
     layout = code.layout
     changes = code in CHANGES
 
@@ -69,7 +67,7 @@ def test_codes_target_resources_or_resource_types() -> None:
 
 @pytest.mark.parametrize("other", ["CLUSCTL_OTHER", 0, -1, 0x014000BA])
 def test_other_codes_are_unknown(other: str | int) -> None:
-    """A code that has nothing to do with checkpoints is refused, with those that have."""
+    """A code unrelated to checkpoints is rejected, and the error lists the checkpoint codes."""
     with pytest.raises(UnknownControlCode) as raised:
         control_code(other)
 

@@ -52,9 +52,9 @@ Tables = Mapping[str, Any]
 
 @dataclass
 class Seen:
-    """What the steps of every reachable state do, under one reading.
+    """The effects of the steps from every reachable state, under one reading.
 
-    `copies` has the effects that each move has on the stored copy, one set a step.
+    `copies` has the effects that each move has on the stored copy, one set per step.
     """
 
     resource: set[Move] = field(default_factory=set)
@@ -66,7 +66,7 @@ class Seen:
 
 @cache
 def seen(reading: Reading) -> Seen:
-    """Every step that can be reached in one of the scopes, summed up."""
+    """Summarize every reachable step in one of the scopes."""
     found = Seen()
     for scope, roots, left_out in SCOPES:
         program = _program(scope, roots, reading)
@@ -113,7 +113,7 @@ def _note_own(found: Seen, action: str, actor: int, before: Tables, after: Table
 
 
 def effects(before: Tables, after: Tables, resource: int, root: int) -> frozenset[Effect]:
-    """Which effects on the stored copy explain what it is now."""
+    """Return the effects on the stored copy that explain its current value."""
     copy = after["copy"][resource][root]
     registry = after["registry"][0]
     tree = tuple(registry[key] if key >= root else 0 for key in range(len(registry)))
@@ -126,7 +126,7 @@ def effects(before: Tables, after: Tables, resource: int, root: int) -> frozense
 
 
 def _program(scope: Scope, roots: int, reading: Reading) -> Program:
-    """Each key lies under those before it, and the first ones are roots that all may get."""
+    """Return a program in which each key is under the previous ones, and the first are roots."""
     keys = range(scope.key)
     rigid = {
         "under": tuple(tuple(above <= key for key in keys) for above in keys),
@@ -143,7 +143,7 @@ def _program(scope: Scope, roots: int, reading: Reading) -> Program:
 def _explored(
     program: Program, left_out: frozenset[str]
 ) -> Iterator[tuple[str, int | None, Tables, Tables]]:
-    """Every step of every reachable state: the action, whose it is, the tables around it."""
+    """Return every step of every reachable state, with its action, subject and tables."""
     names = [entry.name for entry in program.symbols]
     first = {"up": True, "registry": 1, "status": 0, "owner": 0, "copy": 0, "backup_copy": 0}
     start = program.concrete(
@@ -177,7 +177,7 @@ def resource_state(tables: Tables, resource: int) -> str:
 
 
 def checkpoint_state(tables: Tables, resource: int, root: int, reading: Reading) -> str:
-    """The state of a checkpoint, as the picture for a reading names it."""
+    """Return the state of a checkpoint, as named in the diagram for a reading."""
     if not tables["checkpoint"][resource][root]:
         return UNLISTED
     if not tables["stored"][resource][root]:
@@ -191,7 +191,7 @@ def checkpoint_state(tables: Tables, resource: int, root: int, reading: Reading)
 
 
 def drawn(lane: Lane, reading: Reading) -> set[Move]:
-    """The moves between different states that the picture shows for a reading."""
+    """Return the transitions between different states that the diagram shows for a reading."""
     return {
         (action, source, arrow.target)
         for arrow in lane.arrows
@@ -203,7 +203,7 @@ def drawn(lane: Lane, reading: Reading) -> set[Move]:
 
 
 def effect_of(move: Move, reading: Reading) -> Effect:
-    """What the picture says about stored copies where it draws the move."""
+    """Return the effect on stored copies that the diagram shows for a transition."""
     action, source, target = move
     (effect,) = {
         arrow.effect
@@ -217,7 +217,7 @@ def effect_of(move: Move, reading: Reading) -> Effect:
 
 
 def lane_of(reading: Reading) -> Lane:
-    """The picture of a checkpoint under a reading."""
+    """Return the diagram of a checkpoint under a reading."""
     (lane,) = (one for one in CHECKPOINT_LANES if reading in one.readings)
     return lane
 
@@ -226,25 +226,22 @@ under_each_reading = pytest.mark.parametrize("reading", MSCS_READINGS, ids=lambd
 
 
 def test_diagram_states_match_the_transition_system() -> None:
-    """The picture has the states of a resource that the transition system has."""
     assert set(RESOURCE.states) == set(STATUSES)
 
 
 @under_each_reading
 def test_resource_arrows_match_the_transitions(reading: Reading) -> None:
-    """The arrows of a resource are the changes of its state that actions make: all and no other."""
     assert drawn(RESOURCE, reading) == seen(reading).resource
 
 
 @under_each_reading
 def test_checkpoint_arrows_match_the_transitions(reading: Reading) -> None:
-    """The arrows of a checkpoint are the changes of its state that actions make."""
     assert drawn(lane_of(reading), reading) == seen(reading).checkpoint
 
 
 @under_each_reading
 def test_loops_are_drawn_where_they_happen(reading: Reading) -> None:
-    """Restores, failed ones and saves leave a resource in the state that has the loop."""
+    """Restores, failed restores and saves leave a resource in the state that has the loop."""
     loops = {
         (action, arrow.target)
         for arrow in RESOURCE.arrows
@@ -258,7 +255,6 @@ def test_loops_are_drawn_where_they_happen(reading: Reading) -> None:
 
 @under_each_reading
 def test_copies_change_only_as_drawn(reading: Reading) -> None:
-    """A stored copy changes only along an arrow that says so, and in the way that it says."""
     inside = [one for one in seen(reading).copies if one[0][1] != one[0][2] or _is_loop(one[0])]
     wrong = [(move, found) for move, found in inside if effect_of(move, reading) not in found]
 
@@ -267,13 +263,12 @@ def test_copies_change_only_as_drawn(reading: Reading) -> None:
 
 
 def _is_loop(move: Move) -> bool:
-    """Whether a move that stays in its state is drawn: a change that is captured."""
+    """Return whether a transition to the same state is drawn, as for a captured change."""
     return move[0] in {"write", "delete_tree"} and move[1] == move[2]
 
 
 @pytest.mark.parametrize("lane", CHECKPOINT_LANES, ids=lambda lane: lane.name)
 def test_every_arrow_effect_occurs_in_some_step(lane: Lane) -> None:
-    """Each effect on a stored copy that an arrow shows occurs in some step."""
     changed = {move for reading in lane.readings for move, _ in seen(reading).copies}
     expected = {
         (action, source, arrow.target)
@@ -288,12 +283,11 @@ def test_every_arrow_effect_occurs_in_some_step(lane: Lane) -> None:
 
 @under_each_reading
 def test_restored_tree_is_the_copy(reading: Reading) -> None:
-    """After an arrow that says restored, the tree on the owner is the stored copy."""
+    """After an arrow labelled restored, the tree on the owner equals the stored copy."""
     assert seen(reading).restored_the_copy == {True}
 
 
 def test_missing_arrow_is_detected() -> None:
-    """A diagram that lacks an arrow does not match the transition system."""
     reading = MSCS_READINGS[0]
     lane = replace(RESOURCE, arrows=RESOURCE.arrows[1:])
 
@@ -312,7 +306,6 @@ def test_boxes_hold_states(lane: Lane) -> None:
 
 
 def test_picture_has_every_arrow_and_state() -> None:
-    """The picture is well-formed and has a line for each arrow and a name for each state."""
     root = ET.fromstring(picture())  # noqa: S314 - made in the line itself
     lines = [one for one in root.iter(f"{SVG}path") if one.get("class") == "arrow"]
     names = [one.text for one in root.iter(f"{SVG}text") if one.get("class") == "name"]
@@ -323,7 +316,7 @@ def test_picture_has_every_arrow_and_state() -> None:
 
 
 def test_picture_is_accessible() -> None:
-    """The picture has a title, a description with every arrow, a background and a generic font."""
+    """The diagram has a title, a description with every arrow, a background and a generic font."""
     root = ET.fromstring(picture())  # noqa: S314 - made in the line itself
     title, description = root.find(f"{SVG}title"), root.find(f"{SVG}desc")
     background = root.find(f"{SVG}rect")

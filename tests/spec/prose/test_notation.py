@@ -105,7 +105,7 @@ LONG = Atom("a" * (WIDTH // 2))
 
 @dataclass(frozen=True)
 class Printed:
-    """A term of a clause as the clause has it, and as it is printed, with what was folded."""
+    """A term of a clause in its original and printed forms, with the folded definitions."""
 
     name: str
     term: Term
@@ -115,9 +115,9 @@ class Printed:
 
 @cache
 def printed_terms(subject: str) -> Mapping[str, Printed]:
-    """Every term that is printed of a clause, or as given and first states of a specification.
+    """Return every printed term of a clause, or of a specification's axioms and initial states.
 
-    Under every reading, but a term that readings share once.
+    All readings are covered, and a term that several share is returned once.
     """
     found: dict[str, Printed] = {}
     known: set[tuple[str, int]] = set()
@@ -203,7 +203,7 @@ def symbols_of(term: Term) -> Iterator[tuple[tuple[str, int], Any]]:
 
 
 def read_back(tree: Formula, symbols: Mapping[tuple[str, int], Any]) -> Term:
-    """The term that a printed formula says."""
+    """Parse a printed formula back into a term."""
     match tree:
         case Atom("true" | "false"):
             term = z3.BoolVal(tree == TRUE)
@@ -247,41 +247,36 @@ def equivalent(left: Term, right: Term) -> bool:
 
 
 def test_action_prints_guard_effects_and_history() -> None:
-    """An action prints its guard, its effects using named definitions, and its history."""
     assert clause_under(ACTIONS["write"], MSCS_PAGE) == WRITE
 
 
 def test_printed_clause_depends_on_the_reading() -> None:
-    """Where saves come one by one, an offline is complete once every tree has been saved."""
+    """If roots are saved one by one, an offline completes when every tree has been saved."""
     assert clause_under(ACTIONS["begin_offline"], MSCS_PAGE) == BEGIN_OFFLINE
     assert clause_under(ACTIONS["complete_offline"], WINDOWS_OBSERVED) == COMPLETE_OFFLINE_OBSERVED
 
 
 def test_differences_by_reading_are_marked() -> None:
-    """What all readings have is printed once, and what only some have below their names."""
+    """Common parts are printed once, and the others under the names of their readings."""
     assert clause_text(ACTIONS["complete_online"]) == COMPLETE_ONLINE
     assert clause_text(INVARIANTS["captured_while_online"]) == CAPTURED_WHILE_ONLINE
 
 
 def test_clause_names_its_readings() -> None:
-    """A clause that only some readings have begins with their names."""
     assert clause_text(ACTIONS["capture"]) == CAPTURE
     assert clause_text(THEOREMS["offline_saves_every_tree"]) == OFFLINE_SAVES_EVERY_TREE
 
 
 def test_theorem_about_every_action_names_the_exceptions() -> None:
-    """A theorem about every action is printed with the actions that it does not speak of."""
     assert clause_text(THEOREMS["copies_rest_with_their_resource"]) == COPIES_REST
 
 
 def test_shared_clause_names_no_reading() -> None:
-    """A clause that all readings have in the same way is printed without their names."""
     assert clause_text(ACTIONS["join"]) == clause_under(ACTIONS["join"], LIVE_PAIR)
 
 
 @pytest.mark.parametrize("clause", CLAUSES, ids=lambda one: one.name)
 def test_each_reading_has_its_own_entries(clause: Clause) -> None:
-    """What is printed for a reading is what the clause consists of under it."""
     expected = {
         name: entries_of(clause, state_type_of(clause), reading)
         for name, reading in READINGS.items()
@@ -293,7 +288,7 @@ def test_each_reading_has_its_own_entries(clause: Clause) -> None:
 
 
 def test_every_clause_of_a_rule_is_printed() -> None:
-    """The text has each action and claim that cites the rule, after what it says in a sentence."""
+    """Each action and claim that cites the rule is printed after its one-sentence description."""
     text = clauses_text(RuleID.DELETED_WITH_RESOURCE)
 
     assert text.startswith("action delete: An offline or failed resource is deleted")
@@ -302,7 +297,7 @@ def test_every_clause_of_a_rule_is_printed() -> None:
 
 
 def test_action_without_effect_prints_as_unchanged() -> None:
-    """A code that only refuses is printed with a guard and nothing changed."""
+    """A code that always fails is printed with a guard and no changes."""
     assert "then  nothing changes" in clauses_text(RuleID.ADD_CRYPTO)
 
 
@@ -323,7 +318,7 @@ def test_only_queried_choices_are_tracked() -> None:
 
 
 def test_what_does_not_change_is_not_printed() -> None:
-    """A node that joins changes who is up, and nothing else is printed."""
+    """A node join changes only the set of active nodes, so nothing else is printed."""
     printed = clause_under(ACTIONS["join"], MSCS_PAGE)
 
     assert printed.splitlines()[2:] == ["when  ¬up(node)", "", "then  up′(n) ↔ up(n) ∨ n = node"]
@@ -331,7 +326,6 @@ def test_what_does_not_change_is_not_printed() -> None:
 
 @pytest.mark.parametrize("subject", [*SUBJECTS, *SYSTEMS])
 def test_expanding_definitions_gives_the_original_clause(subject: str) -> None:
-    """Expanding the definitions in a printed clause gives the original term."""
     printed = printed_terms(subject)
 
     assert printed
@@ -344,7 +338,6 @@ def test_expanding_definitions_gives_the_original_clause(subject: str) -> None:
 
 @pytest.mark.parametrize("subject", [*SUBJECTS, *SYSTEMS])
 def test_printed_formula_is_equivalent_to_the_term(subject: str) -> None:
-    """What is printed, read back as a term, is equivalent to the term that was printed."""
     terms = {name: one.in_words for name, one in printed_terms(subject).items()}
 
     assert [
@@ -355,7 +348,6 @@ def test_printed_formula_is_equivalent_to_the_term(subject: str) -> None:
 
 
 def test_formula_with_missing_condition_is_detected() -> None:
-    """A formula that lost a condition is not equivalent to its term."""
     term = printed_terms("write")["mscs-page: guard of write"].in_words
     tree = formula(term)
     assert isinstance(tree, Junction)
@@ -365,7 +357,6 @@ def test_formula_with_missing_condition_is_detected() -> None:
 
 
 def test_wrong_definition_is_detected() -> None:
-    """A definition that expands to something else does not give the original clause."""
     printed = printed_terms("begin_offline")["mscs-page: guard of begin_offline"]
     (online,) = (one for one in printed.definitions if one.name == "online")
     wrong = Definition(online.symbol, online.parameters, z3.Not(online.body))
@@ -386,7 +377,6 @@ def test_definition_with_a_quantifier_is_folded_only_where_it_occurs() -> None:
 
 
 def test_clauses_use_definitions_where_possible() -> None:
-    """No printed clause spells out a term that has a named definition."""
     spelt_out = re.compile(r"= online\b|registry′?\([^()]*\) ≠ absent|∧ j ≠ k")
     texts = list(map(clause_text, CLAUSES))
 
@@ -395,7 +385,6 @@ def test_clauses_use_definitions_where_possible() -> None:
 
 
 def test_no_line_is_too_long() -> None:
-    """No line of a clause is longer than the width."""
     texts = [
         *map(clause_text, CLAUSES),
         clause_of_usual_history(),
@@ -477,12 +466,10 @@ def test_parentheses_are_printed_only_where_needed(tree: Formula, text: str) -> 
     ],
 )
 def test_long_formula_wraps_at_outermost_operator(tree: Formula, expected: list[str]) -> None:
-    """A long formula wraps at its outermost operator, which starts the next line."""
     assert lines(tree) == expected
 
 
 def test_long_right_hand_side_wraps_and_is_indented() -> None:
-    """A right-hand side that does not fit is printed on the next line, indented."""
     assert equation("f(p)", "=", P) == ["f(p) = p"]
     assert equation("f" * WIDTH, "=", P) == [f"{'f' * WIDTH} =", "    p"]
 
@@ -501,7 +488,7 @@ def test_long_right_hand_side_wraps_and_is_indented() -> None:
     ],
 )
 def test_trivial_subformulas_are_simplified(given: Term, kept: Formula) -> None:
-    """Truth values, double negations and negated conditions are gone from what is printed."""
+    """Truth values, double negations and negated conditions are simplified away."""
     assert formula(given) == kept
 
 
@@ -517,7 +504,6 @@ def test_bound_variable_gets_a_name_of_its_own() -> None:
 
 
 def test_rule_finds_its_clauses() -> None:
-    """A rule finds the actions, invariants and theorems that cite it, of all specifications."""
     deletion = [one.name for one in clauses_for(RuleID.DELETED_WITH_RESOURCE)]
 
     assert deletion[:2] == ["delete", "create"]
@@ -527,7 +513,7 @@ def test_rule_finds_its_clauses() -> None:
 
 
 def test_clause_of_no_specification_is_refused() -> None:
-    """A clause that is in no specification has no kind of state to be printed over."""
+    """A clause outside every specification has no state type to be printed with."""
     stray = Action("stray", (), (), lambda s: Transition(z3.BoolVal(val=True), s), always)
     with pytest.raises(ValueError, match="is in no specification") as raised:
         clause_under(stray, MSCS_PAGE)

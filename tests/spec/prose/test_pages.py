@@ -41,13 +41,13 @@ CODE = re.compile(r"^```.*?^```$", re.MULTILINE | re.DOTALL)
 
 @cache
 def written() -> Mapping[str, str]:
-    """Every file as it would be written now."""
+    """Every file as the generator would write it now."""
     return files()
 
 
 @cache
 def anchors(page: str) -> list[str]:
-    """What links can lead to on a page."""
+    """Return the link anchors of a page."""
     text = written().get(page) or (SPECIFICATION / page).read_text(encoding="utf-8")
     return [anchor(heading) for heading in headings(text)]
 
@@ -58,7 +58,7 @@ def prose(page: str) -> str:
 
 
 def section(page: str, heading: str) -> str:
-    """What stands under a heading, up to the next heading of the same or a higher level."""
+    """Return the text under a heading, up to the next heading of the same or a higher level."""
     start = re.search(rf"^(#+) {re.escape(heading)}$", written()[page], re.MULTILINE)
     assert start is not None, heading
     rest = written()[page][start.end() :]
@@ -68,19 +68,18 @@ def section(page: str, heading: str) -> str:
 
 @pytest.mark.parametrize("name", [*PAGES, "lifecycle.svg"])
 def test_files_are_current(name: str) -> None:
-    """The committed files are what the register and the clauses give."""
+    """The committed files match those generated from the register and the clauses."""
     committed = (SPECIFICATION / name).read_text(encoding="utf-8")
 
     assert committed == written()[name], "run `python -m clusckpt_spec.prose`"
 
 
 def test_committed_pages_are_exactly_the_generated_pages() -> None:
-    """The committed pages are exactly those that the generator writes."""
     assert {*PAGES, "lifecycle.svg"} == set(written())
 
 
 def test_overview_is_short() -> None:
-    """What people are to read has at most 600 lines."""
+    """The overview has at most 600 lines."""
     assert len(written()[OVERVIEW].splitlines()) <= 600
 
 
@@ -97,7 +96,7 @@ def test_overview_quotes_each_rule_with_its_formula() -> None:
 
 
 def test_model_page_has_the_choices_that_differ() -> None:
-    """Every ambiguity leads to its section; the choices stand beside those that differ."""
+    """Every ambiguity links to its section, and the choices are shown where readings differ."""
     text = section("reference/model.md", "Where the documents differ")
     for one in AMBIGUITIES.values():
         choices = [reading[one.id] for reading in READINGS.values()]
@@ -130,7 +129,7 @@ def test_overview_lists_no_unused_symbol() -> None:
 
 
 def test_pages_are_deterministic() -> None:
-    """Another process, in which sets have another order, writes the same pages."""
+    """Another process, with a different set order, writes the same pages."""
     program = "from clusckpt_spec.prose.pages import files; print(*files().values(), sep='')"
     other = subprocess.run(  # noqa: S603 - our own program
         [sys.executable, "-c", program],
@@ -149,7 +148,6 @@ def test_pages_are_deterministic() -> None:
 
 
 def test_command_writes_every_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The command writes the documents and the picture into the folder of the repository."""
     (tmp_path / "pyproject.toml").touch()
     (tmp_path / "spec").mkdir()
     monkeypatch.setattr(command, "SPECIFICATION", tmp_path / "spec")
@@ -165,7 +163,7 @@ def test_command_writes_every_file(tmp_path: Path, monkeypatch: pytest.MonkeyPat
 def test_command_refuses_an_installed_package(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Outside the repository the command writes nothing and says what to do."""
+    """Outside the repository, the command writes nothing and prints a hint."""
     monkeypatch.setattr(command, "SPECIFICATION", tmp_path / "site-packages")
     status = command.main()
 
@@ -210,7 +208,6 @@ def test_clauses_are_printed_once() -> None:
 
 
 def test_links_resolve_to_files_and_headings() -> None:
-    """Every link leads to a file, and to a heading of it."""
     wrong = []
     for name in PAGES:
         for place, heading in LINK.findall(prose(name)):
@@ -229,7 +226,7 @@ def test_headings_are_unique(page: str) -> None:
 
 
 def test_headings_of_the_reference_are_unique() -> None:
-    """No two look-up pages have the same heading: a link needs the heading only."""
+    """No two reference pages share a heading, so a link needs only the heading."""
     every = Counter(one for page in PAGES if page != OVERVIEW for one in anchors(page))
 
     assert [name for name, count in every.items() if count > 1] == []
@@ -237,7 +234,7 @@ def test_headings_of_the_reference_are_unique() -> None:
 
 @pytest.mark.parametrize("one", AMBIGUITIES.values(), ids=lambda one: one.id)
 def test_ambiguity_is_complete(one: Ambiguity) -> None:
-    """Each is explained by choice, with the readings that make it and the evidence for it."""
+    """Each choice is explained, with the readings that make it and the evidence for it."""
     text = section("reference/ambiguities.md", one.id)
     choosing = {
         choice.name: ", ".join(
@@ -278,7 +275,6 @@ def test_symbols_are_complete() -> None:
 
 
 def test_every_grade_and_origin_has_a_description() -> None:
-    """Every evidence grade and origin has a description."""
     assert (set(GRADES), set(ORIGINS)) == (set(Grade), set(Origin))
 
 
@@ -298,7 +294,6 @@ def test_glossary_is_in_order() -> None:
 
 @pytest.mark.parametrize("page", PAGES)
 def test_table_rows_have_equal_cell_counts(page: str) -> None:
-    """Every row of a table has as many cells as the row above it."""
     rows = [line.replace(r"\|", "") for line in prose(page).splitlines()]
     pairs = [pair for pair in pairwise(rows) if all(map(_is_row, pair))]
 
@@ -312,7 +307,6 @@ def _is_row(line: str) -> bool:
 
 @pytest.mark.parametrize("page", PAGES)
 def test_no_double_blank_lines_or_trailing_whitespace(page: str) -> None:
-    """No two empty lines follow each other, and no line ends in blanks."""
     assert "\n\n\n" not in written()[page]
     assert [line for line in written()[page].splitlines() if line != line.rstrip()] == []
 
@@ -331,7 +325,7 @@ def test_no_double_blank_lines_or_trailing_whitespace(page: str) -> None:
     ],
 )
 def test_markdown_special_characters_are_escaped(text: str, expected: str) -> None:
-    """What Markdown would take for mark-up is escaped, and a plain path is left alone."""
+    """Markdown syntax characters are escaped, and a plain path is unchanged."""
     assert escaped(text) == expected
 
 
@@ -344,5 +338,4 @@ def test_markdown_special_characters_are_escaped(text: str, expected: str) -> No
     ],
 )
 def test_ambiguities_are_linked(text: str, expected: str) -> None:
-    """The names of ambiguities become links, and nothing else does."""
     assert linked(text) == expected

@@ -42,9 +42,9 @@ def refuted(
     clause: Callable[..., Transition],
     reading: Reading = MSCS_PAGE,
 ) -> set[str]:
-    """The claims that are not proved any more once an action has another clause.
+    """Return the claims that are no longer proved when the clause of an action is replaced.
 
-    A claim that does not hold is not waited for: what the solver does not prove soon counts too.
+    The timeout is short, and a claim that times out counts as not proved.
     """
 
     def swapped(action: Action) -> Action:

@@ -32,7 +32,7 @@ def _table(program: Program, concrete: Concrete, name: str) -> Table:
 
 
 def test_online_write_is_captured() -> None:
-    """After the write online of the witness run, the copy on the quorum is what was written."""
+    """After the online write in the witness run, the stored copy has the written data."""
     program, start = checkpoint_program(MSCS_PAGE)
     witness_run = checkpoint_witness_run(MSCS_PAGE)
     states = run(program, start, witness_run)
@@ -61,7 +61,7 @@ def test_disabled_action_returns_none() -> None:
 
 
 def _constraint(sorts: Sorts, symbols: Symbols, program: Program, concrete: Concrete) -> list[Term]:
-    """That the symbols have the values of a concrete state."""
+    """Return the constraint that the symbols have the values of a concrete state."""
 
     def equal(term: Term, number: Table, sort: str) -> Term:
         value = z3.BoolVal(number) if sort == "bool" else elements(sorts.named(sort))[number]
@@ -88,7 +88,7 @@ def _constraint(sorts: Sorts, symbols: Symbols, program: Program, concrete: Conc
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
 def test_compiled_step_agrees_with_the_solver(reading: Reading) -> None:
-    """For random steps of random runs, the solver finds the executed state after, and no other."""
+    """For random steps of random runs, the executed successor is the only one the solver finds."""
     program, state = checkpoint_program(reading)
     sorts = program.state.sorts
     before = declare(State, sorts, reading)
@@ -125,7 +125,7 @@ def _rigid(symbols: Symbols, name: str, table: Table) -> list[Term]:
 
 
 def test_conjunction_of_nothing_is_true() -> None:
-    """An empty conjunction is true and an empty disjunction false, when run as when proved."""
+    """An empty conjunction is true and an empty disjunction false, in execution and in proofs."""
     assert (source(z3.And()), source(z3.Or())) == ("True", "False")
 
 
@@ -133,7 +133,7 @@ def test_conjunction_of_nothing_is_true() -> None:
     "name", ["k_0_edge", "edge" * MAX_UNROLLED_LENGTH], ids=["unrolled", "loop"]
 )
 def test_equivalent_quantifier_forms_evaluate_equally(name: str) -> None:
-    """On every relation of two keys; a name that begins like a variable stays as it is."""
+    """The test covers every relation on two keys; a name that starts like a variable is kept."""
     key = enumerated(Scope(node=1, resource=1, key=2, data=2)).key
     edge, (k, j) = z3.Function(name, key, key, z3.BoolSort()), z3.Consts("k j", key)
     text = source(z3.ForAll([k], z3.Exists([j], edge(k, j))))

@@ -44,12 +44,12 @@ TO_OFFLINE: Schedule = (
 
 @pytest.fixture
 def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What does not hold is given up soon."""
+    """Shorten the solver timeout, so that false claims fail quickly."""
     monkeypatch.setattr(engine, "TIMEOUT_MILLISECONDS", 1_000)
 
 
 def _ran(schedule: Schedule, reading: Reading = MSCS_PAGE) -> tuple[Program, Concrete]:
-    """The program, and the state that a run comes to; what the reading lacks is left out."""
+    """Return the program and the final state of a run, skipping actions that the reading lacks."""
     program, start = container_program(reading)
     existing = {action.name for action in CONTAINERS.actions_under(reading)}
     done = tuple(instance for instance in schedule if instance[0] in existing)
@@ -68,7 +68,6 @@ def _copy(schedule: Schedule, reading: Reading = MSCS_PAGE) -> Table:
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
 def test_add_requires_an_exportable_container() -> None:
-    """Adding a missing or non-exportable container is rejected and changes nothing."""
     program, nothing = _ran(())
     _, fixed = _ran((("generate_keys", (N1, CONTAINER, NOT_EXPORTABLE)),))
     add, refusal = (
@@ -92,7 +91,7 @@ def test_a_failed_add_may_list_without_a_copy() -> None:
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_a_change_while_online_is_not_captured() -> None:
-    """New keys on the host of an online resource are in no copy, until an offline saves them."""
+    """New keys on the host of an online resource are not stored until an offline saves them."""
     copies = [_copy(CHANGED_ONLINE, one) for one in (MSCS_PAGE, KB174070, WINDOWS_OBSERVED)]
     after = [
         _copy((*CHANGED_ONLINE, *TO_OFFLINE), one)
@@ -104,7 +103,7 @@ def test_a_change_while_online_is_not_captured() -> None:
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_non_exportable_keys_are_not_saved() -> None:
-    """Keys that cannot be exported any more leave the good copy at an offline that saves."""
+    """If the keys are no longer exportable, a save at offline keeps the last good copy."""
     fixed: Schedule = (
         *ADDED,
         *TO_ONLINE,
@@ -117,7 +116,7 @@ def test_non_exportable_keys_are_not_saved() -> None:
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS", "CKPT-RESTORE-BEFORE-ONLINE")
 def test_the_keys_follow_the_resource() -> None:
-    """After a move the new host has the keys of the copy before the resource is online there."""
+    """After a move, the new host has the stored keys before the resource is online there."""
     move: Schedule = (*ADDED, ("move_resource", (R1, N2)))
     program, state = _ran((*move, ("accept_online", (R1,))))
     restored = program.step(state, ("restore_container", (R1, CONTAINER)))
@@ -131,7 +130,7 @@ def test_the_keys_follow_the_resource() -> None:
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_a_change_before_online_is_overwritten_or_stays() -> None:
-    """Keys that change after their restore wait for another where A3 says so, else they stay."""
+    """Keys that change after their restore are restored again if A3 requires it, or else kept."""
     changed: Schedule = (*ADDED, *TO_ONLINE[:2], ("generate_keys", (N1, CONTAINER, NEW)))
     online = [
         program.step(state, ("run_online", (R1,))) is not None
@@ -143,7 +142,7 @@ def test_a_change_before_online_is_overwritten_or_stays() -> None:
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_live_pair_replicates_keys_without_a_restore() -> None:
-    """Where replication is continuous there is no restore: the other node has had the keys."""
+    """With continuous replication, the other node already has the keys."""
     program, state = _ran((*ADDED, ("replicate_container", (R1, CONTAINER, N2))), LIVE_PAIR)
 
     assert _table(program, state, "keys")[N2][CONTAINER] == OLD
@@ -166,7 +165,7 @@ def test_deletions_leave_containers_and_no_copy() -> None:
 
 
 def test_each_resource_has_its_own_container_copy() -> None:
-    """One container has a copy for each resource that lists it, each of its own moment."""
+    """Each resource that lists a container has its own copy, captured at its own time."""
     later: Schedule = (
         ("generate_keys", (N1, CONTAINER, NEW)),
         ("add_crypto_checkpoint", (R2, CONTAINER)),
@@ -178,7 +177,6 @@ def test_each_resource_has_its_own_container_copy() -> None:
 
 
 def test_guard_and_claim_print_in_the_documented_notation() -> None:
-    """A guard and a claim, in the notation of the document."""
     state = declare(CONTAINERS.state_type, unbounded(), MSCS_PAGE)
     online = ACTIONS["run_online"]
     guard = online.clause(state, *online.arguments(state.sorts)).guard
@@ -213,7 +211,7 @@ def test_mutant_that_monitors_containers_is_refuted() -> None:
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
 @pytest.mark.usefixtures("impatient")
 def test_mutant_that_adds_non_exportable_keys_is_refuted() -> None:
-    """If an add took what cannot be exported, such keys would be in a copy."""
+    """If an add accepted non-exportable keys, they would appear in a stored copy."""
 
     def add(s: ContainerState, resource: Term, container: Term) -> Transition:
         step = ACTIONS["add_crypto_checkpoint"].clause(s, resource, container)

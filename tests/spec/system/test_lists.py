@@ -19,7 +19,7 @@ ACTIONS = {action.name: action for action in LISTS.actions}
 
 
 def _ran(schedule: Schedule, reading: Reading = MSCS_PAGE) -> tuple[Program, Concrete]:
-    """The program, and the state that a run on the names of the witness run comes to."""
+    """Return the program and the final state of a run that uses the names of the witness run."""
     program, start = list_program(reading)
     return program, run(program, start, schedule)[-1]
 
@@ -30,7 +30,7 @@ def _table(program: Program, state: Concrete, name: str) -> Table:
 
 @pytest.mark.rule("CKPT-NAMES-CASELESS", "CKPT-ADD-REGISTRY")
 def test_path_differing_only_in_case_is_a_duplicate() -> None:
-    """A path that differs in case alone is refused as listed, and the spelling that came stays."""
+    """The second path is rejected as already listed, and the original case is kept."""
     program, state = _ran((("list_root", (R1, PATH)), ("list_roots", (R1,))))
     answered = _table(program, state, "answered")[R1]
 
@@ -41,7 +41,7 @@ def test_path_differing_only_in_case_is_a_duplicate() -> None:
 
 @pytest.mark.rule("CKPT-NAMES-CASELESS")
 def test_case_sensitive_choice_lists_both_spellings() -> None:
-    """Where paths are compared with case (A9), the other spelling is added beside the first."""
+    """If paths are case-sensitive (A9), the second spelling is added next to the first."""
     reading = choosing(MSCS_PAGE, A9="case-sensitive")
     program, state = _ran((("list_root", (R1, PATH)),), reading)
 
@@ -51,7 +51,7 @@ def test_case_sensitive_choice_lists_both_spellings() -> None:
 
 @pytest.mark.rule("CKPT-NAMES-CASELESS", "CKPT-DELETE-REGISTRY")
 def test_a_deletion_ignores_case() -> None:
-    """A path is deleted by any of its spellings; the next deletion finds nothing."""
+    """A path can be deleted in any case, and a second deletion finds nothing."""
     program, state = _ran((("list_root", (R1, PATH)), ("unlist_root", (R1, OTHER_CASE))))
 
     assert not any(_table(program, state, "entry_plain")[R1])
@@ -69,7 +69,7 @@ def test_32bit_path_and_native_alias_name_the_same_key() -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY-32BIT")
 def test_one_view_makes_a_32bit_add_plain() -> None:
-    """Where there is no second view, the 32-bit code adds as the plain one does (A14)."""
+    """Without a second view, the 32-bit code adds like the plain one (A14)."""
     program, state = _ran((("list_root_32bit", (R2, PATH)),))
     plain, narrow = (_table(program, state, f"entry_{kind}") for kind in ("plain", "32bit"))
 
@@ -78,7 +78,7 @@ def test_one_view_makes_a_32bit_add_plain() -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY-64BIT")
 def test_a_64bit_add_is_for_the_native_key() -> None:
-    """The 64-bit code takes the path that the plain code would take, for the same key."""
+    """The 64-bit code maps a path to the same key as the plain code."""
     program, state = _ran((("list_root_64bit", (R1, PATH)), ("list_root", (R2, PATH))))
     root_of = _table(program, state, "root_of")
 
@@ -87,7 +87,7 @@ def test_a_64bit_add_is_for_the_native_key() -> None:
 
 
 def test_deleting_32bit_entry_depends_on_the_choice() -> None:
-    """The one delete code takes an entry of the 32-bit code, or of the plain code only (A11)."""
+    """The delete code removes entries of the 32-bit code, or only those of the plain code (A11)."""
     every, plain_only = (
         _ran((("list_root_32bit", (R1, PATH)),), one) for one in (MSCS_PAGE, MS_CMRP)
     )
@@ -109,7 +109,7 @@ def test_registry_and_crypto_lists_are_independent() -> None:
 
 @pytest.mark.rule("CKPT-DELETE-CRYPTO")
 def test_a_container_is_deleted_by_its_name() -> None:
-    """A container leaves the list once; the second deletion changes nothing."""
+    """A second deletion changes nothing."""
     program, state = _ran((("list_container", (R1, PATH)), ("unlist_container", (R1, PATH))))
 
     assert program.step(state, ("unlist_container", (R1, PATH))) is None
@@ -118,7 +118,7 @@ def test_a_container_is_deleted_by_its_name() -> None:
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO-EX", "CKPT-TYPE-GET-REGISTRY", "CKPT-TYPE-GET-CRYPTO")
 def test_unsupported_codes_change_nothing() -> None:
-    """What is "TBD" or not supported leaves the whole state as it is, and lists nothing."""
+    """A code that is documented as TBD or unsupported changes nothing and lists nothing."""
     program, state = _ran((("list_root", (R1, PATH)), ("list_container", (R1, PATH))))
     codes: Schedule = (
         ("send_extended_crypto_code", (R1, ALIAS)),
@@ -130,7 +130,6 @@ def test_unsupported_codes_change_nothing() -> None:
 
 
 def test_guard_and_claim_print_in_the_documented_notation() -> None:
-    """A guard and a claim, in the notation of the document."""
     state = declare(LISTS.state_type, unbounded(), MSCS_PAGE)
     code = ACTIONS["refuse_listed_container"]
     guard = code.clause(state, *code.arguments(state.sorts)).guard
@@ -144,7 +143,7 @@ def test_guard_and_claim_print_in_the_documented_notation() -> None:
 
 @pytest.mark.rule("CKPT-NAMES-CASELESS")
 def test_mutant_with_case_sensitive_add_is_refuted() -> None:
-    """If only the very same spelling were refused, a path could be listed twice."""
+    """If only the exact same spelling were rejected, a path could be listed twice."""
 
     def add(s: ListState, resource: Term, path: Term) -> Transition:
         step = ACTIONS["list_root"].clause(s, resource, path)
@@ -157,7 +156,7 @@ def test_mutant_with_case_sensitive_add_is_refuted() -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY-32BIT")
 def test_a_32bit_add_of_the_native_key_is_refuted() -> None:
-    """If the 32-bit code took the key that the path names natively, the alias would not be it."""
+    """If the 32-bit code used the native key of the path, it would not match its alias."""
 
     def add(s: ListState, resource: Term, path: Term) -> Transition:
         step = ACTIONS["list_root_32bit"].clause(s, resource, path)
@@ -173,7 +172,6 @@ def test_a_32bit_add_of_the_native_key_is_refuted() -> None:
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
 def test_mutant_that_omits_a_list_entry_is_refuted() -> None:
-    """A GET code that omits entries added by the 32-bit code violates a claim."""
 
     def list_roots(s: ListState, resource: Term) -> Transition:
         step = ACTIONS["list_roots"].clause(s, resource)

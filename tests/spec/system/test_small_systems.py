@@ -27,13 +27,13 @@ ACTIONS = [(one, action) for one in SMALL for action in one.actions]
 
 @pytest.fixture(scope="module")
 def batch() -> Batch:
-    """Most obligations come to the same terms under every choice, and are proved once."""
+    """A shared batch, so that obligations with the same terms are proved only once."""
     return Batch()
 
 
 @BY_NAME
 def test_every_obligation_holds(batch: Batch, specification: Specification) -> None:
-    """Under the other readings, too, everything is proved, for any size."""
+    """The proofs also cover the other readings, for any size."""
     wanted = [one for reading in OTHERS for one in proofs(specification, reading)]
     verdicts = list(map(batch.verdict, wanted))
 
@@ -46,7 +46,7 @@ def test_every_obligation_holds(batch: Batch, specification: Specification) -> N
 def test_other_choices_are_proved_too(
     batch: Batch, specification: Specification, reading: Reading
 ) -> None:
-    """What is promised under choices that no shipped reading makes is proved as well."""
+    """The claims also hold under choices that no built-in reading makes."""
     verdicts = list(map(batch.verdict, proofs(specification, reading)))
 
     assert [one.name for one in verdicts if one.result is not Result.HOLDS] == []
@@ -55,7 +55,7 @@ def test_other_choices_are_proved_too(
 @BY_NAME
 @pytest.mark.parametrize("reading", OTHERS, ids=lambda one: one.name)
 def test_every_premise_is_needed(specification: Specification, reading: Reading) -> None:
-    """Without any one of its premises, no invariant holds: a step that is executed breaks it."""
+    """Dropping any premise of an invariant lets an executed step violate it."""
     finite = FiniteSystem(specification, reading)
     not_needed = []
     for invariant in specification.invariants_under(reading):
@@ -69,7 +69,6 @@ def test_every_premise_is_needed(specification: Specification, reading: Reading)
 
 @BY_READING
 def test_guards_and_state_do_not_depend_on_history(reading: Reading) -> None:
-    """No guard or state symbol depends on a history variable."""
     steering = set()
     for specification, action in ACTIONS:
         state = declare(specification.state_type, unbounded(), reading)
@@ -110,7 +109,6 @@ def _clauses(specification: Specification) -> list[Clause]:
 
 
 def test_names_are_unique_across_specifications() -> None:
-    """No two specifications share the name of a symbol, an action or a claim."""
     every: tuple[Specification, ...] = (CHECKPOINTS, CALLS, *SMALL)
     symbols = [entry.name for one in every for entry in declarations(one.state_type)]
     clauses = [clause.name for one in every for clause in _clauses(one)]
@@ -121,7 +119,6 @@ def test_names_are_unique_across_specifications() -> None:
 
 @BY_NAME
 def test_every_clause_cites_a_rule(specification: Specification) -> None:
-    """Every action, invariant and theorem cites a rule and says what it says."""
     clauses = _clauses(specification)
 
     assert [one.name for one in clauses if not one.rules] == []

@@ -65,7 +65,6 @@ def run(program: str) -> tuple[str, str]:
 
 
 def test_check_returns_the_solver_result() -> None:
-    """The check returns sat for a satisfiable formula and unsat otherwise."""
     number, solver = z3.Int("number"), z3.Solver()
     solver.add(number > 1)
     first = check_interruptibly(solver)

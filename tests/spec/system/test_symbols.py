@@ -36,7 +36,7 @@ def _history() -> set[str]:
 
 
 def _terms_after(action: Action, state: Symbols) -> dict[str, Term]:
-    """What each symbol is after an action, by name; `guard` is the guard."""
+    """Return the value of each symbol after an action, by name. `guard` is the guard."""
     step = action.clause(state, *action.arguments(state.sorts))
     terms = {"guard": step.guard}
     for entry in declarations(type(state)):
@@ -46,7 +46,6 @@ def _terms_after(action: Action, state: Symbols) -> dict[str, Term]:
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
 def test_guards_and_state_do_not_depend_on_history(reading: Reading) -> None:
-    """No guard and no proper or backup symbol depends on a history symbol."""
     state = declare(State, unbounded(), reading)
     steered = {
         (action.name, name)
@@ -59,7 +58,7 @@ def test_guards_and_state_do_not_depend_on_history(reading: Reading) -> None:
 
 
 def test_write_updates_history_variables() -> None:
-    """A write is recorded: what is seen and what is left there depend on history."""
+    """The new value of the history variable `mine` depends on its old value."""
     write = next(one for one in CHECKPOINTS.actions if one.name == "write")
     terms = _terms_after(write, declare(State, unbounded(), MSCS_PAGE))
 
@@ -67,7 +66,6 @@ def test_write_updates_history_variables() -> None:
 
 
 def test_every_clause_cites_a_rule() -> None:
-    """Every action, invariant and theorem cites at least one rule and has a description."""
     uncited = [
         c.name for c in CLAUSES if not c.rules or not all(isinstance(r, RuleID) for r in c.rules)
     ]

@@ -9,12 +9,11 @@ from clusckpt_spec.system.workers import WorkerCrashed, in_parallel, limit_jobs
 
 
 def test_results_carry_the_index_of_their_task() -> None:
-    """Each result is returned with the index of its task, in any completion order."""
     assert dict(in_parallel(abs, [-1, -2, -3], 2)) == {0: 1, 1: 2, 2: 3}
 
 
 def test_one_job_starts_no_process() -> None:
-    """With one job the work is done here, in order."""
+    """With one job, the tasks run in the calling process, in order."""
     assert list(in_parallel(lambda number: (number, os.getpid()), [5, 6], 1)) == [
         (0, (5, os.getpid())),
         (1, (6, os.getpid())),
@@ -22,19 +21,16 @@ def test_one_job_starts_no_process() -> None:
 
 
 def test_worker_crash_raises_an_error() -> None:
-    """A worker that exits before finishing its task raises an error."""
     with pytest.raises(WorkerCrashed, match="so there is no result"):
         list(in_parallel(os._exit, [3, 3], 2))
 
 
 def test_worker_exception_is_propagated() -> None:
-    """An exception in a worker is raised in the parent process."""
     with pytest.raises(ValueError, match="invalid literal"):
         list(in_parallel(int, ["1", "x"], 2))
 
 
 def test_stopping_early_terminates_the_workers() -> None:
-    """Worker processes end when the caller stops iterating early."""
     before = set(multiprocessing.active_children())
     outcomes = in_parallel(abs, [-1, -2, -3, -4], 2)
     next(outcomes)

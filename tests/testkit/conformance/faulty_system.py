@@ -9,10 +9,10 @@ from clusckpt_spec.formats.events import AnyEvent
 
 
 class CrashingParty(ModelSystem):
-    """The model of the page, which crashes at every call of one name and can be restarted."""
+    """The mscs-page model, which crashes at every call of one name and can be restarted."""
 
     def __init__(self, crashes_at: str, *, starts_again: bool = True) -> None:
-        """Take the name of the call."""
+        """Store the name of the call that crashes."""
         super().__init__(MSCS_PAGE_RULES)
         self._crashes_at, self._starts_again = crashes_at, starts_again
         self.restarts = 0
@@ -25,7 +25,7 @@ class CrashingParty(ModelSystem):
         return super().call(event)
 
     def restart(self) -> Capabilities:
-        """Start anew, if it does."""
+        """Restart, if restarting is enabled."""
         self.restarts += 1
         if not self._starts_again:
             fault = Fault(FaultKind.NOT_STARTED, "initialize", "no such file", "name a program")
@@ -34,15 +34,15 @@ class CrashingParty(ModelSystem):
 
 
 class DeafParty(ModelSystem):
-    """The model of the page with some calls only."""
+    """The mscs-page model, restricted to some calls."""
 
     def __init__(self, *calls: str) -> None:
-        """Take the names of the calls."""
+        """Store the names of the supported calls."""
         super().__init__(MSCS_PAGE_RULES)
         self._calls = calls
 
     def initialize(self) -> Capabilities:
-        """Name the calls, and what the model can observe."""
+        """Report the supported calls and the model's observations."""
         whole = super().initialize()
         made = whole.implementation
         return Capabilities(whole.protocol, made, self._calls, whole.observes)
@@ -52,7 +52,7 @@ class ShyParty(ModelSystem):
     """The model with a planted bug, which does not show its stored copies."""
 
     def initialize(self) -> Capabilities:
-        """Name all that the model can observe, but for these."""
+        """Report all of the model's observations except stored copies."""
         whole = super().initialize()
         observes = tuple(one for one in whole.observes if one not in {"stored", "backup_files"})
         return Capabilities(whole.protocol, whole.implementation, whole.calls, observes)

@@ -12,16 +12,16 @@ NAME = r"'((?:[^']|'')*)'"
 
 
 class Human:
-    """Both streams of a dialogue: what is written is read, and what is read is the answer.
+    """The console's output and input streams: writes are questions, and reads return answers.
 
     Args:
-        system: what the person sees and does.
-        patience: so many answers, then the person goes away.
-        slips: how often an answer is nonsense at first.
+        system: the system that the user observes and operates.
+        patience: the number of answers after which the user leaves.
+        slips: how often the first answer is invalid.
     """
 
     def __init__(self, system: ModelSystem, *, patience: int = 10**6, slips: int = 0) -> None:
-        """Sit down."""
+        """Start a simulated user."""
         self._written = io.StringIO()
         self._system, self._patience, self._slips = system, patience, slips
         self._event: AnyEvent | None = None
@@ -29,16 +29,16 @@ class Human:
         self.given = 0
 
     def sets_up(self, start: ResetParams) -> None:
-        """Begin with a cluster as it is asked for."""
+        """Set up the requested cluster."""
         self._system.reset(start)
 
     def does(self, event: AnyEvent) -> None:
-        """Do what is asked for, and note the status."""
+        """Make the requested call, and record the status."""
         returned = self._system.call(event).returned
         self._status = "none" if returned is None else str(returned)
 
     def readline(self, _size: int = -1, /) -> str:
-        """The answer to the last question; nothing once the person has gone."""
+        """Return the answer to the last question, or nothing once the user has left."""
         if self.given >= self._patience:
             return ""
         self.given += 1
@@ -48,16 +48,16 @@ class Human:
         return f"{self._answer(self._question)}\n"
 
     def write(self, text: str, /) -> int:
-        """Read what is asked; a prompt, or what was wrong with an answer, is no question."""
+        """Record a question. Prompts and error messages are not questions."""
         if not text.startswith(("> ", "invalid answer ")):
             self._question = text
         return self._written.write(text)
 
     def flush(self) -> None:
-        """What is written is read at once."""
+        """Do nothing, because writes are not buffered."""
 
     def isatty(self) -> bool:
-        """No terminal."""
+        """Return False: this is not a terminal."""
         return False
 
     def getvalue(self) -> str:
@@ -70,7 +70,7 @@ class Human:
         return self._seen(question)
 
     def _seen(self, question: str) -> str:
-        """What the model shows to somebody who looks."""
+        """Return what a user would observe in the model."""
         names = [one.replace("''", "'") for one in re.findall(NAME, question)]
         look = self._system.observe
         first = names[0]

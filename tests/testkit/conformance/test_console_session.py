@@ -22,7 +22,7 @@ BUDGET = ("--reading", "mscs-page", "--rules", "CKPT-FAILOVER", "--rules", "CKPT
 
 @dataclass(frozen=True)
 class Sitting:
-    """What a command came to: its status, its report, what the person read and typed."""
+    """The result of a console session: exit status, report, and what the user read and typed."""
 
     status: int
     report: str
@@ -35,7 +35,7 @@ Sit = Callable[..., Sitting]
 
 @pytest.fixture
 def sit(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path) -> Sit:
-    """Sit a person down at a console, with the session file of this test."""
+    """Run a console session with a simulated user and this test's session file."""
 
     def sat(human: Human, *options: str) -> Sitting:
         reset, call = ConsoleSystem.reset, ConsoleSystem.call
@@ -65,7 +65,7 @@ def sit(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp
 
 
 def test_console_session_ends_with_a_verdict(sit: Sit, tmp_path: Path) -> None:
-    """Questions appear, nonsense is asked again, every answer is kept, and the verdict is right."""
+    """An invalid answer repeats the question, every answer is saved, and the verdict is right."""
     human = Human(ModelSystem(MSCS_PAGE), slips=2)
     done = sit(human, *BUDGET, "--format", "json")
     document = json.loads(done.report)
@@ -81,7 +81,7 @@ def test_console_session_ends_with_a_verdict(sit: Sit, tmp_path: Path) -> None:
 
 
 def test_default_session_asks_few_questions(sit: Sit) -> None:
-    """Without options it is 65 questions for 20 rules, and nothing has to be done twice."""
+    """The default session has 65 questions for 20 rules, and repeats no action."""
     done = sit(Human(ModelSystem(MSCS_PAGE)), "--reading", "mscs-page", "--format", "json")
     document = json.loads(done.report)
 
@@ -117,7 +117,7 @@ def test_console_session_detects_a_missing_capture(sit: Sit) -> None:
 
 
 def test_session_file_of_another_program_is_rejected(sit: Sit) -> None:
-    """The file of one session is refused for another one: status 2, with what to do next."""
+    """The exit status is 2, and the message gives the next step."""
     sit(Human(ModelSystem(MSCS_PAGE)), *BUDGET)
     human = Human(ModelSystem(MSCS_PAGE))
     done = sit(human, *BUDGET, "--rules", "CKPT-ADD-REGISTRY")

@@ -62,15 +62,15 @@ def start() -> Iterator[Start]:
 
 
 class NarrowParty(ModelSystem):
-    """The model of the page, which supports only some calls and, if so, no containers."""
+    """The mscs-page model, which supports only some calls, and optionally no containers."""
 
     def __init__(self, *refused: str, kind: FaultKind = FaultKind.UNSUPPORTED) -> None:
-        """Take the names of the methods that it refuses, and what kind of fault that is."""
+        """Store the names of the methods to reject, and the kind of fault."""
         super().__init__(MSCS_PAGE_RULES)
         self._refused, self._kind = refused, kind
 
     def reset(self, start: ResetParams) -> None:
-        """Refuse a start with containers if it refuses `reset`."""
+        """Reject an initial cluster with containers, if `reset` is among the rejected methods."""
         if start.containers:
             self._refuse("reset")
         super().reset(start)
@@ -100,7 +100,7 @@ def compiled(examples: Path, folder: Path) -> Path:
 
 
 def command(language: str, folder: Path, examples: Path = FOLDER) -> tuple[str | Path, ...]:
-    """How the adapter in a language is started; what has to be compiled goes to a folder."""
+    """Return the command that starts the adapter in a language, compiling it if necessary."""
     match language:
         case "node":
             return program("node"), examples / "node" / "adapter.js"
@@ -148,7 +148,7 @@ def test_adapters_without_capture_violate_mscs_page(
 
 
 def test_the_small_cluster_conforms(start: Start) -> None:
-    """Real processes, files and timers do what was observed on Windows, crashes among it."""
+    """Real processes, files and timers match the observed Windows behaviour, including crashes."""
     system = start(sys.executable, FOLDER / "small_cluster" / "adapter.py", "--delay", "0.05")
     rules = frozenset({RuleID.FAILOVER, RuleID.CAPTURE_ONLINE})
     result = result_of(system, Plan((WINDOWS_OBSERVED,), Budget(8), rules=rules))
@@ -214,7 +214,7 @@ def test_unsupported_initial_cluster_is_not_a_fault() -> None:
 
 
 def test_other_refusals_are_faults() -> None:
-    """Any other error of JSON-RPC ends the program, as before."""
+    """Any other JSON-RPC error ends the program."""
     system = NarrowParty("OnlineClusterResource", kind=FaultKind.REFUSES)
     events = (OnlineClusterResource("R"),)
     made = execute(system, system.initialize(), Program(START, events), [MSCS_PAGE_RULES])

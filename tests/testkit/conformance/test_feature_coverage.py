@@ -39,15 +39,15 @@ START = ResetParams(
 
 
 class Promising(ModelSystem):
-    """The model, which says that it can make a call and cannot."""
+    """The model, which declares a call that it then rejects."""
 
     def __init__(self, refused: type[AnyEvent]) -> None:
-        """Take the call that is refused."""
+        """Store the call to reject."""
         super().__init__(WINDOWS_OBSERVED)
         self._refused = refused
 
     def call(self, event: AnyEvent) -> Answer:
-        """Refuse that call, and do all else."""
+        """Reject that call, and execute all others."""
         if isinstance(event, self._refused):
             raise SystemFault(Fault(FaultKind.UNSUPPORTED, "call", "error", "mend it"))
         return super().call(event)

@@ -25,7 +25,7 @@ every = st.sampled_from(CATALOGUE).flatmap(lambda one: programs(CALLS, one))
 
 
 def faults(program: Program) -> list[object]:
-    """What a trace of the program would be refused for."""
+    """Return the validation errors in a trace of the program."""
     names = ClusterNames.of(program.start.cluster)
     found: list[object] = list(header_faults(program.header))
     for event in program.events:
@@ -35,14 +35,13 @@ def faults(program: Program) -> list[object]:
 
 
 def names_the_spare(program: Program) -> bool:
-    """Whether a program uses the resource that only a creation brings about."""
+    """Return whether a program uses the resource that exists only after it is created."""
     return any(getattr(event, "resource", "") == "R9" for event in program.events)
 
 
 @settings(max_examples=60, derandomize=True, database=None, deadline=None)
 @given(every)
 def test_programs_use_known_names_and_bounded_length(program: Program) -> None:
-    """Every name is known where it is used, and no program is too long."""
     assert faults(program) == []
     assert len(program.events) <= MAX_CALLS + MAX_CLOSING
 
@@ -57,7 +56,6 @@ def test_programs_use_only_supported_calls(program: Program) -> None:
 @settings(max_examples=8, derandomize=True, database=None, deadline=None)
 @given(every)
 def test_shrink_candidates_use_only_known_names(program: Program) -> None:
-    """Every candidate is a well-formed program."""
     tried: list[Program] = []
 
     def is_wanted(part: Program) -> bool:
@@ -82,12 +80,11 @@ def test_shrinking_keeps_only_the_relevant_call(program: Program) -> None:
 
 
 def test_every_rule_has_a_scenario() -> None:
-    """No rule is left to chance."""
     assert frozenset().union(*(one.rules for one in CATALOGUE)) == frozenset(RuleID)
 
 
 def test_scenarios_need_their_calls() -> None:
-    """A scenario is offered only if its calls are there, and about the rules that are named."""
+    """A scenario is offered only if its calls are supported and it covers a requested rule."""
     few = callable_events(FEW)
     about = scenarios_for(callable_events(CALLS), frozenset({RuleID.RESTORE_DATABASE}))
 

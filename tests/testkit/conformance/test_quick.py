@@ -34,7 +34,6 @@ def only(monkeypatch):
 
 
 def test_quick_suite_tests_the_seven_rules_within_its_limits():
-    """It stays within its limits and tests the seven rules."""
     system = Mock(wraps=ModelSystem(WINDOWS_OBSERVED))
     options = QuickOptions(frozenset(case.disruption for case in CASES))
     document = report(run_quick(system, system.initialize(), PLAN, options))
@@ -84,7 +83,7 @@ def test_resumed_suite_skips_finished_cases(only, tmp_path):
 
 @pytest.mark.parametrize("choice", ["fails", "succeeds-empty"])
 def test_an_ambiguity_is_decided(only, choice):
-    """Either choice passes, and the report says which one it was."""
+    """Either choice passes, and the report names the one that was observed."""
     only("add-a-missing-key")
     system = ModelSystem(with_choice(WINDOWS_OBSERVED, AmbiguityID.A6, choice))
     plan = Plan(PRODUCT_READINGS, Budget(programs=1))

@@ -69,7 +69,6 @@ def verdicts(document: ConformanceReport) -> dict[str, RuleResult]:
 
 
 def test_report_round_trips_through_json(tmp_path: Path) -> None:
-    """JSON and back gives the same report, with every rule in it."""
     document = report(broken())
     path = tmp_path / "report.json"
     path.write_text(dump_report(document), encoding="utf-8")
@@ -92,7 +91,7 @@ def test_report_matches_the_schema(made: Callable[[], Result]) -> None:
 
 @pytest.mark.parametrize("content", [b"", b"{}", b"\xff\xfe", b'{"format": "other"}', b"[" * 9999])
 def test_invalid_report_file_is_rejected(tmp_path: Path, content: bytes) -> None:
-    """A file that holds no report is named, with what was expected."""
+    """The error names the file and what was expected."""
     path = tmp_path / "report.json"
     path.write_bytes(content)
 
@@ -135,7 +134,6 @@ def test_artifacts_reproduce_the_violation(tmp_path: Path) -> None:
 def test_uncreatable_artifact_directory_gives_a_warning(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A directory that cannot be made is named in a warning."""
     (tmp_path / "file").write_text("", encoding="utf-8")
 
     assert write_artifacts(broken(), tmp_path / "file") == ()
@@ -158,7 +156,6 @@ def test_junit_has_a_case_for_each_rule() -> None:
 
 
 def test_junit_replaces_invalid_xml_characters() -> None:
-    """Faults are errors, and characters that XML does not have are replaced."""
     fault = FaultRecord("crashed", "reset", "\0\x1b[1m\ud800 died", "mend it")
     document = msgspec.structs.replace(report(sound()), faults=(fault,))
     error = ET.fromstring(junit(document)).find("testcase/error")  # noqa: S314 - as above
@@ -168,7 +165,6 @@ def test_junit_replaces_invalid_xml_characters() -> None:
 
 
 def test_report_comparison_lists_changes_by_rule() -> None:
-    """It lists newly violated rules, fixed rules and changes in coverage."""
 
     def made(*verdict: str) -> ConformanceReport:
         rules = [{"rule": f"R{at}", "verdict": one} for at, one in enumerate(verdict)]

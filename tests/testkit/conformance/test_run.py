@@ -46,7 +46,7 @@ def events_of(result: Result) -> tuple[AnyEvent, ...]:
 
 @pytest.mark.parametrize("name", CAUGHT)
 def test_a_planted_bug_is_caught_for_its_rule(name: str) -> None:
-    """Within a stated number of programs, with a short program that shows it again."""
+    """The bug is found within a stated number of programs, and a short program reproduces it."""
     bug = planted_bug(name)
     rules = frozenset({bug.rule})
     plan = Plan((bug.judged_by,), Budget(CAUGHT[name]), rules=rules)
@@ -66,7 +66,6 @@ def test_a_planted_bug_is_caught_for_its_rule(name: str) -> None:
     ids=lambda one: getattr(one, "name", one),
 )
 def test_model_conforms_to_its_own_reading(reading: Reading, programs: int) -> None:
-    """The model under each reading about Windows conforms to it in every program."""
     result = result_of(ModelSystem(reading), Plan((reading,), Budget(programs)))
 
     assert result.findings == ()
@@ -120,7 +119,7 @@ def test_violation_of_every_reading_is_reported() -> None:
 
 
 def test_the_same_seed_gives_the_same_run() -> None:
-    """Programs, answers and the shortest program depend on the seed alone."""
+    """The programs, their results and the shrunk program depend only on the seed."""
     plan = Plan((MSCS_PAGE,), Budget(20), seed=3)
     one, other = (result_of(with_bug("capture while offline"), plan) for _ in range(2))
     few = frozenset({RuleID.DELETE_CRYPTO})
@@ -146,7 +145,7 @@ def test_run_ends_early_when_scenarios_are_exhausted(monkeypatch: pytest.MonkeyP
 
 
 def test_saved_failing_program_runs_first(tmp_path: Path) -> None:
-    """A failing program that is kept is the first one of the next run, whatever its seed."""
+    """This holds for any seed."""
     rules = frozenset({RuleID.DELETE_STATES})
 
     def programs(seed: int) -> int:
@@ -160,7 +159,7 @@ def test_saved_failing_program_runs_first(tmp_path: Path) -> None:
 
 
 def test_keep_going_finds_other_rules() -> None:
-    """A run that goes on finds each rule once, and more rules than one that stops."""
+    """A run that continues reports each rule once, and finds more rules than one that stops."""
     rules = frozenset({RuleID.CAPTURE_ONLINE, RuleID.DELETE_STATES})
     behaviour = planted_bug("delete an online resource").behaviour
     system = ModelSystem(planted_bug("skip capture").rulebook, behaviour=behaviour)
@@ -171,14 +170,14 @@ def test_keep_going_finds_other_rules() -> None:
 
 
 def test_time_budget_ends_the_run() -> None:
-    """A budget of time alone ends the run, after one program at least."""
+    """At least one program runs."""
     result = result_of(ModelSystem(MSCS_PAGE), Plan((MSCS_PAGE,), Budget(seconds=1)))
 
     assert result.programs > 0
 
 
 def test_a_crash_is_a_fault_and_the_run_goes_on() -> None:
-    """An adapter that crashes at a call is restarted; the fault is no violation."""
+    """The adapter is restarted, and the fault does not count as a violation."""
     system = CrashingParty("OfflineClusterResource")
     result = result_of(system, Plan((MSCS_PAGE,), Budget(16)))
     (seen,) = result.faults
@@ -192,7 +191,7 @@ def test_a_crash_is_a_fault_and_the_run_goes_on() -> None:
 
 
 def test_failed_adapter_restart_ends_the_run() -> None:
-    """The run ends at once, with what was seen until then."""
+    """The run ends immediately, and reports the results so far."""
     system = CrashingParty("OnlineClusterResource", starts_again=False)
     result = result_of(system, Plan((MSCS_PAGE,), Budget(50)))
 
@@ -216,7 +215,6 @@ def test_internal_error_propagates(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_progress_is_reported_once_per_program() -> None:
-    """Progress counts every program once."""
     seen: list[int] = []
     progress: Callable[[int], None] = seen.append
     system = ModelSystem(MSCS_PAGE)

@@ -224,7 +224,7 @@ def test_passing_run_warns_about_coverage_gaps(only):
 
 
 def test_a_violation_comes_first_and_a_summary_last(only):
-    """Nothing stands between the verdict and the counterexample."""
+    """Nothing is printed between the verdict and the counterexample."""
     only("captured-while-online")
     done = ModelSystem(WINDOWS_OBSERVED)
     lines = text(report(run_quick(done, done.initialize(), Plan((MSCS_PAGE,)), QuickOptions())))

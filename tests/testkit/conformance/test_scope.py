@@ -72,7 +72,6 @@ def test_require_fails_if_the_rule_was_not_tested(rule, status):
 
 
 def test_dry_run_lists_changes_without_starting_the_adapter():
-    """The adapter is not started."""
     options = "conform", "--dry-run", "--key-prefix", r"Software\Lab"
     random, quick = run(*options, "--", "missing"), run(*options, "--suite", "quick")
 

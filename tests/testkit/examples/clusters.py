@@ -49,6 +49,6 @@ def control(code: str, text: str | None = None) -> ClusterResourceControl:
 
 
 def readings_of(trace: Trace) -> set[str]:
-    """Those of the readings of the page and of the field that explain a trace."""
+    """Return which of mscs-page and windows-observed allow a trace."""
     readings = (MSCS_PAGE, WINDOWS_OBSERVED)
     return set(judge(trace.header, trace.lines, readings, readings).consistent)

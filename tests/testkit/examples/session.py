@@ -28,16 +28,16 @@ MAX_WAIT = 60.0
 
 
 class RpcError(Exception):
-    """The adapter answered with an error of JSON-RPC."""
+    """The adapter returned a JSON-RPC error."""
 
     def __init__(self, error: dict[str, Any]) -> None:
-        """Keep its number."""
+        """Store the error code."""
         super().__init__(error["message"])
         self.code: int = error["code"]
 
 
 class Session:
-    """An adapter that runs, in a process group of its own, and what it was asked."""
+    """A running adapter in its own process group, with the calls made so far."""
 
     def __init__(self, command: Sequence[str | Path]) -> None:
         """Start the adapter."""
@@ -56,13 +56,13 @@ class Session:
 
     @property
     def trace(self) -> Trace:
-        """What happened since the last reset."""
+        """The trace of the calls since the last reset."""
         assert self._header is not None
 
         return Trace(self._header, tuple(self._lines))
 
     def send(self, line: bytes) -> dict[str, Any]:
-        """Send a line and wait for the line that answers it."""
+        """Send a line and wait for the response line."""
         requests, answers = self._process.stdin, self._process.stdout
         assert requests is not None
         assert answers is not None
@@ -77,7 +77,7 @@ class Session:
         return answer
 
     def notify(self, event: AnyEvent) -> None:
-        """Make a call whose answer nobody awaits."""
+        """Send a notification, which has no response."""
         assert self._process.stdin is not None
 
         parameters = dict(msgspec.to_builtins(event))
@@ -88,7 +88,7 @@ class Session:
         """The result of a method.
 
         Raises:
-            RpcError: it is an error.
+            RpcError: the adapter returned an error.
         """
         self._asked += 1
         written = msgspec.to_builtins({} if parameters is None else parameters)
@@ -102,7 +102,7 @@ class Session:
         return answer["result"]
 
     def initialize(self) -> Capabilities:
-        """What the adapter says that it can do."""
+        """Return the adapter's capabilities."""
         result = self.ask("initialize", InitializeParams("clusckpt-adapter/1", "tests"))
         return msgspec.convert(result, Capabilities)
 
@@ -114,7 +114,7 @@ class Session:
         self._header = Header(TRACE_FORMAT, start.cluster, registry=start.registry)
 
     def do(self, event: AnyEvent) -> int | str | None:
-        """Make a call, and observe what it has come to; the status it answered."""
+        """Make a call, observe its effect, and return its status."""
         parameters = dict(msgspec.to_builtins(event))
         answer = msgspec.convert(self.ask(parameters.pop("call"), parameters), Answer)
         seen = self.observe(self._wanted)
@@ -124,24 +124,24 @@ class Session:
         return answer.returned
 
     def observe(self, wanted: ObserveParams) -> Observation:
-        """What is seen now."""
+        """Return the current observation."""
         return msgspec.convert(self.ask("observe", wanted), Observation)
 
     def close_input(self) -> int:
-        """The end of the input; the exit status of the adapter."""
+        """Close the adapter's input, and return its exit status."""
         assert self._process.stdin is not None
 
         self._process.stdin.close()
         return self._process.wait(MAX_WAIT)
 
     def shut_down(self) -> int:
-        """Ask for `shutdown`; the exit status of the adapter."""
+        """Request `shutdown`, and return the adapter's exit status."""
         assert self.ask("shutdown") is None
 
         return self._process.wait(MAX_WAIT)
 
     def kill(self) -> int:
-        """End the adapter with SIGKILL; its exit status."""
+        """Kill the adapter with SIGKILL, and return its exit status."""
         self._process.kill()
         return self._process.wait(MAX_WAIT)
 
@@ -154,7 +154,7 @@ class Session:
         error: BaseException | None,
         traceback: TracebackType | None,
     ) -> None:
-        """Whatever happened, nothing of the session is left."""
+        """Clean up the session, even after an error."""
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.pid, signal.SIGKILL)
         self._process.wait(MAX_WAIT)

@@ -80,14 +80,13 @@ def session(
 
 
 def do(session: Session, *events: AnyEvent) -> list[int | str | None]:
-    """What the events answer, on a cluster that starts anew."""
+    """Return the statuses of the events on a newly reset cluster."""
     session.reset(START, LOOK)
     return [session.do(event) for event in events]
 
 
 @pytest.mark.parametrize("language", ["node", "perl", "c"])
 def test_each_example_has_fewer_than_150_lines(language: str) -> None:
-    """All files of an example together have less than 150 lines."""
     sources = list((FOLDER / language).iterdir())
     lines = [line for one in sources for line in one.read_text(encoding="utf-8").splitlines()]
 
@@ -96,7 +95,6 @@ def test_each_example_has_fewer_than_150_lines(language: str) -> None:
 
 
 def test_capabilities_list_supported_calls_and_observations(session: Session) -> None:
-    """The capabilities name the calls and observations that are there."""
     capabilities = session.initialize()
 
     assert set(capabilities.calls) == CALLS
@@ -163,7 +161,7 @@ def test_control_codes_return_the_documented_statuses(session: Session) -> None:
 
 
 def test_notification_is_executed_without_a_response(session: Session) -> None:
-    """A request without an id has no answer: the next line answers the next request."""
+    """The next line of output is the response to the next request."""
     session.reset(START, LOOK)
     session.notify(OnlineClusterResource("SQL"))
     seen = session.observe(LOOK)
@@ -205,7 +203,6 @@ def test_unsupported_requests_return_an_error(session: Session, event: AnyEvent)
     ],
 )
 def test_unsupported_clusters_are_rejected(session: Session, resource: Resource) -> None:
-    """A cluster that an adapter cannot follow is not set up."""
     resources = (Resource("Disk", "G"), resource)
     cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), resources)
 

@@ -57,7 +57,7 @@ def command(delay: str) -> list[str | Path]:
 
 
 def running(delay: str) -> Iterator[Session]:
-    """A cluster for some tests, of which no process is left after them."""
+    """A cluster shared by several tests, which leaves no process behind."""
     with Session(command(delay)) as session:
         yield session
 
@@ -78,7 +78,7 @@ def prompt() -> Iterator[Session]:
 
 
 def statuses(session: Session, *events: AnyEvent) -> list[int | str | None]:
-    """What the events answer, on a cluster that starts anew."""
+    """Return the statuses of the events on a newly reset cluster."""
     session.reset(START, LOOK_DEEPER)
     return [session.do(event) for event in events]
 
@@ -97,7 +97,6 @@ def stored(session: Session) -> object:
 
 
 def test_example_imports_only_the_standard_library() -> None:
-    """Every import is of the standard library or of the example itself."""
     modules = sorted(FOLDER.glob("*.py"))
     nodes = [node for one in modules for node in ast.walk(ast.parse(one.read_text("utf-8")))]
     plain = {alias.name for node in nodes if isinstance(node, ast.Import) for alias in node.names}
@@ -110,7 +109,6 @@ def test_example_imports_only_the_standard_library() -> None:
 
 
 def test_capabilities_use_protocol_names(prompt: Session) -> None:
-    """The capabilities name calls and observations of the protocol."""
     capabilities = prompt.initialize()
 
     assert {"NodeCrash", "RestoreClusterDatabase", "CaptureDelayPasses"} <= set(capabilities.calls)
@@ -127,7 +125,7 @@ def test_a_crash_before_the_timer_loses_the_change(hesitant: Session) -> None:
 
 
 def test_a_crash_after_the_timer_loses_nothing(prompt: Session) -> None:
-    """What the timer has stored reaches the other node."""
+    """The data that the timer captured reaches the other node."""
     statuses(prompt, OnlineClusterResource("SQL"))
     prompt.do(write(2))
     prompt.do(CaptureDelayPasses())
@@ -155,7 +153,6 @@ def test_orderly_offline_captures_pending_changes(hesitant: Session) -> None:
 
 
 def test_an_offline_change_is_overwritten(hesitant: Session) -> None:
-    """A change made while the resource is offline is gone when it comes online."""
     statuses(hesitant, write(7), OnlineClusterResource("SQL"))
 
     assert mode(hesitant, "Node1") == 1
@@ -176,7 +173,7 @@ def test_resource_failure_loses_uncaptured_changes(hesitant: Session) -> None:
 
 
 def test_checkpoints_are_added_listed_and_deleted(hesitant: Session) -> None:
-    """The control codes answer with the published numbers, whatever the case of a name."""
+    """The control codes return the published statuses, and names are case-insensitive."""
     answers = statuses(
         hesitant,
         control(ADD, ROOT.upper()),
@@ -301,13 +298,12 @@ def test_invalid_request_gets_an_error_code(hesitant: Session, line: bytes, code
 
 
 def test_key_containers_are_refused(hesitant: Session) -> None:
-    """A cluster with key containers cannot be set up, and that is said."""
+    """The reset fails with an error message."""
     with pytest.raises(RpcError, match="key containers are not supported"):
         hesitant.reset(ResetParams(START.cluster, containers={"Node1": {"1\\\\Box": "k"}}), LOOK)
 
 
 def test_calls_before_a_reset_are_refused() -> None:
-    """Without a cluster there is nothing to call."""
     with Session(command(NEVER)) as session:
         with pytest.raises(RpcError, match="send reset first"):
             session.ask("OnlineClusterResource", {"resource": "SQL"})
@@ -318,7 +314,7 @@ def test_calls_before_a_reset_are_refused() -> None:
 def test_exit_leaves_no_process_or_file(
     end: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """However it is ended, every node ends with it, and its directory is gone."""
+    """However the adapter is ended, every node exits and its directory is removed."""
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     with Session(command(NEVER)) as session:
         session.reset(START, LOOK)
@@ -349,7 +345,7 @@ def test_nodes_end_with_an_adapter_that_is_killed(
 
 
 def vanished(group: int) -> bool:
-    """Whether every process of a group ends before anybody loses patience."""
+    """Return whether every process of a group exits before the timeout."""
     patience = time.monotonic() + MAX_WAIT
     while alive(group) and time.monotonic() < patience:
         time.sleep(0.01)

@@ -23,13 +23,13 @@ FOLDER = Path(str(files("clusckpt") / "data" / "examples" / "small_cluster"))
 
 
 def exhibits(kind: Kind, over: str) -> list[GalleryCase]:
-    """The exhibits of a kind over an implementation."""
+    """Return the gallery cases of one kind for an implementation."""
     return [one for one in GALLERY_CASES.values() if (one.kind, one.over) == (kind, over)]
 
 
 @contextmanager
 def imported_folder() -> Iterator[None]:
-    """The small cluster as a package that can be imported, which it is nowhere else."""
+    """Make the small cluster importable as a package, which it otherwise is not."""
     spec = importlib.util.spec_from_file_location("small_cluster", FOLDER / "__init__.py")
     assert spec is not None
     sys.modules["small_cluster"] = importlib.util.module_from_spec(spec)
@@ -41,7 +41,7 @@ def imported_folder() -> Iterator[None]:
 
 
 def planted(module: str, name: str) -> set[str]:
-    """The names of what can be planted in the small cluster."""
+    """Return the names of the bugs and variants that can be planted in the small cluster."""
     with imported_folder():
         return {f"small cluster {one}" for one in getattr(import_module(module), name)}
 
@@ -112,5 +112,4 @@ def test_gallery_includes_every_small_cluster_variant(kind: Kind, module: str, n
 
 
 def test_descriptions_are_sentences() -> None:
-    """Every description ends with a period."""
     assert [one.name for one in GALLERY_CASES.values() if not one.description.endswith(".")] == []

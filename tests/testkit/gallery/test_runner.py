@@ -41,7 +41,7 @@ ODD = {"captures every tree at any change": 12, "small cluster lists backwards":
 
 
 def made(kind: Kind, found: str, **further: object) -> Showing:
-    """A showing of an exhibit that breaks one rule or none."""
+    """Return the result of a gallery case that violates one rule or none."""
     right = ("CKPT-IN-BACKUP",) if kind is Kind.BUG else ()
     whole = Showing("one", kind, "model", "mscs-page", right, found, 3, 9, 1.5, 2)
     return Showing(
@@ -50,13 +50,13 @@ def made(kind: Kind, found: str, **further: object) -> Showing:
 
 
 def as_odd(name: str) -> GalleryCase:
-    """A bug that is exhibited as if it were allowed."""
+    """Return a planted bug that is labelled as a valid variant."""
     return replace(GALLERY_CASES[name], kind=Kind.ODD, rule=None, also_broken=())
 
 
 @pytest.mark.parametrize("name", CAUGHT)
 def test_a_bug_is_caught(name: str) -> None:
-    """Within a stated number of programs, for a right rule, by a short program."""
+    """The bug is found within a stated budget, for a listed rule, by a short program."""
     one = run_case(GALLERY_CASES[name], Budget(CAUGHT[name]))
 
     assert one.is_as_it_should_be, one
@@ -66,7 +66,6 @@ def test_a_bug_is_caught(name: str) -> None:
 
 @pytest.mark.parametrize("name", ODD)
 def test_valid_variants_pass(name: str) -> None:
-    """Unusual but valid implementations pass every program in the budget."""
     one = run_case(GALLERY_CASES[name], Budget(ODD[name]))
 
     assert one.is_as_it_should_be, one
@@ -119,12 +118,11 @@ def test_parallel_results_match_serial_results() -> None:
 
 
 def made_timeless(one: Showing) -> tuple[str, int, int, int]:
-    """What a showing has that does not depend on the machine."""
+    """Return the part of a result that does not depend on the machine."""
     return one.found, one.programs, one.executions, one.calls
 
 
 def test_rates_and_medians_count_the_right_cases() -> None:
-    """The rates count expected results, and the medians cover detected bugs."""
     caught, wrong = made(Kind.BUG, "CKPT-IN-BACKUP"), made(Kind.BUG, "CKPT-FAILOVER", name="two")
     longer = made(Kind.BUG, "CKPT-IN-BACKUP", name="three", calls=5, seconds=2.5)
     free, accused = made(Kind.ODD, ""), made(Kind.ODD, "CKPT-FAILOVER", name="four")

@@ -15,9 +15,9 @@ from clusckpt_spec.register import RuleID
 
 
 def departures(exhibit: PlantedBug | ValidVariant) -> int:
-    """How many things of an exhibit are not as documented under the reading that judges.
+    """Count the ways in which a gallery case departs from the reading that checks it.
 
-    The rulebook of another reading is one thing.
+    The rulebook of another reading counts as one.
     """
     documented, given = rulebook(exhibit.judged_by), exhibit.rulebook
     replaced = [
@@ -33,7 +33,6 @@ def departures(exhibit: PlantedBug | ValidVariant) -> int:
 
 @pytest.mark.parametrize("bug", GALLERY, ids=lambda one: one.name)
 def test_planted_bug_changes_exactly_one_thing(bug: PlantedBug) -> None:
-    """A planted bug changes exactly one thing, and says what in a sentence."""
     assert departures(bug) == 1
     assert bug.description.endswith(".")
 
@@ -45,7 +44,6 @@ def test_valid_variant_changes_at_most_one_thing(odd: ValidVariant) -> None:
 
 
 def test_every_rule_has_a_bug_and_names_are_unique() -> None:
-    """Each rule is violated by at least one planted bug."""
     names = [bug.name for bug in GALLERY] + [odd.name for odd in VALID_VARIANTS]
 
     assert {bug.rule for bug in GALLERY} == set(RuleID)
@@ -63,7 +61,7 @@ def test_merge_keeps_entries_missing_from_the_copy() -> None:
 
 
 def held_in(tree: RegistryKey) -> list[tuple[FoldedPath, set[bytes]]]:
-    """What each key of a tree holds, without the case of names."""
+    """Return the contents of each key of a tree, ignoring the case of names."""
     return [(path, {one.content for one in key.values.values()}) for path, key in walk(tree)]
 
 

@@ -29,7 +29,7 @@ def test_the_predictions_are_current() -> None:
 
 @pytest.fixture(scope="module")
 def evidence() -> dict[str, Any]:
-    """The table of choices, made anew."""
+    """The table of choices, regenerated."""
     return compute_evidence()
 
 
@@ -39,7 +39,7 @@ def test_the_evidence_is_current(evidence: dict[str, Any]) -> None:
 
 
 def test_every_trace_has_a_verdict_under_every_reading() -> None:
-    """The table is complete; what it does not call conforming has a rule and a line."""
+    """Every verdict other than conforms has a rule and a line."""
     assert [(one.trace, one.reading) for one in predictions()] == [
         (trace, reading) for trace in bundled_names() for reading in READINGS
     ]
@@ -75,7 +75,6 @@ def test_every_ambiguity_has_evidence_or_is_listed_as_silent(evidence: dict[str,
 def test_field_report_refutes_one_choice_and_supports_another(
     ambiguity: str, refuted: str, trace: str, evidence: dict[str, Any]
 ) -> None:
-    """A published case refutes a choice, and supports another one of the same ambiguity."""
     choices = evidence["ambiguities"][ambiguity]["choices"]
     supporting = {name for name, said in choices.items() if trace in _traces(said["supported"])}
 
@@ -89,7 +88,6 @@ def _traces(entries: list[dict[str, Any]]) -> list[str]:
 
 
 def test_inferred_outcomes_are_marked(evidence: dict[str, Any]) -> None:
-    """A trace whose outcome nobody reported is marked, wherever it is named."""
     said = evidence["ambiguities"]["A1"]["choices"]["immediate"]["refuted"]
 
     assert {entry["trace"]: entry["outcome"] for entry in said} == {

@@ -37,7 +37,7 @@ RESPONSE: dict[str, Any] = {"jsonrpc": "2.0", "id": 1, "result": {"returned": 0}
 
 
 def test_the_committed_schema_is_generated() -> None:
-    """The committed file is what the structures give, and a schema of its own draft."""
+    """The file matches the structures, and is a valid schema for its draft."""
     Draft202012Validator.check_schema(committed_schema(FILE))
 
     assert committed_schema(FILE) == adapter_schema()
@@ -45,7 +45,6 @@ def test_the_committed_schema_is_generated() -> None:
 
 
 def test_definitions_are_described() -> None:
-    """Every definition has a title and a description for people."""
     definitions = committed_schema(FILE)["$defs"]
 
     assert [name for name, given in definitions.items() if given["title"] != name] == []
@@ -76,7 +75,7 @@ def test_model_reproduces_the_documented_session() -> None:
 
 @pytest.mark.parametrize("event", EVENTS)
 def test_every_call_is_a_method(event: type[msgspec.Struct]) -> None:
-    """The parameters of a call are its fields: no more of them, and without its name."""
+    """The parameters of a call are exactly its fields, without its name."""
     definition = committed_schema(FILE)["$defs"][event.__name__]
 
     assert tuple(definition["properties"]) == event.__struct_fields__
@@ -103,14 +102,12 @@ def test_every_call_is_a_method(event: type[msgspec.Struct]) -> None:
     ],
 )
 def test_schema_rejects_invalid_messages(line: object) -> None:
-    """A line that is neither a request nor a response of the protocol is not valid."""
     assert VALIDATOR.is_valid(REQUEST)
     assert VALIDATOR.is_valid(RESPONSE)
     assert not VALIDATOR.is_valid(line)
 
 
 def test_documentation_names_every_field_error_and_fault() -> None:
-    """The description names every field, every error and every kind of fault."""
     fields = {
         name
         for structure in (Capabilities, ResetParams, ObserveParams, Answer)

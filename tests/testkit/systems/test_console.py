@@ -61,7 +61,7 @@ SEEN = [
 
 
 def console(answers: list[str], session: Path | None = None) -> tuple[ConsoleSystem, StringIO]:
-    """A person who gives these answers, and what the person reads."""
+    """Return a console that receives these answers, and its output."""
     questions = StringIO()
     given = StringIO("".join(f"{answer}\n" for answer in answers))
     return ConsoleSystem(Dialogue(given, questions, session)), questions
@@ -367,7 +367,7 @@ def test_wrong_or_incomplete_listing_is_rejected(answer: str, allowed: str) -> N
 
 
 def test_localized_default_value_needs_an_extra_question() -> None:
-    """Where Windows speaks another language, a listing does not say which value is the default."""
+    """On a localized Windows, a listing does not show which value is the default."""
     listing = [f"HKEY_LOCAL_MACHINE\\{KEY}", "    (Standard)    REG_SZ    x", "", ""]
     system, questions = console([*listing, '"x"'])
     seen = system.observe(ObserveParams(registry={"N1": {KEY: ("",)}}))
@@ -427,7 +427,7 @@ def test_internal_steps_are_rejected() -> None:
 
 
 def test_a_session_is_resumed(tmp_path: Path) -> None:
-    """What was answered before is not asked again, and the whole gives the same observation."""
+    """Saved answers are not requested again, and the final observation is the same."""
     session = tmp_path / "session.jsonl"
     whole, _ = console(["0", *SEEN])
     whole.reset(START)
@@ -447,7 +447,7 @@ def test_a_session_is_resumed(tmp_path: Path) -> None:
 
 
 def test_a_session_of_another_program_is_refused(tmp_path: Path) -> None:
-    """An answer to another question is not taken, and the message says what to do."""
+    """An answer to a different question is not used, and the message gives the next step."""
     session = tmp_path / "session.jsonl"
     first, _ = console(["0"], session)
     first.call(OnlineClusterResource("R"))
@@ -467,7 +467,7 @@ def test_a_session_of_another_program_is_refused(tmp_path: Path) -> None:
     "content", [b"{", b"\xff", b"[]", b'{"question": 1}', json.dumps({"answer": "0"}).encode()]
 )
 def test_a_broken_session_is_refused(tmp_path: Path, content: bytes) -> None:
-    """A session file with anything else in it is refused with its line."""
+    """The error has the number of the invalid line in the session file."""
     session = tmp_path / "session.jsonl"
     session.write_bytes(b'{"question": "a", "answer": "b"}\n' + content + b"\n")
     with pytest.raises(UnusableInput) as caught:

@@ -15,7 +15,7 @@ INTERPRETER = "put the interpreter first, as in python adapter.py, or make the f
 
 @pytest.fixture(autouse=True)
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The folder that the command is given in, with adapters of all kinds."""
+    """The working directory of the command, with every kind of adapter."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("PATH", str(Path(sys.executable).parent), prepend=os.pathsep)
     Path("My Tools").mkdir()

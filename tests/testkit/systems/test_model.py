@@ -102,7 +102,7 @@ Told = tuple[Answer, Observation]
 
 
 def run_program(system: SystemUnderTest) -> list[Told]:
-    """What an implementation answers to the program, and how the cluster looks after each event."""
+    """Return an implementation's results for the program, and the observation after each event."""
     system.initialize()
     system.reset(START)
     answers = [(system.call(event), system.observe(WANTED)) for event in PROGRAM]
@@ -111,7 +111,7 @@ def run_program(system: SystemUnderTest) -> list[Told]:
 
 
 def lines(answers: list[Told]) -> list[TraceLine]:
-    """The answers as the lines of a trace."""
+    """Return the results as trace lines."""
     return [
         TraceLine(number, event, answer.returned, with_buffer(answer, observation))
         for number, (event, (answer, observation)) in enumerate(
@@ -159,7 +159,6 @@ def test_seed_gives_the_same_choices_after_every_reset() -> None:
 
 
 def test_no_resource_is_pending_after_a_call() -> None:
-    """After each event, no resource is still going online or offline."""
     states = chain.from_iterable(
         seen.states.values() for _, seen in run_program(ModelSystem(MSCS_PAGE))
     )
@@ -168,7 +167,6 @@ def test_no_resource_is_pending_after_a_call() -> None:
 
 
 def test_model_adapter_matches_the_in_process_model() -> None:
-    """Behind the protocol, in a process of its own, the model gives the same answers."""
     command = [
         sys.executable,
         "-m",
@@ -200,7 +198,7 @@ def test_model_adapter_matches_the_in_process_model() -> None:
     ],
 )
 def test_impossible_event_is_rejected(event: AnyEvent, detail: str, advice: str) -> None:
-    """An event that the rules do not allow here is refused, and the cluster stays as it is."""
+    """The cluster is left unchanged."""
     system = ModelSystem(MSCS_PAGE)
     system.reset(START)
     before = system.observe(WANTED)
@@ -214,7 +212,6 @@ def test_impossible_event_is_rejected(event: AnyEvent, detail: str, advice: str)
 
 
 def test_other_control_codes_are_not_supported() -> None:
-    """A control code unrelated to checkpoints is reported as unsupported."""
     system = ModelSystem(MSCS_PAGE)
     system.reset(START)
     with pytest.raises(SystemFault, match="is not a checkpoint control code") as caught:
@@ -272,7 +269,6 @@ def test_planted_bugs_are_detected(name: str) -> None:
     "name", ["saves at offline, as KB174070 says", "captures at once, though it may wait"]
 )
 def test_valid_variants_conform(name: str) -> None:
-    """Unusual but valid implementations must pass."""
     (odd,) = [one for one in VALID_VARIANTS if one.name == name]
     header = Header(TRACE_FORMAT, CLUSTER, registry=START.registry, containers=START.containers)
     answers = run_program(ModelSystem(odd.rulebook, behaviour=odd.behaviour))

@@ -37,7 +37,7 @@ def marked(token: str) -> set[int]:
 def system(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> Iterator[Callable[..., ProcessSystem]]:
-    """Makes an adapter that misbehaves once; afterwards none of its processes may be left."""
+    """Create an adapter that misbehaves once, and check that it leaves no process behind."""
     monkeypatch.setenv(VARIABLE, str(tmp_path))
 
     def make(misbehaviour: str, timeout_s: float = PATIENCE_S) -> ProcessSystem:
@@ -58,7 +58,7 @@ def driven(system: ProcessSystem) -> None:
 
 
 def fault_of(system: ProcessSystem) -> Fault:
-    """What is wrong with an adapter; it has been ended, and can be driven when started anew."""
+    """Return an adapter's fault, and check that it was terminated and works after a restart."""
     with pytest.raises(SystemFault) as caught:
         driven(system)
     assert marked(os.environ[VARIABLE]) == set()
@@ -171,7 +171,6 @@ def test_misbehaving_adapter_gets_the_right_fault(
     method: str,
     detail: str,
 ) -> None:
-    """Each misbehaviour has a kind and a detail of its own."""
     fault = fault_of(system(misbehaviour))
 
     assert (fault.kind, fault.method, fault.detail) == (kind, method, detail)
@@ -280,7 +279,7 @@ def test_error_code_determines_the_fault_kind(
 
 
 def test_log_lines_are_skipped_and_reported(system: Callable[..., ProcessSystem]) -> None:
-    """A few log lines before an answer are passed over, and each is reported."""
+    """A few log lines before a response are skipped, and each is reported."""
     one = system("writes a log")
     driven(one)
 
@@ -297,7 +296,6 @@ def test_log_lines_are_skipped_and_reported(system: Callable[..., ProcessSystem]
 def test_adapter_keeps_running_after_an_error_response(
     system: Callable[..., ProcessSystem], misbehaviour: str, detail: str
 ) -> None:
-    """After an error of JSON-RPC the same process answers further requests."""
     one = system(misbehaviour)
     one.initialize()
     one.reset(ResetParams(CLUSTER))
@@ -323,7 +321,7 @@ def test_leak_check_detects_a_running_adapter(
 
 
 def test_correct_adapter_runs_and_closes_cleanly(system: Callable[..., ProcessSystem]) -> None:
-    """No fault, no noise, no process; closing twice does nothing more."""
+    """There is no fault, noise or leftover process, and a second close has no effect."""
     one = system("behaves")
     driven(one)
     one.close()

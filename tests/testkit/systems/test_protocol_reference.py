@@ -195,7 +195,7 @@ REQUESTS = (
 def answered(
     before: Before, event: AnyEvent, reading: Reading = MSCS_PAGE, seed: int = 0
 ) -> dict[str, Any]:
-    """What the program answers to a call after others."""
+    """Return the model's result for a call that follows some others."""
     asked = [("reset", START)]
     asked += [(type(one).__name__, event_parameters(one)) for one in (*before, event)]
     lines = [
@@ -214,7 +214,7 @@ def answered(
 
 @cache
 def statuses(before: Before, event: AnyEvent) -> set[int]:
-    """Every status that the program answers, whatever it follows and chooses."""
+    """Return every status that the model returns, under each reading and six seeds."""
     answers = [
         answered(before, event, reading, seed)["result"]["returned"]
         for reading, seed in product(READINGS, range(6))
@@ -274,7 +274,6 @@ def test_every_control_code_is_documented(code: ControlCode) -> None:
 
 @pytest.mark.parametrize("event", REQUESTS)
 def test_requests_for_a_deleted_resource_return_5007(event: AnyEvent) -> None:
-    """A deleted resource is not found."""
     assert statuses(DELETED, event) == {Status.ERROR_RESOURCE_NOT_FOUND}
 
 
@@ -289,7 +288,6 @@ def test_requests_for_a_deleted_resource_return_5007(event: AnyEvent) -> None:
     ],
 )
 def test_requests_fail_when_all_nodes_are_down(event: AnyEvent) -> None:
-    """While no node is up, every request fails."""
     assert statuses(ALL_DOWN, event) == {FAILS}
 
 
@@ -331,6 +329,5 @@ def test_documented_status_names_match_their_numbers() -> None:
 
 
 def test_every_part_of_an_observation_is_described() -> None:
-    """Each part that can be asked for has a row."""
     assert set(get_args(Observable)) == set(ObserveParams.__struct_fields__)
     assert [part for part in get_args(Observable) if len(row(part)) != 2] == []

@@ -26,7 +26,7 @@ RESET = request("reset", {"cluster": CLUSTER})
 
 
 def answered(*lines: bytes) -> list[dict[str, Any]]:
-    """The responses of a served model."""
+    """Return the responses of a served model."""
     responses = BytesIO()
     serve(ModelSystem(MSCS_PAGE), BytesIO(b"".join(lines)), responses)
     return [json.loads(line) for line in responses.getvalue().splitlines()]
@@ -75,14 +75,14 @@ def test_invalid_requests_get_the_right_error_code(line: bytes, code: int, messa
 
 
 def test_deeply_nested_request_gets_an_error() -> None:
-    """A million lists inside each other are answered with an error."""
+    """The request has a million nested lists."""
     (wrong,) = answered(b"[" * 10**6 + b"\n")
 
     assert wrong["error"]["code"] in (-32700, -32600)
 
 
 def test_overlong_line_stops_the_server(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A line longer than is allowed is refused, and nothing after it is read."""
+    """The line is rejected, and nothing after it is read."""
     monkeypatch.setattr("clusckpt.testkit.systems.rpc.MAX_LINE_BYTES", 100)
     (wrong,) = answered(b"x" * 200 + b"\n", RESET)
 
@@ -90,7 +90,7 @@ def test_overlong_line_stops_the_server(monkeypatch: pytest.MonkeyPatch) -> None
 
 
 def test_nothing_is_answered_after_shutdown() -> None:
-    """A blank line has no answer, and after `shutdown` nothing has."""
+    """A blank line gets no response either."""
     assert answered(b"\n", request("shutdown", {}, 7), RESET) == [
         {"jsonrpc": "2.0", "id": 7, "result": None}
     ]
@@ -115,7 +115,7 @@ def test_notifications_are_executed_without_a_response() -> None:
 
 
 def test_the_command_refuses_an_unknown_reading() -> None:
-    """A reading that there is not ends the command with status 2, without a traceback."""
+    """The command exits with status 2, without a traceback."""
     command = [sys.executable, "-m", "clusckpt.testkit.systems", "--reading", "unknown"]
     ended = subprocess.run(command, capture_output=True, text=True, check=False)  # noqa: S603 - the program is this one's own interpreter
 

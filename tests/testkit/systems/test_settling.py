@@ -56,7 +56,7 @@ def stored(system: ModelSystem) -> object:
 
 
 def test_failover_and_failback_complete() -> None:
-    """After a crash all is online on the other node, and back when the first one joins."""
+    """After a crash, the group is online on the other node; it returns when the first rejoins."""
     system = started()
     system.call(NodeCrash("N1"))
     after_crash = states(system)
@@ -75,7 +75,6 @@ def test_resource_taken_offline_stays_offline() -> None:
 
 
 def test_timer_capture_happens_only_after_the_delay() -> None:
-    """A change is in the stored copy when the delay has passed, and not before."""
     system = started()
     system.call(RegSetValueEx("N1", KEY, "Mode", 2))
     before = stored(system)

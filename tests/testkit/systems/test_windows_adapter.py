@@ -16,7 +16,7 @@ TOKEN = re.compile(
 
 
 def code_of(source: str) -> str:
-    """The source without its comments and without what stands in quotes."""
+    """Return the source without comments and quoted strings."""
     return "".join(found["other"] or "" for found in TOKEN.finditer(source))
 
 
@@ -32,7 +32,7 @@ def functions() -> set[str]:
 
 
 def test_every_call_has_a_function() -> None:
-    """Each call of its capabilities is a call of a trace and has a function, and no other has."""
+    """The capabilities list only trace calls, and exactly those have a function."""
     calls = listed("Calls")
     known = {event.__name__ for event in get_args(AnyEvent)}
     internal = {event.__name__ for event in get_args(InternalEvent)}
@@ -58,7 +58,6 @@ def test_methods_and_observations_match_the_protocol() -> None:
 
 
 def test_no_function_is_unused_or_undefined() -> None:
-    """No function is dead, and no function of its own is called that it does not define."""
     code = code_of(SOURCE)
     own = {name for name in functions() if not name.startswith("Invoke-")}
 
@@ -76,7 +75,6 @@ def test_unsupported_calls_use_the_not_supported_code() -> None:
 
 
 def test_header_warns_that_the_adapter_is_untested() -> None:
-    """The header states that the adapter has not been run on a cluster."""
     assert "NOT RUN BY THE AUTHORS ON A CLUSTER" in SOURCE[:600]
 
 

@@ -12,7 +12,7 @@ SOME_FAILURE = 31
 
 
 def sample(one_in: int) -> list[tuple[VectorFile, Case]]:
-    """Every so manieth case of each file."""
+    """Return every nth case of each file."""
     return [(file, case) for file in committed().values() for case in file.cases[::one_in]]
 
 
@@ -25,7 +25,7 @@ def header(file: VectorFile, case: Case) -> Header:
 def lines(
     file: VectorFile, steps: tuple[Step, ...], last: Result | NearMiss | None = None
 ) -> list[TraceLine]:
-    """The events with the results that are chosen, the last one with another result, if given."""
+    """Return the events with their chosen results, optionally replacing the last result."""
     results: list[Result | NearMiss] = [step.allowed[step.chosen] for step in steps]
     if last is not None:
         results = [*results[:-1], last]
@@ -41,7 +41,7 @@ def _status(result: Result | NearMiss) -> int:
 
 
 def _observed(file: VectorFile, step: Step, result: Result | NearMiss) -> Observation:
-    """The observation; after a list code, a trace has in `checkpoints` what was answered."""
+    """Return the observation. After a GET code, `checkpoints` has the returned list."""
     seen = file.observations[result.observed]
     if not isinstance(step.event, ClusterResourceControl):
         return seen

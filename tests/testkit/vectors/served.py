@@ -29,7 +29,7 @@ def party_of(reading: str, bug: str) -> ModelSystem:
 
 
 def answered(system: ModelSystem, method: str, given: Any) -> str:
-    """The answer to one function call."""
+    """Return the result of one function call."""
     if method == "reset":
         given.pop("watch")
         system.reset(msgspec.convert(given, ResetParams))
@@ -42,7 +42,7 @@ def answered(system: ModelSystem, method: str, given: Any) -> str:
 
 
 def answer_lines(system: ModelSystem) -> None:
-    """Answer until there is no further line."""
+    """Respond to each line until the input ends."""
     for line in sys.stdin:
         method, _, given = line.partition(" ")
         sys.stdout.write(answered(system, method, json.loads(given)) + "\n")

@@ -37,7 +37,6 @@ UNCERTAIN_BUGS = {
 
 
 def test_manifest_counts_match_at_least_2000_cases() -> None:
-    """There are at least 2,000 cases, and the manifest counts them."""
     counts = {name: len(file.cases) for name, file in committed().items()}
 
     assert sum(counts.values()) == committed_manifest().cases >= 2000
@@ -45,12 +44,11 @@ def test_manifest_counts_match_at_least_2000_cases() -> None:
 
 
 def test_every_rule_has_cases() -> None:
-    """Each rule determines what comes out of some case."""
     assert set(COVERED.rules) == set(RuleID)
 
 
 def test_every_transition_is_taken() -> None:
-    """Each event happens and each action is taken; no shipped reading deletes in two steps."""
+    """Every event and action occurs; no built-in reading deletes in two steps."""
     assert {kind.__name__ for kind in get_args(AnyEvent)} - {*COVERED.events} == {
         "DropStoredCopies"
     }
@@ -58,7 +56,6 @@ def test_every_transition_is_taken() -> None:
 
 
 def test_every_status_is_allowed_somewhere() -> None:
-    """Each status that the model returns under a shipped reading is in some case."""
     assert set(COVERED.statuses) == {one.name for one in Status} - {
         one.name for one in NEVER_ANSWERED
     }

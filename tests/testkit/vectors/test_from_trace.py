@@ -27,7 +27,6 @@ def _slice(whole: Trace) -> Slice:
 
 
 def test_oracle_accepts_allowed_results_but_not_the_near_miss() -> None:
-    """The oracle explains every allowed result of the last step, and not the near miss."""
     file = regression_vector(_slice(load_trace(str(FLIPS))), MSCS_PAGE_RULES, "flips")
     (case,) = file.cases
     last = case.steps[-1]
@@ -48,7 +47,6 @@ def test_oracle_accepts_allowed_results_but_not_the_near_miss() -> None:
 
 
 def test_vector_file_round_trips_and_is_deterministic() -> None:
-    """It can be written and read as clusckpt-vectors/1, and is the same every time."""
     found = _slice(load_trace(str(FLIPS)))
     file = regression_vector(found, MSCS_PAGE_RULES, "flips")
 

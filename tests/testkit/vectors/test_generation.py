@@ -27,7 +27,6 @@ SMALL_SCRIPT = (
 
 
 def test_a_file_is_generated_byte_for_byte() -> None:
-    """A whole file comes out as it is committed."""
     assert file_of(WHOLE).content == folder().joinpath(f"{WHOLE}.json").read_bytes()
 
 
@@ -43,7 +42,7 @@ def test_sampled_scripts_reproduce_committed_cases(subject: Topic) -> None:
 
 
 def summary(case: GeneratedCase | Case) -> tuple[object, ...]:
-    """What a case says besides what follows from its ID."""
+    """Return the contents of a case that do not follow from its ID."""
     return case.id, case.readings, case.rules, case.ambiguities, case.kills
 
 

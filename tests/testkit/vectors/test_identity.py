@@ -39,7 +39,6 @@ def identity(file: VectorFile, case: Case) -> str:
 
 
 def test_every_id_is_derived_from_case_content() -> None:
-    """Each committed ID matches the ID computed from its case."""
     wrong = [
         case.id
         for file in committed().values()
@@ -51,7 +50,6 @@ def test_every_id_is_derived_from_case_content() -> None:
 
 
 def test_removing_an_allowed_result_changes_the_id() -> None:
-    """A case with one allowed result less does not keep its ID."""
     file = committed()["capture.json"]
     case = next(one for one in file.cases if len(one.steps[-1].allowed) > 1)
     step = case.steps[-1]

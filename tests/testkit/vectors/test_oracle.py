@@ -24,7 +24,6 @@ def test_the_path_of_a_case_conforms(file: VectorFile, case: Case) -> None:
 
 @pytest.mark.parametrize(("file", "case"), CASES, ids=[case.id for _, case in CASES])
 def test_every_allowed_result_conforms(file: VectorFile, case: Case) -> None:
-    """Every result that is allowed after the last event is allowed by the oracle."""
     rules = rulebook(READINGS[case.readings[0]])
     verdicts = {
         replay(header(file, case), lines(file, case.steps, result), rules).kind
@@ -35,7 +34,7 @@ def test_every_allowed_result_conforms(file: VectorFile, case: Case) -> None:
 
 
 def test_near_misses_do_not_conform() -> None:
-    """The oracle finds a violation in near misses that an incomplete log shows as well."""
+    """This covers the near misses that an incomplete log would also show."""
     found = [
         replay(
             header(file, case), lines(file, case.steps[:at], miss), rulebook(READINGS[reading])

@@ -23,7 +23,7 @@ Told = dict[str, str]
 
 
 def run_js(subject: str, reading: str, bug: str = "none") -> Told:
-    """What runner.mjs says of each case."""
+    """Return the result of runner.mjs for each case."""
     vectors = Path(str(folder())) / f"{subject}.json"
     command: list[str | Path] = [
         programs.program("node"),
@@ -57,7 +57,7 @@ def compiled(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def run_c(program: Path, subject: str, reading: str, bug: str = "none") -> Told:
-    """What runner.c says of each case."""
+    """Return the result of runner.c for each case."""
     vectors = Path(str(folder())) / f"{subject}.json"
     adapter = shlex.join([sys.executable, str(SERVED), "plain", reading, bug])
     return parse_results(
@@ -72,7 +72,7 @@ def run_c(program: Path, subject: str, reading: str, bug: str = "none") -> Told:
 
 
 def parse_results(ended: subprocess.CompletedProcess[str]) -> Told:
-    """What became of each case; the status says whether one failed."""
+    """Return the result of each case. The exit status shows whether any failed."""
     lines = [line.split() for line in ended.stdout.splitlines()]
     found = {line[1]: line[0] for line in lines}
     counts = Counter(found.values())
@@ -116,7 +116,6 @@ def test_the_model_passes(subject: str, reading: str) -> None:
     ],
 )
 def test_a_planted_bug_fails(subject: str, reading: str, bug: str) -> None:
-    """A planted bug fails every case that it is killed by."""
     found = run_js(subject, reading, bug)
     expected = killing(subject, bug)
 
@@ -125,7 +124,6 @@ def test_a_planted_bug_fails(subject: str, reading: str, bug: str) -> None:
 
 
 def test_failure_prints_observed_and_allowed_results() -> None:
-    """Both follow the failing case in the output."""
     command = [
         programs.program("node"),
         RUNNERS / "runner.mjs",
@@ -141,7 +139,7 @@ def test_failure_prints_observed_and_allowed_results() -> None:
 
 
 def test_an_unknown_reading_is_refused(compiled: Path) -> None:
-    """A misspelt reading has no case, which is no pass."""
+    """A misspelled reading has no cases, which does not count as a pass."""
     vectors = Path(str(folder())) / "capture.json"
     for command in (
         [programs.program("node"), RUNNERS / "runner.mjs", vectors, "mscs", "x"],
@@ -154,7 +152,6 @@ def test_an_unknown_reading_is_refused(compiled: Path) -> None:
 
 
 def test_the_c_runner_passes_the_model(compiled: Path) -> None:
-    """The runner in C fails no case of the model either."""
     found = run_c(compiled, "capture", "mscs-page")
 
     assert "fail" not in found.values()
@@ -162,7 +159,6 @@ def test_the_c_runner_passes_the_model(compiled: Path) -> None:
 
 
 def test_the_c_runner_fails_a_planted_bug(compiled: Path) -> None:
-    """The runner in C fails the cases that a planted bug is killed by."""
     found = run_c(compiled, "capture", "mscs-page", "skip capture")
     expected = killing("capture", "skip capture")
 

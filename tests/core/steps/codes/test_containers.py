@@ -28,7 +28,7 @@ def driver(choices: dict[AmbiguityID, str] | None = None, *containers: str) -> D
 
 
 def asked(cluster: Driver, code: str, text: str) -> set[Status]:
-    """What a code may answer."""
+    """Return the possible results of a control code."""
     return cluster.statuses(ClusterResourceControl("A", code, text))
 
 

@@ -30,7 +30,7 @@ def cluster() -> Driver:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY", "CKPT-KB-CAPTURE-AT-ADD")
 def test_add_takes_the_first_copy(cluster: Driver) -> None:
-    """Adding a root of an offline resource succeeds and stores what the owner has."""
+    """The resource is offline, and the stored copy is taken from the owner."""
     cluster.control("A", ADD, KEY)
 
     assert cluster.copy("A", KEY) == EMPTY_KEY.with_value(value_of("v", "first"))
@@ -38,7 +38,7 @@ def test_add_takes_the_first_copy(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY", "CKPT-NAMES-CASELESS")
 def test_adding_twice_is_refused(cluster: Driver) -> None:
-    """A second add of the same key, in whatever case, answers ERROR_ALREADY_EXISTS."""
+    """The second add returns ERROR_ALREADY_EXISTS, even if the path differs in case."""
     cluster.control("A", ADD, KEY)
     cluster.control("A", ADD, KEY.upper(), Status.ERROR_ALREADY_EXISTS)
     cluster.control("A", GET, None)
@@ -91,7 +91,7 @@ def test_wow6432node_path_is_not_redirected_again() -> None:
 
 @pytest.mark.rule("CKPT-DELETE-REGISTRY")
 def test_delete_drops_entry_and_copy(cluster: Driver) -> None:
-    """Deleting a checkpoint drops its copy and touches no registry; a second time it is unknown."""
+    """The node's registry is unchanged, and a second delete does not find the checkpoint."""
     cluster.control("A", ADD, KEY)
     cluster.control("A", DELETE, KEY.lower())
 
@@ -102,7 +102,6 @@ def test_delete_drops_entry_and_copy(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-GET-REGISTRY", "CKPT-NAMES-CASELESS")
 def test_get_returns_names_as_given(cluster: Driver) -> None:
-    """GET lists each root in the case in which it was added."""
     cluster.control("A", ADD, "sOFTWARE\\acme")
 
     assert cluster.control("A", GET, None).output == frozenset({"sOFTWARE\\acme"})
@@ -110,7 +109,7 @@ def test_get_returns_names_as_given(cluster: Driver) -> None:
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO", "CKPT-GET-CRYPTO", "CKPT-CRYPTO-CONTAINERS")
 def test_crypto_checkpoint_needs_an_exportable_container(cluster: Driver) -> None:
-    """A missing container, one with keys that cannot be exported, and one that is fit."""
+    """The cases are a missing container, a non-exportable one and an exportable one."""
     code = "CLUSCTL_RESOURCE_ADD_CRYPTO_CHECKPOINT"
     cluster.control("A", code, CONTAINER, Status.NTE_BAD_KEYSET)
     cluster.do(CryptGenKey("N1", CONTAINER, "k1", exportable=False))
@@ -124,7 +123,7 @@ def test_crypto_checkpoint_needs_an_exportable_container(cluster: Driver) -> Non
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
 def test_second_add_of_a_container_fails(cluster: Driver) -> None:
-    """A second add of a container fails; with which status is not documented (A19)."""
+    """The status of the failure is undocumented (A19)."""
     cluster.do(CryptGenKey("N1", CONTAINER, "k1"))
     cluster.control("A", "CLUSCTL_RESOURCE_ADD_CRYPTO_CHECKPOINT", CONTAINER)
     event = ClusterResourceControl("A", "CLUSCTL_RESOURCE_ADD_CRYPTO_CHECKPOINT", CONTAINER)
@@ -176,7 +175,6 @@ def test_every_outcome_cites_the_rule_of_its_code(
     code: ControlCode,
     known: bool,  # noqa: FBT001
 ) -> None:
-    """Whatever a code answers, the rule that says so is its own contract."""
     for given in (KEY, CONTAINER, "", "Software\\Missing"):
         if known:
             cluster.do(CryptGenKey("N1", CONTAINER, "k1"))
@@ -192,7 +190,6 @@ def test_every_outcome_cites_the_rule_of_its_code(
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 @pytest.mark.parametrize("online", [False, True])
 def test_checkpoint_codes_leave_resource_state_unchanged(cluster: Driver, online: bool) -> None:  # noqa: FBT001
-    """A checkpoint code leaves the state of the resource alone, whatever that state is."""
     if online:
         cluster.do(OnlineClusterResource("A"))
     before = cluster.resource_state("A")
@@ -202,7 +199,7 @@ def test_checkpoint_codes_leave_resource_state_unchanged(cluster: Driver, online
 
 
 def test_codes_need_an_active_owner(cluster: Driver) -> None:
-    """While the owner is down, a change fails; another node may answer a list code."""
+    """While the owner is down, adds and deletes fail, but another node may serve a GET code."""
     cluster.do(NodeCrash("N1"))
 
     assert cluster.statuses(ClusterResourceControl("A", ADD, "Software")) == {

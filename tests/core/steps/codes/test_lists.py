@@ -32,7 +32,7 @@ def driver(choices: dict[AmbiguityID, str] | None = None) -> Driver:
 def sizes(
     cluster: Driver, code: str, size: int | None, *, null: bool = False
 ) -> dict[int, set[int]]:
-    """What each answer may leave in lpcbBytesReturned."""
+    """Return the possible values of lpcbBytesReturned for each result."""
     event = ClusterResourceControl("A", code, output_size=size, output_null=null)
     return {
         one.status.value: set(one.listing.sizes) if one.listing else set()
@@ -50,7 +50,6 @@ def admitted(cluster: Driver) -> set[tuple[str, ...]]:
 
 @pytest.mark.rule("CKPT-GET-CRYPTO")
 def test_example_container_fits_in_26_bytes_but_not_16() -> None:
-    """16 bytes are too few for the container of the register's example, and 26 are enough."""
     cluster = driver()
 
     assert sizes(cluster, GET_CRYPTO, 16) == {234: {26}}
@@ -114,12 +113,10 @@ def test_final_terminator_depends_on_the_choice(choice: str, size: int) -> None:
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")
 def test_null_buffer_with_nonzero_size_fails() -> None:
-    """A NULL buffer with a nonzero size makes the call fail without output."""
     assert sizes(driver(), GET, 8, null=True) == {Status.UNSPECIFIED_FAILURE.value: set()}
 
 
 def test_get_does_not_change_the_state() -> None:
-    """A GET code leaves the cluster unchanged, whatever it returns."""
     cluster = driver()
     every = cluster.outcomes(ClusterResourceControl("A", GET))
 

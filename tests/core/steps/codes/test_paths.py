@@ -50,7 +50,7 @@ def on_x86(choices: dict[AmbiguityID, str] | None = None) -> Driver:
 def add(
     cluster: Driver, text: str = KEY, code: str = ADD, caller: str | None = None
 ) -> set[Status]:
-    """Add a root; the answers, of which there is one."""
+    """Add a root and return the results, of which there is exactly one."""
     event = ClusterResourceControl("A", code, text, caller=caller)  # type: ignore[arg-type]
     statuses = cluster.statuses(event)
     (status,) = statuses
@@ -59,7 +59,7 @@ def add(
 
 
 def listed(cluster: Driver) -> set[str]:
-    """What the list code lists."""
+    """Return the paths that the GET code lists."""
     return set(cluster.control("A", GET, None).output or ())
 
 
@@ -102,7 +102,7 @@ def test_leading_backslash_fails_or_is_stripped(choice: str, answer: set[Status]
 )
 @pytest.mark.parametrize("choice", ["refused", "normalised", "stored-as-given"])
 def test_malformed_path_on_add_depends_on_the_choice(choice: str, text: str) -> None:
-    """A malformed path is refused, repaired, or listed as it is without a copy (A8)."""
+    """A malformed path is rejected, repaired, or listed unchanged without a copy (A8)."""
     cluster = driver({AmbiguityID.A8: choice})
     expected = {"refused": FAILS, "normalised": ADDED, "stored-as-given": ADDED}[choice]
     names = {"refused": set[str](), "normalised": {KEY}, "stored-as-given": {text}}[choice]
@@ -147,9 +147,9 @@ def test_delete_handles_malformed_path_like_add(choice: str, answer: set[Status]
 def test_malformed_buffer_handling_depends_on_the_choice(
     data: bytes | None, answers: tuple[set[Status], ...]
 ) -> None:
-    """Buffers that hold no proper string are refused, repaired or taken as they are (A8).
+    """A malformed buffer is rejected, repaired or used as is (A8).
 
-    Half a surrogate pair cannot be repaired; taken as it is, it names a key that is not there.
+    A lone surrogate cannot be repaired; used as is, it names a key that does not exist.
     """
     for choice, answer in zip(("refused", "normalised", "stored-as-given"), answers, strict=True):
         cluster = driver({AmbiguityID.A8: choice})
@@ -162,14 +162,14 @@ def test_malformed_buffer_handling_depends_on_the_choice(
 @pytest.mark.parametrize("text", [TOO_LONG, TOO_DEEP])
 @pytest.mark.parametrize("choice", ["refused", "normalised", "stored-as-given"])
 def test_path_beyond_registry_limits_always_fails(text: str, choice: str) -> None:
-    """A path that is too long for the registry fails, whatever becomes of missing keys."""
+    """A path that is too long fails regardless of how missing keys are handled."""
     cluster = driver({AmbiguityID.A6: "succeeds-empty", AmbiguityID.A8: choice})
 
     assert add(cluster, text) == FAILS
 
 
 def test_a_path_keeps_its_spelling() -> None:
-    """What joins the list is the string as it was given."""
+    """The list contains the path exactly as it was passed."""
     found = registry_path(MSCS_PAGE_RULES, encode_string("sOFTWARE\\acme"))
 
     assert found == RegistryPath("sOFTWARE\\acme", ("sOFTWARE", "acme"))
@@ -186,7 +186,7 @@ def test_a_path_keeps_its_spelling() -> None:
 def test_path_case_sensitivity_depends_on_the_choice(
     choice: str, answer: set[Status], unknown: set[Status]
 ) -> None:
-    """A second spelling is the same checkpoint, or another one (A9)."""
+    """A path in another case is either the same checkpoint or a different one (A9)."""
     cluster = driver({AmbiguityID.A9: choice})
     add(cluster)
 
@@ -203,7 +203,7 @@ def test_path_case_sensitivity_depends_on_the_choice(
 def test_adding_path_in_both_views_depends_on_order(
     choice: str, native_second: set[Status], native: str
 ) -> None:
-    """The alternate after the native one is refused; the other order is, or is not (A10)."""
+    """Adding the alternate view after the native one fails; the reverse order may fail (A10)."""
     first_native, first_alternate = (
         driver({AmbiguityID.A10: choice}),
         driver({AmbiguityID.A10: choice}),
@@ -218,7 +218,7 @@ def test_adding_path_in_both_views_depends_on_order(
 
 @pytest.mark.rule("CKPT-GET-REGISTRY", "CKPT-DELETE-REGISTRY")
 def test_path_added_in_both_views_is_listed_twice() -> None:
-    """A path of both registries has two copies, is listed twice, and one delete takes either."""
+    """The path has two stored copies, and one delete may remove either of them."""
     cluster = driver({AmbiguityID.A10: "native-first-only"})
     add(cluster, code=ADD_32)
     add(cluster)
@@ -287,7 +287,7 @@ def test_plain_add_uses_native_or_caller_view(choice: str, caller: str | None, c
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
 def test_unknown_caller_view_allows_either_root() -> None:
-    """Where the view of the caller counts and was not seen, either root may be added (A13)."""
+    """If the caller's view matters but was not recorded, either root may be added (A13)."""
     cluster = driver({AmbiguityID.A13: "caller-view"})
     roots = {
         entry.root
@@ -301,7 +301,7 @@ def test_unknown_caller_view_allows_either_root() -> None:
 @pytest.mark.rule("CKPT-ADD-REGISTRY-32BIT")
 @pytest.mark.parametrize(("choice", "answer"), [("same-as-plain", ADDED), ("refused", FAILS)])
 def test_32bit_add_on_x86_is_plain_add_or_fails(choice: str, answer: set[Status]) -> None:
-    """Without a second view the 32-bit code is the plain one, or is refused (A14)."""
+    """Without a second view, the 32-bit code acts as the plain one or is rejected (A14)."""
     cluster, wide = on_x86({AmbiguityID.A14: choice}), driver({AmbiguityID.A14: choice})
 
     assert add(cluster, code=ADD_32) == answer

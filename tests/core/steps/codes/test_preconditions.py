@@ -28,7 +28,7 @@ def driver(choices: dict[AmbiguityID, str] | None = None) -> Driver:
 
 
 def fitting(code: ControlCode, cluster: Driver, **fields: str) -> ClusterResourceControl:
-    """The code with what it needs to succeed; a delete finds what it deletes."""
+    """Return a valid call of the code. For a delete, the checkpoint exists."""
     text = CONTAINER if "CRYPTO" in code.name else KEY
     if "DELETE" in code.name:
         added = ControlCode[code.name.replace("DELETE", "ADD")]
@@ -50,7 +50,7 @@ def test_every_code_succeeds_when_preconditions_hold(code: ControlCode) -> None:
     ("choice", "answer"), [("all-to-modify", FAILS), ("all-may-be-waived", EITHER)]
 )
 def test_changes_need_all_access(code: ControlCode, choice: str, answer: set[Status]) -> None:
-    """With read access an add or a delete fails, or the server may let it pass (A37)."""
+    """With read access, an add or a delete fails, unless the server may allow it (A37)."""
     cluster = driver({AmbiguityID.A37: choice})
 
     assert cluster.statuses(fitting(code, cluster, access="Read")) == answer
@@ -58,7 +58,7 @@ def test_changes_need_all_access(code: ControlCode, choice: str, answer: set[Sta
 
 @pytest.mark.parametrize("code", LISTS)
 def test_lists_need_read_access(code: ControlCode) -> None:
-    """A list has no modify bit, so read access is enough for it (A37)."""
+    """A GET code has no modify bit, so read access is enough (A37)."""
     cluster = driver()
 
     assert cluster.statuses(fitting(code, cluster, access="Read")) == DONE
@@ -69,7 +69,7 @@ def test_lists_need_read_access(code: ControlCode) -> None:
 def test_read_only_server_may_or_must_reject_changes(
     code: ControlCode, choice: str, answer: set[Status]
 ) -> None:
-    """A server in the read-only state may refuse a change, or must (A38)."""
+    """Depending on A38, a read-only server may reject a change or must reject it."""
     cluster = driver({AmbiguityID.A38: choice})
 
     assert cluster.statuses(fitting(code, cluster, server="read-only")) == answer
@@ -96,7 +96,7 @@ def test_view_codes_require_windows_server_2008(choice: str, code: ControlCode) 
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO-EX")
 def test_extended_code_requires_windows_server_2012_r2() -> None:
-    """The extended add code is one of Windows Server 2012 R2 (A43)."""
+    """The extended add code was introduced in Windows Server 2012 R2 (A43)."""
     early, late = driver({AmbiguityID.A43: "before-2008"}), driver()
     code = ControlCode.ADD_CRYPTO_CHECKPOINT_EX
 
@@ -106,7 +106,6 @@ def test_extended_code_requires_windows_server_2012_r2() -> None:
 
 @pytest.mark.parametrize("code", [ADD, GET])
 def test_owner_as_host_node_equals_no_host_node(code: str) -> None:
-    """Passing the owner, in any case, as the host node is the same as passing none."""
     event = ClusterResourceControl("A", code, KEY, output_size=64, host_node="n1")
 
     assert driver().statuses(event) == DONE
@@ -124,7 +123,7 @@ def test_non_owner_host_node_may_execute_or_reject(code: str) -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
 def test_add_copies_the_tree_of_the_host_node() -> None:
-    """The copy of an add is that of the node that carried it out; a refusal changes nothing."""
+    """The stored copy comes from the node that executed the add; a rejected add changes nothing."""
     cluster = driver()
     cluster.write("N2", KEY, "second")
     before = cluster.state
@@ -138,7 +137,6 @@ def test_add_copies_the_tree_of_the_host_node() -> None:
 
 @pytest.mark.rule("CKPT-ADD-REGISTRY")
 def test_add_requires_the_key_on_the_host_node() -> None:
-    """The key must be on the node that carries the add out."""
     event = ClusterResourceControl("A", ADD, KEY, host_node="N2")
 
     assert driver().statuses(event) == FAILS
@@ -147,7 +145,6 @@ def test_add_requires_the_key_on_the_host_node() -> None:
 @pytest.mark.parametrize("code", [ADD, DELETE, GET])
 @pytest.mark.parametrize("node", ["N3", "N2"])
 def test_unknown_or_down_host_node_fails(code: str, node: str) -> None:
-    """A host node that is down or not in the cluster cannot execute a code."""
     cluster = driver()
     cluster.do(NodeCrash("N2"))
 
@@ -155,7 +152,6 @@ def test_unknown_or_down_host_node_fails(code: str, node: str) -> None:
 
 
 def test_any_failed_precondition_rejects_the_call() -> None:
-    """A call that must fail one precondition is rejected regardless of the others."""
     cluster = driver()
     event = ClusterResourceControl("A", ADD, KEY, access="Read", server="read-only")
 

@@ -1,5 +1,5 @@
 """A small registry replicator: the system that the other examples test."""
-# ruff: noqa: D102, D103, D107
+# ruff: noqa: D102, D107
 
 from copy import deepcopy
 

@@ -40,7 +40,7 @@ LONG = "L" * 10_000
 
 @dataclass(frozen=True, slots=True)
 class Reviewed:
-    """A design, and the document about it."""
+    """A design and its review document."""
 
     given: ReviewInput
     document: ReviewDocument
@@ -86,7 +86,7 @@ def sql_server() -> Reviewed:
 
 @cache
 def three_findings() -> Reviewed:
-    """A key that can be lost now, one after a failure, one if possible owners are changed."""
+    """A review with findings of severity `now`, `one-failure` and `owner-change`."""
     return reviewed(
         resource("A", "N1", r"Software\Now"),
         resource("B", "N1", r"Software\Now"),
@@ -122,7 +122,7 @@ def hostile(name: str) -> Reviewed:
 
 
 def every_section(name: str) -> Reviewed:
-    """A review in which every section of a page has something to tell, of one name."""
+    """Return a review that has the given name in every section of the HTML report."""
     of = hostile(name)
     roots = of.document.findings[0].conflicts[0].roots
     said = f"{name} is not known"

@@ -83,14 +83,14 @@ LONG_NAMES = {
 
 @pytest.fixture(scope="module")
 def browser() -> Iterator[webdriver.Chrome]:
-    """A browser without a window, which can reach nothing but files."""
+    """A headless browser that can access only local files."""
     with chromium() as driver:
         yield driver
 
 
 @pytest.fixture
 def opened(browser: webdriver.Chrome, tmp_path: Path) -> Iterator[Open]:
-    """Opens the page of a review from a file; at the end nothing may have gone wrong."""
+    """Open the HTML report of a review from a file, and check for errors at teardown."""
 
     def open_page(of: Reviewed) -> webdriver.Chrome:
         file = tmp_path / "review.html"
@@ -176,7 +176,7 @@ def test_clicking_a_finding_selects_it_on_the_map(opened: Open) -> None:
 
 
 def test_filters_hide_findings_in_list_and_map(opened: Open) -> None:
-    """Findings are left out by severity, by node and by text, in the list and on the map."""
+    """Findings can be filtered by severity, node and text."""
     driver = opened(three_findings())
     assert listed(driver) == [r"Software\Now", r"Software\Then", r"Software\Never"]
 

@@ -89,7 +89,7 @@ EXPORT = r"""{
 
 
 def diff(*files: Path, owners: bool = False) -> str:
-    """What the command writes to a file."""
+    """Return the diff that the command writes to a file."""
     output = files[0].with_suffix(".diff")
     means = ["--repair", "owners"] if owners else []
     arguments = ["review", *map(str, files), "--format", "diff", *means, "--output", str(output)]
@@ -99,7 +99,7 @@ def diff(*files: Path, owners: bool = False) -> str:
 
 
 def patched(file: Path) -> None:
-    """Apply the diff of a file, as its reader would."""
+    """Apply the diff of a file, as a user would."""
     subprocess.run(  # noqa: S603
         [program("patch"), "-p0", "--no-backup-if-mismatch", "-i", file.with_suffix(".diff")],
         check=True,
@@ -114,7 +114,7 @@ def _here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def contents(text: str, form: str) -> bytes:
-    """The same design as somebody else would write it."""
+    """Return the same design in a different formatting style."""
     design = yaml.safe_load(text)
     compact = msgspec.json.encode(design)
     return {
@@ -206,7 +206,7 @@ def test_diff_repairs_any_design(cluster: Cluster) -> None:
 
 
 def test_key_with_hive_prefix_is_patched() -> None:
-    """A design may name a key as PowerShell does, and is repaired all the same."""
+    """A key may be written with a PowerShell hive prefix."""
     checkpoint = "possible_owners: [N1, N2], registry_checkpoints: [{key: 'HKLM:\\Software\\X'}]"
     Path("design.yaml").write_text(
         "format: clusckpt-cluster/1\nnodes: [N1, N2]\ngroups: [{name: G}, {name: H}]\nresources:\n"

@@ -17,7 +17,7 @@ SVG_TEXT = "{http://www.w3.org/2000/svg}text"
 
 
 def drawn(of: Reviewed) -> dict[str, str]:
-    """What Graphviz reads from the DOT of a review: the shape of each label."""
+    """Return the shape of each label, as Graphviz reads it from the DOT output."""
     text = dot(of.document, of.cluster)
     done = subprocess.run(  # noqa: S603 - our own graph
         [program("dot"), "-Tjson0"], input=text.encode(), capture_output=True, check=True
@@ -26,7 +26,6 @@ def drawn(of: Reviewed) -> dict[str, str]:
 
 
 def test_graphml_has_nodes_resources_keys_and_findings() -> None:
-    """Nodes, resources and keys are there with their names, and the finding they belong to."""
     of = sql_server()
     graph = nx.read_graphml(BytesIO(graphml(of.document, of.cluster).encode()))
     told = {one["name"]: one for _, one in graph.nodes(data=True)}
@@ -43,7 +42,6 @@ def test_graphml_has_nodes_resources_keys_and_findings() -> None:
 
 
 def test_dot_has_nodes_and_resources_and_keys_of_findings() -> None:
-    """Graphviz draws the nodes, and the resources and keys of findings."""
     assert drawn(three_findings()) == {
         "N1": "box3d",
         "N2": "box3d",

@@ -61,7 +61,6 @@ CROWD = r"""# Checkpoint review of `Example`
 
 
 def test_report_has_verdict_findings_repairs_and_advice() -> None:
-    """The verdict, each finding with its repair, advice, and what is proved."""
     assert markdown(sql_server().document) == WHOLE
 
 
@@ -82,7 +81,7 @@ def test_report_has_verdict_findings_repairs_and_advice() -> None:
     ],
 )
 def test_names_are_rendered_as_code_spans(name: str) -> None:
-    """A Markdown reader finds one code span with the name, and no other markup."""
+    """A Markdown parser finds one code span with the name, and no other markup."""
     (inline,) = (one for one in MarkdownIt().parse(f"a {code(name)} b") if one.type == "inline")
     kinds = [(one.type, one.content) for one in inline.children or []]
 
@@ -91,7 +90,7 @@ def test_names_are_rendered_as_code_spans(name: str) -> None:
 
 
 def test_hostile_names_make_no_markup() -> None:
-    """In a whole review there is nothing but headings, lists, text and code."""
+    """The whole report contains only headings, lists, text and code."""
     name = f"```\n{HOSTILE}\n# title\n<b>"
     tokens = MarkdownIt().parse(markdown(hostile(name).document))
     inline = {child.type for one in tokens for child in one.children or []}
@@ -102,7 +101,7 @@ def test_hostile_names_make_no_markup() -> None:
 
 
 def test_accepted_findings_are_left_out() -> None:
-    """A ticket is about what is still to be done."""
+    """A ticket lists only the work that remains."""
     resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
     (finding,) = reviewed(*resources).document.findings
     accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}

@@ -35,18 +35,17 @@ from tests.pages.traces import HOSTILE
 
 
 def html(of: Reviewed, document: ReviewDocument | None = None) -> str:
-    """The page of a review, or of the same one with another document."""
+    """Return the HTML report of a review, optionally with another document."""
     return page(document or of.document, of.cluster, MSCS_PAGE_RULES)
 
 
 @cache
 def read() -> HtmlReader:
-    """The page about two SQL Servers."""
+    """The HTML report for two SQL Server instances."""
     return HtmlReader(html(sql_server()))
 
 
 def test_sections_are_ordered_verdict_map_finding() -> None:
-    """The verdict comes first, then the map, then the finding with its run, repair and rule."""
     text = read().text
     order = [
         "This design can lose data after one node fails",
@@ -60,7 +59,7 @@ def test_sections_are_ordered_verdict_map_finding() -> None:
 
 
 def test_finding_shows_loss_witness_rule_and_source() -> None:
-    """Whose data are lost, the run, why there is no repair, the rule and its source."""
+    """The finding also explains why there is no repair."""
     told = " ".join(read().text)
 
     assert "loses data SQL Server (A) and SQL Server (B) : each one's data is overwritten" in told
@@ -73,7 +72,6 @@ def test_finding_shows_loss_witness_rule_and_source() -> None:
 
 
 def test_repair_shows_new_name_impact_and_commands() -> None:
-    """The new name, what it costs, the commands, and the script that is better than typing them."""
     of = reviewed(resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X"))
     told = " ".join(HtmlReader(html(of)).text)
 
@@ -96,7 +94,7 @@ def test_steps_of_a_witness_have_no_line_numbers() -> None:
 
 
 def test_report_loads_no_external_resources() -> None:
-    """Nothing is loaded: no element names another file, and the policy forbids it."""
+    """No element refers to another file, and the content security policy forbids loading one."""
     loaded = [one[name] for _, one in read().elements for name in ("src", "data") if name in one]
     links = [one["href"] or "" for _, one in read().elements if "href" in one]
     (policy,) = [one["content"] for one in read().all("meta") if one.get("http-equiv") is not None]
@@ -110,7 +108,7 @@ def test_report_loads_no_external_resources() -> None:
 
 @pytest.mark.parametrize("of", [sql_server, three_findings])
 def test_ids_are_unique_and_references_resolve(of: Callable[[], Reviewed]) -> None:
-    """Every element is closed, no id is there twice, and every label and link has its target."""
+    """Every element is closed, every ID is unique, and every label and link has a target."""
     reader = HtmlReader(html(of()))
     ids = [one["id"] for _, one in reader.elements if "id" in one]
     labels = [one["aria-labelledby"] for _, one in reader.elements if "aria-labelledby" in one]
@@ -122,7 +120,7 @@ def test_ids_are_unique_and_references_resolve(of: Callable[[], Reviewed]) -> No
 
 
 def test_hostile_names_are_escaped() -> None:
-    """Names that look like markup, script or template come out as the text that they are."""
+    """Names that look like markup, scripts or templates are rendered as plain text."""
     text = html(hostile(HOSTILE))
     reader = HtmlReader(text)
     hidden = {letter for letter in text if unicodedata.category(letter) in ("Cc", "Cf", "Cs")}
@@ -151,7 +149,6 @@ def test_long_names_are_truncated() -> None:
 
 
 def test_advice_logs_overwrites_and_unknowns_have_sections() -> None:
-    """Advice, log events, pending overwrites and open questions each have a section."""
     of = sql_server()
     root = of.document.findings[0].conflicts[0].roots[0]
     told = msgspec.structs.replace(
@@ -176,7 +173,7 @@ def test_advice_logs_overwrites_and_unknowns_have_sections() -> None:
 
 
 def test_accepted_findings_are_marked() -> None:
-    """A finding that a baseline accepts says why and until when."""
+    """An accepted finding shows its reason and expiry date."""
     resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
     (finding,) = reviewed(*resources).document.findings
     accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}
@@ -187,7 +184,7 @@ def test_accepted_findings_are_marked() -> None:
 
 
 def test_a_design_without_findings_has_no_map() -> None:
-    """Where nothing is shared, the page says so and lists what is proved."""
+    """The report states that nothing is shared, and lists what is proved."""
     reader = HtmlReader(html(reviewed(resource("A", "N1", r"Software\X"))))
 
     assert "No key collision" in reader.text

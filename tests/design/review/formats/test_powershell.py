@@ -63,7 +63,7 @@ def commands(source: str) -> set[str]:
 
 
 def unasked(source: str) -> set[str]:
-    """The commands that run without -Apply: all but those in a step, or where it is asked for."""
+    """Return the commands that run without -Apply: those outside steps and -Apply branches."""
     functions = {
         text_of(one.named_children[0]): one
         for one in nodes_in(source)
@@ -80,7 +80,7 @@ def unasked(source: str) -> set[str]:
 
 
 def _run_by(node: Node) -> Iterator[str]:
-    """The commands that run with a node; what a function does runs where it is called."""
+    """Return the commands that a syntax node runs, including those of the functions it calls."""
     if node.type == "function_statement":
         return
     if node.type == "if_statement" and "$Apply" in text_of(node.named_children[0]):
@@ -135,7 +135,7 @@ def test_script_lists_downtime_and_manual_steps_first() -> None:
 
 
 def test_the_steps_are_those_of_the_verified_plan() -> None:
-    """Without a step in the review's document, the script does not have it."""
+    """A step that is removed from the review document is missing from the script too."""
     of = production()
     finding = of.document.findings[0]
     kept = tuple(step for step in finding.repair.commands if "Remove-" not in step.text)
@@ -202,7 +202,7 @@ def test_findings_of_a_group_share_one_plan() -> None:
     ],
 )
 def test_hostile_names_do_not_inject_commands(name: str) -> None:
-    """Whatever a name says, the script has the same commands and no syntax error."""
+    """For any name, the script has the same commands and no syntax error."""
     source = script(hostile(name))
 
     assert faults(source) == []
@@ -221,7 +221,6 @@ def test_unsafe_names_are_left_for_manual_repair() -> None:
 
 
 def test_unrepaired_finding_gets_reason_and_alternatives() -> None:
-    """The script reports why a finding has no repair and what to do instead."""
     source = script(sql_server())
 
     assert "# - This script does not repair it: SOFTWARE\\Microsoft\\SQL Server Crypto" in source
@@ -231,7 +230,6 @@ def test_unrepaired_finding_gets_reason_and_alternatives() -> None:
 
 
 def test_script_without_findings_reports_nothing_to_do() -> None:
-    """There is a script all the same, and it says that there is nothing to do."""
     source = script(reviewed(resource("A", "N1", r"Software\X")))
 
     assert source.endswith("# There is nothing to repair.\n")

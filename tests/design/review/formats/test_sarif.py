@@ -30,7 +30,7 @@ SCHEMA = Path(__file__).parents[3] / "data" / "sarif" / "sarif-schema-2.1.0.json
 
 @cache
 def validator() -> jsonschema.Draft4Validator:
-    """Holds a document against the official schema."""
+    """A validator for the official SARIF schema."""
     return jsonschema.Draft4Validator(json.loads(SCHEMA.read_text(encoding="utf-8")))
 
 
@@ -43,7 +43,7 @@ def run(of: Reviewed) -> Any:
 
 
 def test_levels_follow_severity() -> None:
-    """What can be lost now or after one failure is an error, the rest is milder."""
+    """A finding of severity `now` or `one-failure` is an error; the others have lower levels."""
     assert [one["level"] for one in run(three_findings())["results"]] == ["error", "error", "note"]
 
 
@@ -64,7 +64,7 @@ def test_location_is_the_line_of_the_checkpoint() -> None:
 
 
 def test_unknown_line_defaults_to_the_first_line() -> None:
-    """GitHub shows no result without a line, so one that is not known is the first of the file."""
+    """GitHub does not show a result without a line."""
     result, advice = run(sql_server())["results"]
 
     assert [one["locations"][0]["physicalLocation"]["region"] for one in (result, advice)] == [
@@ -76,7 +76,7 @@ def test_unknown_line_defaults_to_the_first_line() -> None:
 def test_files_are_relative_to_the_repository(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A code host finds a file wherever in a repository the command ran; others are absolute."""
+    """Paths in a repository do not depend on the working directory; other paths are absolute."""
     (tmp_path / ".git").mkdir()
     (tmp_path / "a b").mkdir()
     monkeypatch.chdir(tmp_path / "a b")
@@ -89,7 +89,7 @@ def test_files_are_relative_to_the_repository(
 
 
 def artifact(of: Reviewed) -> object:
-    """The file in which the only finding of a review is."""
+    """Return the file that contains the only finding of a review."""
     (result,) = run(of)["results"]
     return result["locations"][0]["physicalLocation"]["artifactLocation"]
 
@@ -148,7 +148,6 @@ def test_message_links_related_locations() -> None:
 
 
 def test_witness_is_a_code_flow() -> None:
-    """The steps of the run are the steps of a code flow."""
     result, _ = run(sql_server())["results"]
     (flow,) = result["codeFlows"]
     (thread,) = flow["threadFlows"]
@@ -160,7 +159,7 @@ def test_witness_is_a_code_flow() -> None:
 
 
 def test_accepted_findings_open_no_alert() -> None:
-    """What a baseline accepts is no result but a note of the run; all else is a result."""
+    """An accepted finding is a notification of the run; every other finding is a result."""
     resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
     (finding,) = reviewed(*resources).document.findings
     accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}
@@ -212,7 +211,6 @@ def test_undecided_and_unreadable_items_are_notes() -> None:
 
 
 def test_large_review_keeps_the_most_severe_results() -> None:
-    """The most severe results are kept, and each result stays short."""
     of = three_findings()
     unread = tuple(Unread("t.txt", LONG, at, LONG) for at in range(6_000))
     many = msgspec.structs.replace(of.document, unreadable=unread)
@@ -230,12 +228,12 @@ def test_large_review_keeps_the_most_severe_results() -> None:
 
 
 def test_hostile_names_keep_the_log_valid() -> None:
-    """Any name leaves the log valid, and hides nothing."""
+    """A right-to-left override in a name does not reach the log."""
     assert "\u202e" not in json.dumps(run(hostile(HOSTILE)), ensure_ascii=False)
 
 
 def test_schema_check_rejects_an_unknown_level() -> None:
-    """The check above can fail: a level that SARIF does not know is refused."""
+    """This shows that the schema check can fail."""
     log = json.loads(sarif(sql_server().document, {}))
     log["runs"][0]["results"][0]["level"] = "fatal"
 

@@ -1,4 +1,4 @@
-"""The summary says the worst that can happen, what is shared, and whether there is a repair."""
+"""The summary reports the worst outcome, the shared keys, and whether there is a repair."""
 
 import msgspec
 
@@ -8,7 +8,6 @@ from tests.design.review.formats.designs import resource, reviewed, sql_server, 
 
 
 def test_single_finding_is_shown_with_resources_and_key() -> None:
-    """The summary names its resources, its key and its repair, if any."""
     shared = (
         "SQL Server (A) and SQL Server (B) checkpoint the same registry key, "
         "SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider. When they run on the same "
@@ -24,7 +23,6 @@ def test_single_finding_is_shown_with_resources_and_key() -> None:
 
 
 def test_single_repair_is_described_by_its_change() -> None:
-    """The summary says what the repair changes."""
     summary = summary_of(
         reviewed(resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")).document
     )
@@ -33,7 +31,6 @@ def test_single_repair_is_described_by_its_change() -> None:
 
 
 def test_worst_of_several_findings_gives_the_verdict() -> None:
-    """Several findings are counted, and the worst gives the verdict."""
     summary = summary_of(three_findings().document)
 
     assert summary.verdict == "now"
@@ -46,7 +43,6 @@ def test_worst_of_several_findings_gives_the_verdict() -> None:
 
 
 def test_nested_keys_are_described_as_nested() -> None:
-    """The summary does not call nested keys the same key."""
     summary = summary_of(
         reviewed(resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X\Y")).document
     )
@@ -55,7 +51,6 @@ def test_nested_keys_are_described_as_nested() -> None:
 
 
 def test_no_findings_means_pass_or_inconclusive() -> None:
-    """Without findings, the design passes unless something is undecided."""
     document = reviewed(resource("A", "N1", r"Software\X")).document
     unread = msgspec.structs.replace(document, unreadable=(Unread("a.txt", "cut off"),))
 
@@ -65,7 +60,6 @@ def test_no_findings_means_pass_or_inconclusive() -> None:
 
 
 def test_pending_overwrites_and_log_events_are_counted() -> None:
-    """The summary counts what the next online would change and what the logs report."""
     change = Overwritten("K", "v", "old", "new")
     document = msgspec.structs.replace(
         reviewed(resource("A", "N1", r"Software\X")).document,
@@ -80,7 +74,7 @@ def test_pending_overwrites_and_log_events_are_counted() -> None:
 
 
 def test_accepted_findings_do_not_count() -> None:
-    """What a baseline accepts is no finding any more, and no proof either."""
+    """An accepted finding counts neither as a finding nor as proved collision-free."""
     resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
     (finding,) = reviewed(*resources).document.findings
     accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}

@@ -20,12 +20,11 @@ NAMES = [f"R{place:02}" for place in range(50)]
 
 
 def picture(of: Reviewed) -> Picture:
-    """The picture of a review."""
+    """Return the SVG map of a review."""
     return picture_of(of.document, of.cluster)
 
 
 def test_resources_are_drawn_inside_their_owner_node() -> None:
-    """Each node has a box around the resources that it owns."""
     (part,) = picture(three_findings()).parts
     inside = {
         host.lines[0]: [
@@ -50,7 +49,7 @@ def test_truncated_map_shows_resources_of_every_node() -> None:
 
 
 def test_only_live_conflicts_have_thick_lines() -> None:
-    """Resources that are on one node have other lines than those that are not yet."""
+    """Resources that already share a node have different lines from those that do not."""
     (part,) = picture(three_findings()).parts
 
     assert [(tie.resource.lines[0], tie.kind) for tie in part.ties] == [
@@ -64,7 +63,7 @@ def test_only_live_conflicts_have_thick_lines() -> None:
 
 
 def test_large_design_gets_one_map_per_finding() -> None:
-    """Where one map could not be read, there is one for each of the first findings."""
+    """If a single map would be unreadable, each of the first findings gets its own."""
     resources = [
         resource(name, "N1", rf"Software\{name[:2]}{at // 2}") for at, name in enumerate(NAMES)
     ]
@@ -78,7 +77,7 @@ def test_large_design_gets_one_map_per_finding() -> None:
 
 
 def test_boxes_do_not_touch() -> None:
-    """What is shared keeps its distance, although all have the same resources."""
+    """The boxes of shared keys stay apart, although they all connect to the same resources."""
     resources = [resource(name, "N1", *(rf"Software\{key}" for key in "XYZ")) for name in "AB"]
     (part,) = picture(reviewed(*resources)).parts
     shared = [box for box in part.boxes if box.kind != "resource"]
@@ -89,7 +88,7 @@ def test_boxes_do_not_touch() -> None:
 
 @pytest.mark.parametrize("name", [HOSTILE, LONG, "\x01\x1b"])
 def test_hostile_names_keep_the_svg_valid_and_inert(name: str) -> None:
-    """The picture stays XML, with nothing that loads or runs."""
+    """The SVG is well-formed XML, with nothing that loads or runs."""
     of = hostile(name)
     root = ET.fromstring(svg(of.document, of.cluster))  # noqa: S314 - we wrote it
 

@@ -12,7 +12,7 @@ from tests.designs import clusters
 
 
 def test_only_the_two_resources_are_drawn() -> None:
-    """Of two SQL Servers with 14 keys between them, the shared key alone is drawn."""
+    """The two SQL Server instances have 14 keys in total, but only the shared key is drawn."""
     run = witness_figure(sql_server().document.findings[0], MSCS_PAGE_RULES)
 
     assert run is not None
@@ -33,7 +33,7 @@ def test_finding_without_a_conflict_has_no_witness() -> None:
 def test_every_witness_ends_with_the_data_loss(cluster: Cluster) -> None:
     """The last step overwrites the shared data with that of another resource.
 
-    Those of a container are not lost for good: its stored copy still has its keys.
+    The keys of a container are not lost permanently, because its stored copy still has them.
     """
     review = review_design(ReviewInput(cluster, ("design",)))
     for finding in document_of(review, with_witnesses=True).findings:

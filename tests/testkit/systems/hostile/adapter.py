@@ -35,31 +35,31 @@ def say(line: str) -> None:
 
 
 def answer(number: int, result: object) -> None:
-    """Answer a request."""
+    """Respond to a request."""
     say(json.dumps({"jsonrpc": "2.0", "id": number, "result": result}))
 
 
 def hang(_: int) -> bool:
-    """Do nothing, and heed no SIGTERM."""
+    """Hang, and ignore SIGTERM."""
     signal.signal(signal.SIGTERM, signal.SIG_IGN)
     time.sleep(60)
     return False
 
 
 def answer_and_hang(number: int) -> bool:
-    """Answer, and go on."""
+    """Respond, and then hang."""
     answer(number, None)
     return hang(number)
 
 
 def crash(_: int) -> bool:
-    """Say why, and end with status 3."""
+    """Print a reason, and exit with status 3."""
     sys.stderr.write("the cluster is gone\n")
     sys.exit(3)
 
 
 def leave(_: int) -> bool:
-    """End with status 0."""
+    """Exit with status 0."""
     sys.exit(0)
 
 
@@ -84,72 +84,72 @@ def close_output(_: int) -> bool:
 
 
 def answer_another(number: int) -> bool:
-    """Answer a request that was not made."""
+    """Respond to a request that was not made."""
     answer(number + 1, {})
     return True
 
 
 def answer_twice(number: int) -> bool:
-    """Answer once now, and once more as usual."""
+    """Respond once now, and once more as usual."""
     answer(number, None)
     return False
 
 
 def write_garbage(_: int) -> bool:
-    """Write what is no JSON, and end."""
+    """Write invalid JSON, and exit."""
     say("\x00\xff{]")
     sys.exit(0)
 
 
 def answer_in_version_1(number: int) -> bool:
-    """Answer as no JSON-RPC 2.0, and end."""
+    """Write a response that is not JSON-RPC 2.0, and exit."""
     say(json.dumps({"id": number, "result": {}}))
     sys.exit(0)
 
 
 def write_log(_: int) -> bool:
-    """Write two lines of a log before the answer."""
+    """Write two log lines before the response."""
     say("connecting")
     say("connected")
     return False
 
 
 def log_and_wait(_: int) -> bool:
-    """Write what a server writes, and wait for others."""
+    """Write a server's log output, and wait."""
     say("listening on port 80\x1b[2J")
     time.sleep(60)
     return False
 
 
 def log_slowly(number: int) -> bool:
-    """Write a log, and take some time for the answer."""
+    """Write log output, and delay the response."""
     write_log(number)
     time.sleep(1)
     return False
 
 
 def answer_behind_log(_: int) -> bool:
-    """Write a log without an end of line, so that the answer stands behind it."""
+    """Write log text without a newline, so that the response follows on the same line."""
     sys.stdout.write("INFO ready ")
     return False
 
 
 def show_answer_in_log(number: int) -> bool:
-    """Write to a log what is written next."""
+    """Write a response after log text on the same line, and then a second response."""
     answer_behind_log(number)
     answer(number, {})
     return False
 
 
 def answer_deeply(number: int) -> bool:
-    """Answer with a million lists inside each other."""
+    """Respond with a million nested lists."""
     lists = "[" * 10**6 + "]" * 10**6
     say(f'{{"jsonrpc": "2.0", "id": {number}, "result": {lists}}}')
     return True
 
 
 def refusing(code: int) -> Callable[[int], bool]:
-    """Answer with an error of this number."""
+    """Respond with an error that has this code."""
 
     def misbehave(number: int) -> bool:
         error = {"code": code, "message": "no"}
@@ -160,7 +160,7 @@ def refusing(code: int) -> Callable[[int], bool]:
 
 
 def refuse_unread(_: int) -> bool:
-    """Answer as if the request could not be read."""
+    """Respond as if the request could not be parsed."""
     error = {"code": -32700, "message": "no"}
     say(json.dumps({"jsonrpc": "2.0", "id": None, "error": error}))
     return True
@@ -173,13 +173,13 @@ def log_and_crash(number: int) -> bool:
 
 
 def leave_child(_: int) -> bool:
-    """Start a process that heeds no SIGTERM."""
+    """Start a process that ignores SIGTERM."""
     start_sleeper(escape=False)
     return False
 
 
 def leave_escaped_child(_: int) -> bool:
-    """Start a process that heeds no SIGTERM, in a session of its own."""
+    """Start a process that ignores SIGTERM, in its own session."""
     start_sleeper(escape=True)
     return False
 
@@ -195,7 +195,7 @@ def start_sleeper(*, escape: bool) -> None:
 
 
 def answering(result: object) -> Callable[[int], bool]:
-    """Answer with this result."""
+    """Respond with this result."""
 
     def misbehave(number: int) -> bool:
         answer(number, result)
@@ -245,7 +245,7 @@ MISBEHAVIOURS: dict[str, Misbehaviour] = {
 
 
 def main(misbehaviour: str, marker: str | None = None) -> None:
-    """Answer requests, and misbehave when the time has come."""
+    """Respond to requests, and misbehave at the selected point."""
     at, misbehave = MISBEHAVIOURS["behaves" if marker and Path(marker).exists() else misbehaviour]
     for line in sys.stdin:
         request = json.loads(line)
