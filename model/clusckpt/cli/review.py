@@ -31,10 +31,10 @@ from clusckpt.design.review import (
     review_design,
     show_review,
 )
-from clusckpt.design.review.baseline import accepted_on, notes_on
 from clusckpt.design.review.comparison import compare_with_earlier
 from clusckpt.design.review.options import FailOn
 from clusckpt.design.review.pseudonyms import with_pseudonyms
+from clusckpt.design.review.report import accepted_on, notes_on
 from clusckpt.files.baseline_file import load_baseline
 from clusckpt.files.secondary_output import errors_so_far, secondary_output
 from clusckpt_spec.formats.review import ReviewDocument

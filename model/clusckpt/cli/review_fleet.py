@@ -21,8 +21,13 @@ from clusckpt.cli.progress import transient_bar
 from clusckpt.design.fleet.discovery import clusters_in
 from clusckpt.design.fleet.page import fleet_page
 from clusckpt.design.fleet.processes import review_in_processes
-from clusckpt.design.fleet.results import Results, open_results, write_json_lines
-from clusckpt.design.fleet.run import Executor, review_fleet
+from clusckpt.design.fleet.results import (
+    Executor,
+    Results,
+    open_results,
+    review_fleet,
+    write_json_lines,
+)
 from clusckpt.design.fleet.summary import fleet_text, summarize
 from clusckpt.design.fleet.task import Task
 from clusckpt.files.atomic_write import write_file

@@ -311,3 +311,8 @@ def reportable_rules(rules: frozenset[RuleID], observes: Iterable[Observable]) -
     """
     others = blame_substitutes(observes)
     return rules | {others[rule] for rule in rules if rule in others}
+
+
+def format_names(names: Iterable[str]) -> str:
+    """Return names as a mismatch lists them."""
+    return ", ".join(sorted(names)) or "none"

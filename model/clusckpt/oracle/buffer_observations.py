@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator
 from clusckpt.core.buffers import Listing, decode_list
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Part
-from clusckpt.oracle.blame import Mismatch
+from clusckpt.oracle.blame import Mismatch, format_names
 from clusckpt.oracle.candidates import Candidate
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.formats.trace import Observation, TraceLine
@@ -66,7 +66,7 @@ def _content_mismatches(
         yield _mismatch(event, what, ", ".join(strings), ", ".join(listing.strings), rule)
     else:
         what = f"checkpoints of {event.resource}"
-        yield _mismatch(event, what, _format_names(strings), _format_names(listing.strings), None)
+        yield _mismatch(event, what, format_names(strings), format_names(listing.strings), None)
 
 
 def _null_buffer_mismatches(
@@ -81,7 +81,3 @@ def _mismatch(
     event: ClusterResourceControl, what: str, got: str, allowed: str, rule: RuleID | None
 ) -> Mismatch:
     return Mismatch(Part.LIST, fold(event.resource), None, what, got, allowed, rule=rule)
-
-
-def _format_names(names: Iterable[str]) -> str:
-    return ", ".join(sorted(names)) or "none"

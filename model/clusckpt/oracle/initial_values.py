@@ -14,6 +14,8 @@ def header_hint(header: Header, lines: Iterable[TraceLine], violation: Violation
     The header's `registry` is the whole initial registry, so a value that it omits does not exist.
     Without such a value, the hint is empty.
     """
+    if violation.mismatch is None:
+        return ""
     known = {
         (_last_level(key), fold(name))
         for tree in header.registry.values()
@@ -27,8 +29,8 @@ def header_hint(header: Header, lines: Iterable[TraceLine], violation: Violation
             known.add((_last_level(line.event.key), fold(line.event.name)))
         if line.number < violation.line or line.observed is None:
             continue
-        for place, key, name in _observed_values(line.observed):
-            if violation.got.startswith(place) and (_last_level(key), fold(name)) not in known:
+        for key, name in _observed_values(line.observed, violation.mismatch.place):
+            if (_last_level(key), fold(name)) not in known:
                 return (
                     f'the header has no value "{name}" in {key}, and no earlier line writes it; if '
                     'it existed before the trace began, add it to "registry" in the header'
@@ -41,18 +43,14 @@ def _last_level(key: str) -> str:
     return fold(key.rpartition("\\")[2])
 
 
-def _observed_values(seen: Observation) -> Iterator[tuple[str, str, str]]:
-    """Yield the key and name of each existing value, after the place as a violation names it."""
-    keys = [
-        (f"{key} on {node}: ", key, values)
-        for node, tree in seen.registry.items()
-        for key, values in tree.items()
-    ]
-    keys += [
-        (f"stored copy of {root} of {resource}", key, values)
-        for resource, roots in seen.stored.items()
-        for root, tree in roots.items()
-        for key, values in (tree or {}).items()
-    ]
-    for place, key, values in keys:
-        yield from ((place, key, name) for name, data in (values or {}).items() if data is not None)
+def _observed_values(seen: Observation, place: tuple[str, ...]) -> Iterator[tuple[str, str]]:
+    """Yield the key and name of each existing value in the key or stored copy of a mismatch."""
+    match place:
+        case ("registry", node, key):
+            tree = {key: seen.registry.get(node, {}).get(key)}
+        case ("stored", resource, root):
+            tree = seen.stored.get(resource, {}).get(root) or {}
+        case _:
+            return
+    for key, values in tree.items():
+        yield from ((key, name) for name, data in (values or {}).items() if data is not None)

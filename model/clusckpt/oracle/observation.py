@@ -17,7 +17,7 @@ from clusckpt.core.registry import (
     mismatched_values,
     observed_matches,
 )
-from clusckpt.core.rules import Part
+from clusckpt.core.rules import LogEntry, Part
 from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import (
     Backup,
@@ -27,14 +27,27 @@ from clusckpt.core.state import (
     Copy,
     group_state,
 )
-from clusckpt.oracle.blame import NO_COPY, Mismatch
+from clusckpt.oracle.blame import NO_COPY, Mismatch, format_names
 from clusckpt.oracle.buffer_observations import buffer_mismatches
 from clusckpt.oracle.candidates import Candidate
-from clusckpt.oracle.log_observations import log_mismatches
 from clusckpt_spec.api.states import group_label, state_label
 from clusckpt_spec.formats.events import ClusterResourceControl
-from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree, TraceLine
+from clusckpt_spec.formats.trace import (
+    LoggedEvent,
+    Observation,
+    ObservedKey,
+    ObservedTree,
+    TraceLine,
+)
 from clusckpt_spec.readings import Reading
+from clusckpt_spec.register import RuleID
+
+RULES_BY_EVENT_ID = {
+    1024: RuleID.RESTORE_BEFORE_ONLINE,
+    1080: RuleID.ROOT_DELETED,
+    1121: RuleID.CRYPTO_CONTAINERS,
+}
+"""The rule for each Windows event ID. Other event IDs are unrelated to checkpoints."""
 
 
 def backup_mismatches(
@@ -52,8 +65,8 @@ def backup_mismatches(
                 fold(path),
                 None,
                 what,
-                _format_names(files),
-                _format_names(allowed),
+                format_names(files),
+                format_names(allowed),
                 ("backup_files", path),
             )
 
@@ -100,10 +113,6 @@ def _matches_pattern(file: str, pattern: str) -> bool:
     )
 
 
-def _format_names(names: Iterable[str]) -> str:
-    return ", ".join(sorted(names)) or "none"
-
-
 def group_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
     """Yield a mismatch for each group whose observed state differs from that in a state."""
     for name, label in seen.groups.items():
@@ -147,7 +156,7 @@ class ObservationComparer:
         yield from _list_mismatches(candidate, self._line, seen)
         yield from buffer_mismatches(candidate, self._line, seen)
         yield from group_mismatches(candidate.state, seen)
-        yield from log_mismatches(candidate, seen)
+        yield from _log_mismatches(candidate, seen)
         yield from backup_mismatches(candidate.state, seen, self._reading)
 
     def _cached(
@@ -260,8 +269,8 @@ def _list_mismatches(
                 fold(resource),
                 None,
                 what,
-                _format_names(listed),
-                _format_names(expected),
+                format_names(listed),
+                format_names(expected),
                 ("checkpoints", resource),
             )
 
@@ -293,3 +302,32 @@ def _describe_difference(seen: ObservedKey, expected: RegistryKey | None) -> tup
 
 def _describe_container(keys: str | None) -> str:
     return "no such container" if keys is None else repr(keys)
+
+
+def _log_mismatches(candidate: Candidate, seen: Observation) -> Iterator[Mismatch]:
+    """Yield a mismatch for each entry that a candidate cannot have logged since the last line.
+
+    An observed log may be filtered, so a missing entry proves nothing. An entry that is present
+    must have been possible: a successful restore logs no failure.
+    """
+    for event in seen.logged or ():
+        if not any(_matches_entry(event, entry) for entry in candidate.logged):
+            subject = fold(event.resource or "")
+            allowed = ", ".join(sorted(map(_describe_entry, candidate.logged))) or "nothing"
+            rule = RULES_BY_EVENT_ID.get(event.id)
+            got = f"event {event.id}"
+            yield Mismatch(
+                Part.LOG, subject, None, "event log", got, f"{allowed} logged", rule=rule
+            )
+
+
+def _matches_entry(event: LoggedEvent, entry: LogEntry) -> bool:
+    if event.id != entry.id:
+        return False
+    if event.resource is not None and fold(event.resource) != entry.resource:
+        return False
+    return event.about is None or fold(event.about) == fold(entry.about)
+
+
+def _describe_entry(entry: LogEntry) -> str:
+    return f"event {entry.id} about {entry.about}"

@@ -23,7 +23,7 @@ from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored.cell import key_path
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import Position, follow_watched, follower_for
-from clusckpt.oracle.log_observations import RULES_BY_EVENT_ID
+from clusckpt.oracle.observation import RULES_BY_EVENT_ID
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import RegistryWrite

@@ -43,6 +43,7 @@ class Violation:
     `got` is what the trace recorded, `allowed` lists what the model would have accepted, and `rule`
     is the violated rule. `or_else` is a second rule, if the observations cannot distinguish the
     two. `mismatch` is the observation that `got` describes, if it is about one.
+    `is_about_status` is true if `got` is the status that the call returned.
     """
 
     line: int
@@ -52,6 +53,7 @@ class Violation:
     rule: RuleID
     or_else: OtherRule | None = field(default=None, compare=False)
     mismatch: Mismatch | None = field(default=None, compare=False, repr=False)
+    is_about_status: bool = field(default=False, compare=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,7 +119,8 @@ def wrong_status(candidates: list[Candidate], line: TraceLine) -> Violation:
     rule = min(candidate.outcome.rule for candidate in candidates if candidate.outcome is not None)
     got = status_name(status_number(line.returned if line.returned is not None else 0))
     names = tuple(sorted(f"returned {_status_text(status)}" for status in allowed))
-    return Violation(line.number, type(line.event).__name__, f"returned {got}", names, rule)
+    event = type(line.event).__name__
+    return Violation(line.number, event, f"returned {got}", names, rule, is_about_status=True)
 
 
 def _status_text(status: Status) -> str:

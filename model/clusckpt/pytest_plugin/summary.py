@@ -4,6 +4,8 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Final
 
+from clusckpt.files.messages import counted
+
 PROPERTY_NAME: Final = "clusckpt"
 """The name of the user property that holds the verdict on a test's trace."""
 
@@ -49,18 +51,14 @@ def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
     rules = {rule for _, _, listed in split for rule in listed.split(", ") if rule}
     names = f": {', '.join(sorted(rules))}" if rules else ""
     assumed = [str(value) for name, value in properties if name == ASSUMPTION_PROPERTY]
-    but = {"conforms": f" (only under {_count(len(assumed), 'assumption')})"} if assumed else {}
+    but = {"conforms": f" (only under {counted(len(assumed), 'assumption')})"} if assumed else {}
     counts = ", ".join(
         f"{number} {verdict}{but.get(verdict, '')}" for verdict, number in sorted(verdicts.items())
     )
     return [
-        f"{_count(len(texts), 'trace')} checked: {counts}",
-        f"{_count(len(rules), 'rule')} exercised{names}",
+        f"{counted(len(texts), 'trace')} checked: {counts}",
+        f"{counted(len(rules), 'rule')} exercised{names}",
         *assumed,
         *([_STRICT_ADVICE] if assumed else []),
         *machines,
     ]
-
-
-def _count(number: int, what: str) -> str:
-    return f"{number} {what}" if number == 1 else f"{number} {what}s"

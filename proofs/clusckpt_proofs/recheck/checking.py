@@ -97,7 +97,8 @@ def _run_faults(task: Task, content: bytes) -> Iterator[Finding]:
         if not same_system or (
             required is not None and not (required.shows and required.shows(run))
         ):
-            yield disagreement(entry.name, f"{task.file.path} is not a run for this obligation")
+            message = f"{task.file.path} is not a run for this obligation"
+            yield Finding(Status.DISAGREES, entry.name, message, file=task.file.path)
 
 
 def _model_faults(task: Task, text: str, file: File) -> Iterator[Finding]:

@@ -1,7 +1,7 @@
 """The findings of a re-check and its overall status."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import IntEnum
 
 
@@ -23,13 +23,14 @@ class Finding:
     """A problem with a file, an obligation or a rule.
 
     `is_difference` marks a mismatch with the current specification, which is not an error in
-    certificates from an earlier version.
+    certificates from an earlier version. `file` is the faulty file, if `subject` is an obligation.
     """
 
     status: Status
     subject: str
     message: str
     is_difference: bool = False
+    file: str = field(default="", compare=False)
 
     def __str__(self) -> str:
         """Return the finding as one line of text."""

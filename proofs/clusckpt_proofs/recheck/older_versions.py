@@ -132,9 +132,14 @@ def accept_differences(manifest: Manifest, findings: Sequence[Finding]) -> list[
         if finding.is_difference and finding.subject in steps
         for system in using[finding.subject]
     }
+
+    def is_about_changed_run(finding: Finding) -> bool:
+        is_run = (finding.file or finding.subject).startswith("runs/")
+        return is_run and bool(using[finding.subject] & changed)
+
     return [
         replace(finding, status=Status.AGREES)
-        if finding.is_difference or ("runs/" in str(finding) and using[finding.subject] & changed)
+        if finding.is_difference or is_about_changed_run(finding)
         else finding
         for finding in findings
     ]

@@ -8,9 +8,14 @@ import pytest
 
 from clusckpt.design.fleet import results as module
 from clusckpt.design.fleet.discovery import ClusterFiles, clusters_in
-from clusckpt.design.fleet.results import FILE_NAME, Results, open_results
+from clusckpt.design.fleet.results import (
+    FILE_NAME,
+    Results,
+    ResultStream,
+    open_results,
+    review_fleet,
+)
 from clusckpt.design.fleet.rows import ClusterResult, timed_out
-from clusckpt.design.fleet.run import ResultStream, review_fleet
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.design.review.options import FailOn

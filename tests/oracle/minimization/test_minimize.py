@@ -13,7 +13,9 @@ from clusckpt.core.rules import MS_CMRP_RULES, MSCS_PAGE_RULES, Rulebook
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle import Violation
 from clusckpt.oracle.minimization import NotViolated, Slice, minimize_trace
+from clusckpt.oracle.minimization.minimize import violating_part
 from clusckpt.oracle.minimization.trials import TrialRunner, remove_results, result_paths
+from clusckpt.oracle.observation_text import describe_observation
 from clusckpt_spec.formats.events import (
     AnyEvent,
     FailClusterResource,
@@ -25,7 +27,7 @@ from clusckpt_spec.formats.events import (
     RegDeleteTree,
     RegSetValueEx,
 )
-from clusckpt_spec.formats.trace import Observation, Trace
+from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from clusckpt_spec.register import RuleID
 from tests.oracle.minimization.traces import NODES, header, key_of, run, trace, violation
 
@@ -240,3 +242,11 @@ def _is_needed(found: Slice, place: int) -> bool:
     before = trials.leave_one_out(start, lines)
     is_same = trials.reproduces(start, fewer)
     return not is_same or trials.leave_one_out(start, fewer) != before
+
+
+def test_a_key_whose_name_starts_like_a_status_is_the_violating_part() -> None:
+    line = TraceLine(2, NodeCrash("N1"), 0, Observation(registry={"N2": {"returned items": None}}))
+    (got,) = describe_observation(line)
+    part = violating_part(line, Violation(2, "NodeCrash", got, (), RuleID.FAILOVER))
+
+    assert (part.returned, part.observed) == (None, line.observed)

@@ -8,6 +8,7 @@ that the node can host one resource and is a possible owner of the other.
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from itertools import islice
+from typing import Literal
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions.hosts import (
@@ -65,9 +66,13 @@ class Conflict(Pair):
 
 @dataclass(frozen=True, slots=True)
 class Undecided(Pair):
-    """A pair that cannot be classified; `reason` names the missing information."""
+    """A pair that cannot be classified; `reason` names the missing information.
+
+    `field` is the field of a design that would decide it, if any.
+    """
 
     reason: str
+    field: Literal["possible_owners", "owner", ""] = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,7 +142,7 @@ class PairClassifier:
             return Conflict(first, second, nodes, different, self._replicates)
         if hosts.nowhere:
             return Separated(first, second)
-        return Undecided(first, second, self._undecided_reason(first, second))
+        return self._undecided(first, second)
 
     def undecided_pairs(self, pairs: Iterable[Overlap], reason: str) -> Iterator[Undecided]:
         """Yield an `Undecided` for each pair of possibly equal roots that may share a node."""
@@ -162,15 +167,16 @@ class PairClassifier:
             self._spelled[known] = tuple(node for node in self._nodes if fold(node) in known)
         return self._spelled[known]
 
-    def _undecided_reason(self, first: CheckpointedRoot, second: CheckpointedRoot) -> str:
+    def _undecided(self, first: CheckpointedRoot, second: CheckpointedRoot) -> Undecided:
         """Describe which possible owners, in either group, are missing from the design."""
         groups = {self._group[entry.resource]: entry.group for entry in (first, second)}
         for group, name in groups.items():
             if self._groups[group].nowhere and group not in self._owners:
-                return (
+                reason = (
                     f"no node is a possible owner of every resource in the group {quoted(name)}, "
                     "and its current owner is unknown"
                 )
+                return Undecided(first, second, reason, "owner")
         pair = [
             entry.resource for entry in (first, second) if entry.resource in self._unknown_owners
         ]
@@ -180,4 +186,5 @@ class PairClassifier:
         shown = ", ".join(map(quoted, named))
         left_out = sum(map(len, unknown)) - len(named)
         more = f" and {left_out} more" if left_out else ""
-        return f"the possible owners of {shown}{more} are unknown"
+        reason = f"the possible owners of {shown}{more} are unknown"
+        return Undecided(first, second, reason, "possible_owners")

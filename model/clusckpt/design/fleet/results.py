@@ -6,14 +6,16 @@ second, and the next run reviews again any that a crash lost.
 
 import json
 import sqlite3
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
 from time import monotonic
 
 import msgspec
 
+from clusckpt.design.fleet.discovery import ClusterFiles, read_cluster, relative_name
 from clusckpt.design.fleet.rows import ClusterResult
+from clusckpt.design.fleet.task import Task
 from clusckpt.files.atomic_write import atomic_writer
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import SURROGATE
@@ -35,6 +37,12 @@ _SETUP_STATEMENTS = (
     "CREATE INDEX IF NOT EXISTS in_order ON findings (cluster, number)",
     "COMMIT",
 )
+
+ResultStream = Generator[ClusterResult, None, None]
+"""Cluster results in any order. Closing the generator stops the remaining workers."""
+
+Executor = Callable[[Iterator[ClusterFiles]], ResultStream]
+"""A function that consumes clusters lazily and reviews them."""
 
 
 class Results:
@@ -145,3 +153,39 @@ def write_json_lines(folder: Path, results: Results) -> None:
         with atomic_writer(folder / f"{name}.jsonl") as stream:
             stream.writelines(encode(row) + b"\n" for row in rows)
         (folder / f"{name}.parquet").unlink(missing_ok=True)
+
+
+def review_fleet(
+    folder: Path,
+    clusters: Iterable[Path],
+    task: Task,
+    results: Results,
+    reviewers: Executor,
+    done: Callable[[], None],
+) -> None:
+    """Bring the results of a fleet up to date.
+
+    Args:
+        folder: the fleet folder.
+        clusters: the files and folders in it that are clusters.
+        task: the review options.
+        results: the results of earlier runs, updated in place.
+        reviewers: runs the reviews.
+        done: called after each cluster.
+    """
+    paths = {relative_name(folder, path): path for path in clusters}
+    results.keep(paths)
+    known = results.fingerprints()
+
+    def new() -> Iterator[ClusterFiles]:
+        for place, path in paths.items():
+            cluster = read_cluster(folder, path, task)
+            if cluster.fingerprint != known.get(place):
+                yield cluster
+            else:
+                done()
+
+    with closing(reviewers(new())) as answers:
+        for reviewed in answers:
+            results.add(reviewed)
+            done()

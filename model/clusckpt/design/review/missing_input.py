@@ -154,16 +154,12 @@ def with_hints(given: ReviewInput, pairs: tuple[Undecided, ...]) -> tuple[Undeci
         f"possible_owners: [{nodes}]"
     )
     hints = {
-        "the possible owners": owners,
-        "no node": f"; add the field to the group, for example owner: {given.cluster.nodes[0]}",
+        "possible_owners": owners,
+        "owner": f"; add the field to the group, for example owner: {given.cluster.nodes[0]}",
         PROVIDER_LEFT_OUT: r"; name the provider, for example 1\Acme Provider\Payroll",
     }
     return tuple(
-        replace(
-            pair,
-            reason=pair.reason
-            + "".join(hint for start, hint in hints.items() if pair.reason.startswith(start)),
-        )
+        replace(pair, reason=pair.reason + hints.get(pair.field or pair.reason, ""))
         for pair in pairs
     )
 

@@ -5,8 +5,9 @@ makes a conflict live. The failure of two nodes is listed only if it makes a con
 neither single failure does.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from datetime import date
 from itertools import combinations
 from pathlib import PurePath
 
@@ -37,8 +38,9 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import listed
+from clusckpt_spec.formats.baseline import Baseline
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.review import Failover, NotKnown
+from clusckpt_spec.formats.review import Acceptance, Failover, NotKnown
 
 MAX_CONFLICTS = 10_000
 """Limit on the conflicts included in the simulation of node failures."""
@@ -232,3 +234,31 @@ def _assumptions(given: ReviewInput, analysis: Analysis) -> Iterator[str]:
             f"The input does not show which node owns {listed(without_owner)}. Each may be on any "
             "of its possible owners, so its collisions count as able to lose data now."
         )
+
+
+def accepted_on(baseline: Baseline, today: date) -> Mapping[str, Acceptance]:
+    """Return the acceptances of a baseline that are valid on a date, by fingerprint.
+
+    >>> from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Accepted
+    >>> entry = Accepted("c2e76f07c10f", "never written", "2027-06-30")
+    >>> baseline = Baseline(BASELINE_FORMAT, (entry,))
+    >>> [len(accepted_on(baseline, date(2027, 7, day))) for day in (1,)]
+    [0]
+    """
+    return {
+        entry.fingerprint: Acceptance(entry.reason, entry.until)
+        for entry in baseline.accepted
+        if date.fromisoformat(entry.until) >= today
+    }
+
+
+def notes_on(baseline: Baseline, review: Review) -> Iterator[str]:
+    """Yield a note for each baseline entry that has expired or matches no finding."""
+    acceptances = {finding.fingerprint: finding.accepted for finding in review.every_finding()}
+    for entry in baseline.accepted:
+        if entry.fingerprint not in acceptances:
+            yield f"{entry.fingerprint} is accepted but was not found: remove it from the baseline"
+        elif acceptances[entry.fingerprint] is None:
+            yield (
+                f"the acceptance of {entry.fingerprint} expired after {entry.until}: {entry.reason}"
+            )

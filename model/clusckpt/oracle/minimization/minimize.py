@@ -150,7 +150,7 @@ def violating_part(line: TraceLine, violation: Violation) -> TraceLine:
     >>> violating_part(TraceLine(2, NodeCrash("N1"), 0, seen), found).observed.states
     {'B': 'Online'}
     """
-    if violation.got.startswith("returned "):
+    if violation.is_about_status:
         return keep_results(line, [RETURNED])
     # Only a part whose names all appear in the message can match; a line may have thousands.
     named = (

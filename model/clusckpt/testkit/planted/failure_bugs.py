@@ -1,29 +1,15 @@
 """Planted bugs in delayed captures, failed restores, dependencies and quorum handling."""
 
-from dataclasses import replace
-
 from clusckpt.core.rules import KB174070_RULES, WINDOWS_OBSERVED_RULES, rulebook
+from clusckpt.oracle.evidence import with_choice
 from clusckpt.testkit.planted import delays, service_faults
 from clusckpt.testkit.planted.definitions import PlantedBug
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import OfflineClusterResource, OnlineClusterResource
-from clusckpt_spec.readings import (
-    KB174070,
-    LIVE_PAIR,
-    MS_CMRP,
-    MSCS_PAGE,
-    WINDOWS_OBSERVED,
-    Reading,
-)
+from clusckpt_spec.readings import KB174070, LIVE_PAIR, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED
 from clusckpt_spec.register.record import RuleID
 
 _OBSERVED = WINDOWS_OBSERVED_RULES
-
-
-def _with_choice(reading: Reading, ambiguity: AmbiguityID, choice: str) -> Reading:
-    """Return a reading with one choice replaced."""
-    choices = {**reading.choices, ambiguity: choice}
-    return replace(reading, name=f"{reading.name} with {ambiguity} {choice}", choices=choices)
 
 
 DELAY_BUGS: tuple[PlantedBug, ...] = (
@@ -55,14 +41,14 @@ DELAY_BUGS: tuple[PlantedBug, ...] = (
         "leave the save at offline to the timer",
         RuleID.KB_SAVE_AT_OFFLINE,
         "An orderly offline saves nothing, even if the latest changes have not been captured.",
-        rulebook(_with_choice(WINDOWS_OBSERVED, AmbiguityID.A2, "not-saved")),
+        rulebook(with_choice(WINDOWS_OBSERVED, AmbiguityID.A2, "not-saved")),
         WINDOWS_OBSERVED,
     ),
     PlantedBug(
         "hold on to a deleted root",
         RuleID.CAPTURE_ONLINE,
         "A root that is deleted and recreated while online is never captured again.",
-        rulebook(_with_choice(MSCS_PAGE, AmbiguityID.A45, "not-followed")),
+        rulebook(with_choice(MSCS_PAGE, AmbiguityID.A45, "not-followed")),
     ),
     PlantedBug(
         "save what is terminated",
@@ -94,14 +80,14 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
         "survive a failed restore against the MUST",
         RuleID.RESTORE_BEFORE_ONLINE,
         "A restore fails and the resource comes online, though the reading forbids it.",
-        rulebook(_with_choice(MS_CMRP, AmbiguityID.A25, "logged-and-survived")),
+        rulebook(with_choice(MS_CMRP, AmbiguityID.A25, "logged-and-survived")),
         MS_CMRP,
     ),
     PlantedBug(
         "come online without a copy",
         RuleID.RESTORE_BEFORE_ONLINE,
         "A copy is missing and the resource comes online, though the reading forbids it.",
-        rulebook(_with_choice(MS_CMRP, AmbiguityID.A27, "online-without-overwrite")),
+        rulebook(with_choice(MS_CMRP, AmbiguityID.A27, "online-without-overwrite")),
         MS_CMRP,
     ),
     PlantedBug(
@@ -116,7 +102,7 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
         "give up after the first failure",
         RuleID.KB_RESTORE_AT_ONLINE,
         "After one restore fails, the resource's other checkpoints are not restored.",
-        rulebook(_with_choice(WINDOWS_OBSERVED, AmbiguityID.A26, "all-or-nothing")),
+        rulebook(with_choice(WINDOWS_OBSERVED, AmbiguityID.A26, "all-or-nothing")),
         WINDOWS_OBSERVED,
     ),
     PlantedBug(
