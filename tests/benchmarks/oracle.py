@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import redirect_stderr, redirect_stdout
 from functools import partial
 from itertools import product
+from math import prod
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
@@ -31,7 +32,7 @@ from clusckpt.oracle import replay
 from clusckpt.oracle.factored.transitions import shared_transitions
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from tests.benchmarks.hard_traces import SHAPES, hard_trace
-from tests.benchmarks.width import save, width_table
+from tests.benchmarks.width import SIZES, save, width_table
 
 WIDTH = 150
 """The table width when the output is not a terminal."""
@@ -63,13 +64,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
         console.print(shapes_table(chosen.rounds))
         return 0
     title = "CPU time ratios of `clusckpt check`: median (min to max)"
-    ratios = "legal : plain replay", "last change lost : legal"
+    ratios = "legal : plain replay", "last change lost : legal", "legal, median seconds"
     table = Table("trace", "reading", "events", *ratios, title=title)
     sizes = chosen.events // 100, chosen.events // 10, chosen.events
     with TemporaryDirectory() as folder:
         if chosen.width:
             check = partial(checked, reading=WINDOWS_OBSERVED)
-            console.print(width_table(Path(folder), check, chosen.rounds))
+            shapes = [size for size in SIZES if prod(size) <= chosen.roots]
+            console.print(width_table(Path(folder), check, chosen.rounds, shapes))
             return 0
         legal, lost = Path(folder) / "legal.jsonl", Path(folder) / "lost.jsonl"
         for reading, kind, events in product(READINGS, KINDS, sizes):
@@ -170,7 +172,7 @@ def is_later(reading: Reading) -> bool:
 
 
 def compared(legal: Path, lost: Path, reading: Reading, rounds: int) -> list[str]:
-    """Return two time ratios: command to replay, and violating trace to conforming trace.
+    """Return the ratios of command to replay and of violating to conforming trace, and the time.
 
     Args:
         legal: a trace that conforms.
@@ -181,8 +183,9 @@ def compared(legal: Path, lost: Path, reading: Reading, rounds: int) -> list[str
     ratios = []
     for _ in range(rounds + 1):
         ours, peer = _seconds(legal, reading, is_legal=True)
-        ratios.append((ours / peer, _seconds(lost, reading, is_legal=False)[0] / ours))
-    return [_spread(column) for column in zip(*ratios[1:], strict=True)]
+        ratios.append((ours / peer, _seconds(lost, reading, is_legal=False)[0] / ours, ours))
+    *columns, seconds = zip(*ratios[1:], strict=True)
+    return [*map(_spread, columns), f"{median(seconds):.2f}"]
 
 
 def _seconds(path: Path, reading: Reading, *, is_legal: bool) -> tuple[float, float]:
@@ -367,6 +370,12 @@ def _parser() -> argparse.ArgumentParser:
         "--rounds", type=int, default=5, help="number of measured rounds; default: %(default)s"
     )
     parser.add_argument("--width", action="store_true", help="measure wide traces, not long ones")
+    parser.add_argument(
+        "--roots",
+        type=int,
+        default=640,
+        help="the most roots in a wide trace; default: %(default)s",
+    )
     parser.add_argument(
         "--shapes", action="store_true", help="measure realistic traces, not long ones"
     )

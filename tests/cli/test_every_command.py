@@ -15,7 +15,7 @@ RUNS = {
     "explain --setting Port --changed-on N1 --online no --then start": (0, "What to do now"),
     "export cluster.yaml --to cluster": (0, "clusckpt-cluster/1"),
     "conform --budget 5 -- python adapter.py": (0, "conforms: Example"),
-    "vectors --rule CKPT-INSTANCES": (0, "CKPT-INSTANCES"),
+    "vectors --rule CKPT-INSTANCES": (0, "B runs, B comes to A"),
     "gallery --only 'skip capture' --budget 5": (0, "CKPT-CAPTURE-ONLINE"),
     "prove --only CKPT-IN-BACKUP --reading mscs-page --jobs 1": (0, "proved as published  5."),
     "rules CKPT-IN-BACKUP": (0, "Checkpoints are included in backups"),

@@ -20,7 +20,7 @@ def test_only_the_two_resources_are_drawn() -> None:
         list(run.diagram.roots.values())
         == ["SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider"] * 2
     )
-    assert [len(lane.columns) for lane in run.chart.lanes] == [3, 3, 2]
+    assert [len(lane.columns) for lane in run.chart.lanes] == [3, 2, 2]  # one stays on its node
 
 
 def test_finding_without_a_conflict_has_no_witness() -> None:
