@@ -71,7 +71,7 @@ def test_commands_print_what_is_shown(block, monkeypatch):
     command, *shown = (line.strip() for line in block.splitlines() if line != "…")
     _, program, *words = [sys.executable if w == "python" else w for w in shlex.split(command)]
     if program == "pytest":
-        arguments = [sys.executable, "-m", program, "-p", "no:cacheprovider", *words]
+        arguments = [sys.executable, "-m", program, *words]
         done = subprocess.run(arguments, capture_output=True, encoding="utf-8", check=False)  # noqa: S603
     else:
         done = run(*words)
