@@ -16,6 +16,7 @@ from clusckpt.core.registry import (
     tree_from_written,
     value_of,
 )
+from clusckpt.core.registry.serialization import describe_value
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 
 types = st.sampled_from(RegistryType)
@@ -126,3 +127,16 @@ def test_message_describes_observed_and_actual_key() -> None:
     assert describe_key(key, seen) == (
         "(Default) = 'text', n = 8, raw = REG_BINARY 00fe, gone = no such value"
     )
+
+
+@pytest.mark.parametrize(
+    ("value", "expected"),
+    [
+        (RawValue("REG_QWORD", "0001000000000000"), "REG_QWORD 256"),
+        (RawValue("REG_EXPAND_SZ", "25000000"), "REG_EXPAND_SZ '%'"),
+        (RawValue("REG_MULTI_SZ", "61000000620000000000"), "REG_MULTI_SZ 'a', 'b'"),
+        (RawValue("REG_MULTI_SZ", "00000000"), "REG_MULTI_SZ no strings"),
+    ],
+)
+def test_a_message_shows_the_type_and_the_decoded_data(value: RawValue, expected: str) -> None:
+    assert describe_value(value) == expected

@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
-from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import (
     CaptureCheckpoint,
@@ -143,3 +143,9 @@ def test_deletion_stops_monitoring_only_on_the_online_owner() -> None:
     assert (len(held), len(lost)) == (0, 1)
     assert cluster.resource_state("A") is ResourceState.FAILED
     assert cluster.state.resources[fold("A")].severed == frozenset()
+
+
+def test_the_released_name_of_the_optional_capture_still_works() -> None:
+    choices = {choice.name for choice in AMBIGUITIES[AmbiguityID.A45].choices}
+
+    assert {c for c in choices if rules_with({AmbiguityID.A45: c}).may_follow_anew} == {"either"}
