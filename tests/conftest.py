@@ -9,7 +9,7 @@ from hypothesis import HealthCheck, settings
 
 from clusckpt.files.secondary_output import RAISE_VARIABLE
 from tests.programs import perl
-from tests.selection import is_thorough
+from tests.selection import THOROUGH
 
 # Deadlines are off, because a loaded machine is not a bug.
 _COMMON = {
@@ -47,7 +47,7 @@ collect_ignore = [
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Mark the slow tests as `thorough`."""
     for item in items:
-        if is_thorough(item):
+        if item.name in THOROUGH or item.name.partition("[")[0] in THOROUGH:
             item.add_marker("thorough")
 
 

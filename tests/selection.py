@@ -105,11 +105,6 @@ THOROUGH: Final = (
 _PATHS: Final = tuple(Path(__file__).resolve().parents[1] / name for name in MAIN)
 
 
-def is_thorough(item):
-    """Return whether a test is listed in `THOROUGH`."""
-    return item.name in THOROUGH or item.name.partition("[")[0] in THOROUGH
-
-
 def _has_main_tests(path):
     path = path.resolve()
     return any(path.is_relative_to(main) or main.is_relative_to(path) for main in _PATHS)
@@ -130,10 +125,12 @@ def pytest_ignore_collect(collection_path):
     return None if _has_main_tests(collection_path) else True
 
 
+@pytest.hookimpl(trylast=True)  # after conftest.py has marked the tests in `THOROUGH`
 def pytest_collection_modifyitems(config, items):
-    """Deselect the slowest tests of the main files."""
-    config.hook.pytest_deselected(items=[item for item in items if is_thorough(item)])
-    items[:] = [item for item in items if not is_thorough(item)]
+    """Deselect the tests that are marked as `thorough`."""
+    slow = dict.fromkeys(item for item in items if item.get_closest_marker("thorough"))
+    config.hook.pytest_deselected(items=list(slow))
+    items[:] = [item for item in items if item not in slow]
 
 
 def pytest_report_header():

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Final
 
+from clusckpt.files.messages import counted
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.layout import root_numbers
 from clusckpt.pages.snapshots import Root
@@ -64,4 +65,4 @@ def _left_out(diagram: Diagram) -> Iterator[str]:
         "checkpoint": diagram.roots_left_out,
         "step": diagram.steps_left_out,
     }
-    yield from (f"{count} {what}{'s' * (count > 1)}" for what, count in counts.items() if count)
+    yield from (counted(count, what) for what, count in counts.items() if count)

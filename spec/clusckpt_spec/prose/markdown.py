@@ -40,10 +40,10 @@ def linked(text: str) -> str:
     return _AMBIGUITY.sub(lambda match: f"[{match[0]}](#{anchor(match[0])})", text)
 
 
-def cited(text: str) -> str:
+def with_source_links(text: str) -> str:
     """Escape a text, and turn each name of a source into a link to its entry in the bibliography.
 
-    >>> cited("KB174070 says so.")
+    >>> with_source_links("KB174070 says so.")
     '[KB174070](#kb174070) says so.'
     """
     return "".join(
@@ -71,5 +71,10 @@ def render_template(template: str, **content: Any) -> str:  # noqa: ANN401 - wha
         lstrip_blocks=True,
         keep_trailing_newline=True,
     )
-    environment.filters |= {"anchor": anchor, "cited": cited, "escaped": escaped, "linked": linked}
+    environment.filters |= {
+        "anchor": anchor,
+        "cited": with_source_links,
+        "escaped": escaped,
+        "linked": linked,
+    }
     return environment.get_template(template).render(**content)

@@ -16,7 +16,7 @@ from clusckpt_spec.ambiguities import AMBIGUITIES, Ambiguity
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.prose import __main__ as command
 from clusckpt_spec.prose.clauses import SPECIFICATIONS, clauses_for, every_clause
-from clusckpt_spec.prose.markdown import anchor, cited, escaped, linked
+from clusckpt_spec.prose.markdown import anchor, escaped, linked, with_source_links
 from clusckpt_spec.prose.pages import (
     FORMULAS,
     GRADES,
@@ -258,7 +258,7 @@ def test_incidents_are_complete() -> None:
     table = section("reference/ambiguities.md", "Field incidents")
     table = table.replace("](bibliography.md#", "](#")
     rows = [
-        f"| {one.id} | {escaped(one.title)} | {cited(one.source)} | {escaped(one.observed)} |"
+        f"| {one.id} | {escaped(one.title)} | {with_source_links(one.source)} | {escaped(one.observed)} |"
         for one in INCIDENTS.values()
     ]
 
