@@ -258,7 +258,8 @@ def test_incidents_are_complete() -> None:
     table = section("reference/ambiguities.md", "Field incidents")
     table = table.replace("](bibliography.md#", "](#")
     rows = [
-        f"| {one.id} | {escaped(one.title)} | {with_source_links(one.source)} | {escaped(one.observed)} |"
+        f"| {one.id} | {escaped(one.title)} | {with_source_links(one.source)} "
+        f"| {escaped(one.observed)} |"
         for one in INCIDENTS.values()
     ]
 
