@@ -1,0 +1,2 @@
+Remove-Item -Path 'HKLM:\Software\Acme' -Recurse
+New-Item -Path 'HKLM:\Software\Acme'
