@@ -38,7 +38,7 @@ from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.readings import Product, UnknownReading, departures, reading
 
 RELEASED = Path(__file__).parents[1] / "data" / "released"
-RELEASES = (RELEASED, RELEASED / "0.2.0", RELEASED / "0.3.0", RELEASED / "0.4.0")
+RELEASES = (RELEASED, *(RELEASED / version for version in ("0.2.0", "0.3.0", "0.4.0", "0.5.0")))
 NAMES = [
     line
     for release in RELEASES
@@ -61,7 +61,9 @@ MODULES = (
     "clusckpt_proofs.recheck.schema",
     "clusckpt_spec.formats.schemas",
     "clusckpt_spec.prose",
+    "tests.benchmarks.detection",
     "tests.benchmarks.fleet",
+    "tests.benchmarks.generators",
     "tests.benchmarks.hives",
     "tests.benchmarks.logs",
     "tests.benchmarks.oracle",
@@ -74,9 +76,11 @@ MODULES = (
     "tests.installations",
     "tests.mutants",
     "tests.oracle.factored.campaign",
+    "tests.oracle.simulated_campaign",
     "tests.powershell",
     "tests.quick_gallery",
     "tests.rule_links",
+    "tests.screenshot",
     "tests.slips",
 )
 """What `python -m` runs; many write files, or take long."""
@@ -97,6 +101,11 @@ DOCUMENTS = {
     "0.4.0/check.json": "clusckpt_spec.formats.check:CheckReport",
     "0.4.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "0.4.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.5.0/check-strict.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.5.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.5.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.5.0/fleet.json": "clusckpt_spec.formats.fleet:FleetSummary",
+    "0.5.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -116,8 +125,9 @@ DATA = sorted(
     for path in (*RELEASED.glob("*"), *RELEASED.glob("fleet/*"), *RELEASED.glob("0.2.0/*"))
     if path.suffix in {".json", ".jsonl", ".toml", ".yaml"} and path.stem != "explain"
 ) + [name for name in DOCUMENTS if name.startswith("0.3.0/")]
-DATA += [name for name in DOCUMENTS if name.startswith("0.4.0/")]
+DATA += [name for name in DOCUMENTS if name.startswith(("0.4.0/", "0.5.0/"))]
 DATA += sorted(f"0.4.0/{path.name}" for path in RELEASED.glob("0.4.0/trace*.jsonl"))
+DATA += sorted(f"0.5.0/{path.name}" for path in RELEASED.glob("0.5.0/trace*.jsonl"))
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
 ROOT = "Software\\Acme"
