@@ -11,6 +11,7 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.accepted_run import exact_header
 from clusckpt.oracle.capture_delay import may_show_capture
+from clusckpt.oracle.clock_skew import skew_windows
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.outline import Outline
@@ -200,7 +201,7 @@ class OrdinaryRun:
         self, *, keep_going: bool = False, watch: Callable[[], Sequence[Watcher]] = tuple
     ) -> Report:
         """Return the verdict. `watch` returns new watchers for each pass that may give it."""
-        lines = _Counted(self.lines)
+        lines = _Counted(_by_time(self.header, self.lines))
         create = partial(
             OrdinaryFollower,
             self.header,
@@ -235,9 +236,16 @@ class OrdinaryRun:
         return report if other.kind is VerdictKind.CONFORMS else other
 
 
+def _by_time(header: Header, lines: Iterable[TraceLine]) -> Iterable[TraceLine]:
+    """Return merged logs in the order of their times."""
+    if header.skew is None:
+        return lines
+    return [line for window in skew_windows(lines, 0) for line in window]
+
+
 def plain_passes(runs: Sequence[OrdinaryRun]) -> dict[str, Report]:
     """Check one trace under several rulebooks in one pass. Return the passes that are certain."""
-    lines = _Counted(runs[0].lines)
+    lines = _Counted(_by_time(runs[0].header, runs[0].lines))
     followers = [OrdinaryFollower(run.header, run.rules).without_snapshots() for run in runs]
     for line in lines:
         for follower in followers:
