@@ -162,8 +162,8 @@ def test_the_plugin_assumes_failures_only_on_request():
         _record(CheckpointOracle([WINDOWS_OBSERVED]), trace)
 
 
-def test_advice_and_coverage_need_no_second_pass(monkeypatch):
-    """Each line is followed once, although the trace loses a setting."""
+def test_advice_and_coverage_share_one_replay(monkeypatch):
+    """Each line is followed once for the verdict, and once for all watchers."""
     followed, follow = [], ProductFollower.follow
 
     def counted(follower, line):
@@ -175,7 +175,7 @@ def test_advice_and_coverage_need_no_second_pass(monkeypatch):
 
     assert report.recovery
     assert report.rests_on is not None
-    assert followed == [2, 3, 4, 5, 6]
+    assert followed == [2, 3, 4, 5, 6] * 2
 
 
 def test_an_unreadable_file_is_listed():

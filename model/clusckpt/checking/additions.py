@@ -11,6 +11,7 @@ from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, evidence
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.ordinary import OrdinaryRun
+from clusckpt.oracle.passes import ordinary_report
 from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -52,7 +53,7 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
     if checked.options.strict:
         # The trials do not look ahead, so a slice may show a resource as pending and be ordinary.
         short = minimized.trace
-        if OrdinaryRun(short.header, short.lines, checked.rules).report().violation is None:
+        if ordinary_report(OrdinaryRun(short.header, short.lines, checked.rules)).violation is None:
             return checked
     return replace(checked, slice=minimized)
 

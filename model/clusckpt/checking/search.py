@@ -3,38 +3,26 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from typing import Final
+from functools import partial
 
 from clusckpt.checking.options import CheckOptions
-from clusckpt.core.rules import Rulebook
-from clusckpt.explain.traces import LossWatcher
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
-from clusckpt.oracle.accepted_run import exact_header, is_exact
 from clusckpt.oracle.budget import (
     BASE_LINES,
     Budget,
     Progress,
     default_budget,
-    is_out_of_work,
     work_budget,
 )
 from clusckpt.oracle.capture_delay import with_stated_delay
-from clusckpt.oracle.followers import Watcher, follow_watched, follower_for
 from clusckpt.oracle.ordinary import OrdinaryRun, causes
-from clusckpt.oracle.ordinary.run import plain_passes
+from clusckpt.oracle.passes import ORDINARY_SHARE, PASSES, Findings, shared_quick_pass, take_passes
 from clusckpt.oracle.resource_failures import WithImpliedFailures, assumed_failures, recounted
-from clusckpt.oracle.rule_coverage import BasisWatcher
 from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
 from clusckpt.pages.descriptions import log_assumptions
 from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.trace import Header, TraceLine
-from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
-
-MAX_SEARCHED_LINES: Final = 100
-"""If a trace has no slice, only this many lines are searched for a lost setting."""
-
-ORDINARY_SHARE: Final = 0.5
-"""The budget of the ordinary run, relative to that of the full search."""
+from clusckpt_spec.readings import Reading
 
 
 class BudgetedLines:
@@ -66,24 +54,6 @@ class BudgetedLines:
             yield
 
 
-@dataclass(slots=True)
-class Watchers:
-    """What is collected during the pass that gives the verdict, if there is only one."""
-
-    header: Header
-    rules: Rulebook
-    basis: BasisWatcher | None = None
-    losses: LossWatcher | None = None
-
-    def renewed(self) -> Sequence[Watcher]:
-        """Start again for another pass."""
-        self.basis = BasisWatcher()
-        if self.rules.reading != WINDOWS_OBSERVED:
-            return [self.basis]
-        self.losses = LossWatcher(self.header, self.rules, MAX_SEARCHED_LINES)
-        return [self.basis, self.losses]
-
-
 @dataclass(frozen=True, slots=True)
 class Decision:
     """The verdict on a trace.
@@ -91,14 +61,13 @@ class Decision:
     Attributes:
         lines: the lines that it is about, with the events that their observations and times imply.
         judgement: the report under each reading.
-        ordinary: the ordinary run under each deciding reading, with its report.
+        findings: what the passes found under each deciding reading.
         assumptions: what a pass needs beyond the ordinary run. Without any it is unconditional.
     """
 
     lines: Iterable[TraceLine]
     judgement: Judgement
-    ordinary: Mapping[str, tuple[OrdinaryRun, Report]]
-    watchers: Watchers | None = None
+    findings: Mapping[str, Findings]
     assumptions: tuple[AssumptionRecord, ...] = ()
 
     @property
@@ -106,11 +75,16 @@ class Decision:
         """Whether some deciding reading explains the trace."""
         return self.judgement.kind in {JudgementKind.CONFORMS, JudgementKind.ALLOWED_ONLY_UNDER}
 
+    @property
+    def deciding(self) -> Findings:
+        """The findings under the reading of the deciding report."""
+        return self.findings[self.judgement.deciding_report.reading]
+
     def needed(self) -> tuple[AssumptionRecord, ...]:
         """Return the assumptions; if only another search passes the trace, the general one."""
         if self.has_passed:
             return self.assumptions
-        return (causes.unnamed(self.ordinary[self.judgement.deciding_report.reading][1]),)
+        return (causes.unnamed(self.deciding.ordinary),)
 
     @property
     def progress(self) -> tuple[int, int]:
@@ -139,15 +113,24 @@ def decide(header: Header, lines: BudgetedLines, options: CheckOptions) -> Decis
 
 def _assumptions(done: Decision) -> list[AssumptionRecord]:
     """Return nothing if the ordinary run explains a trace under some reading that passes it."""
-    if any(report.kind is VerdictKind.CONFORMS for _, report in done.ordinary.values()):
+    if any(found.ordinary.kind is VerdictKind.CONFORMS for found in done.findings.values()):
         return []
     reports = [done.judgement.reports[name] for name in done.judgement.deciding]
     accepted = min(
         (report for report in reports if report.kind is VerdictKind.CONFORMS),
         key=lambda report: len(report.assumed) + len(report.order),
     )
-    run, ordinary = done.ordinary[accepted.reading]
-    return causes.assumptions(run, ordinary, accepted, [*log_assumptions(accepted)])
+    found = done.findings[accepted.reading]
+    return causes.assumptions(found.run, found.ordinary, accepted, [*log_assumptions(accepted)])
+
+
+def _verdict(found: Findings) -> Report:
+    """Return the report. If it is undecided, it also gives the ordinary run's violation."""
+    report = found.report
+    if report.kind is not VerdictKind.UNDECIDED or not found.ordinary.violation:
+        return report
+    decisive = f"{report.decisive}; in the ordinary run, {causes.finding(found.ordinary)}"
+    return replace(report, decisive=decisive)
 
 
 @dataclass(frozen=True, slots=True)
@@ -159,59 +142,21 @@ class _Search:
     def decision(self, lines: Iterable[TraceLine]) -> Decision:
         """Check some form of the lines under every reading."""
         header, deciding = self.header, self.options.deciding
-        reports, ordinary, watchers = {}, {}, None
-        for reading in deciding:
-            run = OrdinaryRun(header, lines, rulebook_for(header, reading))
-            if len(deciding) == 1:
-                watchers = Watchers(exact_header(header), run.rules)
-            first = self._ordinary(run, watchers)
-            ordinary[reading.name] = run, first
-            reports[reading.name], is_watched = self._final(run, first, watchers)
-            watchers = watchers if is_watched else None
+        findings = {
+            reading.name: take_passes(
+                OrdinaryRun(header, lines, rulebook_for(header, reading)),
+                self.source.budget,
+                is_strict=self.options.strict,
+            )
+            for reading in deciding
+        }
+        reports = {name: _verdict(found) for name, found in findings.items()}
         reports |= self._others(
             lines, [other for other in self.options.readings if other not in deciding]
         )
         ordered = {reading.name: reports[reading.name] for reading in self.options.readings}
         judgement = Judgement(ordered, tuple(reading.name for reading in deciding))
-        return Decision(with_stated_delay(header, lines), judgement, ordinary, watchers)
-
-    def _ordinary(self, run: OrdinaryRun, watchers: Watchers | None = None) -> Report:
-        keep_going = self.options.strict
-        with self.source.budget(ORDINARY_SHARE):
-            report = run.report(
-                keep_going=keep_going, watch=watchers.renewed if watchers else tuple
-            )
-            if watchers and report.kind is VerdictKind.UNDECIDED and not is_out_of_work():
-                # Looking at the states applies deferred writes early, which can cost precision.
-                watchers.basis = watchers.losses = None
-                report = run.report(keep_going=keep_going)
-        return report
-
-    def _final(
-        self, run: OrdinaryRun, ordinary: Report, watchers: Watchers | None = None
-    ) -> tuple[Report, bool]:
-        """Return the report under one reading, and whether the watchers saw its pass."""
-        is_strict = self.options.strict
-        if ordinary.kind is VerdictKind.CONFORMS or (is_strict and ordinary.violation):
-            return ordinary, True
-        header, lines = self.header, with_stated_delay(self.header, run.lines)
-        is_watched = watchers is not None and is_exact(header)
-        with self.source.budget():
-            follower = follower_for(header, run.rules, keep_going=True)
-            if watchers and is_watched:
-                report = follow_watched(follower, lines, watchers.renewed())
-            else:
-                report = follower.follow_all(lines)
-            if is_watched and report.kind is VerdictKind.UNDECIDED and not is_out_of_work():
-                follower, is_watched = follower_for(header, run.rules, keep_going=True), False
-                report = follower.follow_all(lines)
-        report = self._recounted(report, lines)
-        if is_strict and not report.violation:
-            return ordinary, False
-        if report.kind is VerdictKind.UNDECIDED and ordinary.violation:
-            decisive = f"{report.decisive}; in the ordinary run, {causes.finding(ordinary)}"
-            return replace(report, decisive=decisive), False
-        return report, is_watched
+        return Decision(with_stated_delay(header, lines), judgement, findings)
 
     def _others(self, lines: Iterable[TraceLine], readings: Sequence[Reading]) -> dict[str, Report]:
         """Check the readings that do not decide. They share a pass over the lines, and a budget."""
@@ -220,11 +165,14 @@ class _Search:
         header = self.header
         runs = [OrdinaryRun(header, lines, rulebook_for(header, other)) for other in readings]
         with self.source.budget(ORDINARY_SHARE * len(runs)):
-            reports = plain_passes(runs)
+            reports = shared_quick_pass(runs)
         rest = [other for other in readings if other.name not in reports]
         if self.options.strict:
             runs = [run for run in runs if run.rules.reading.name not in reports]
-            return reports | {run.rules.reading.name: self._ordinary(run) for run in runs}
+            take = partial(
+                take_passes, budget=self.source.budget, is_strict=True, passes=PASSES[:1]
+            )
+            return reports | {run.rules.reading.name: take(run).ordinary for run in runs}
         lines = with_stated_delay(header, lines)
         with self.source.budget(len(rest)):
             found = judge_as_saved(header, lines, rest).reports

@@ -5,25 +5,31 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import Final
 
+from msgspec import structs
+
 from clusckpt.checking import additions
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
-from clusckpt.checking.search import MAX_SEARCHED_LINES, BudgetedLines, Decision, decide
+from clusckpt.checking.search import BudgetedLines, Decision, decide
 from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.traces import LossWatcher, incident_in_run
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import JudgementKind, with_open_choices
-from clusckpt.oracle.accepted_run import exact_header
 from clusckpt.oracle.budget import OutOfWork, Progress
+from clusckpt.oracle.followers import follow_watched
 from clusckpt.oracle.initial_values import header_hint
+from clusckpt.oracle.passes import Findings
 from clusckpt.oracle.resource_failures import is_failure
-from clusckpt.oracle.rule_coverage import BasisWatcher, verdict_basis
+from clusckpt.oracle.rule_coverage import BasisWatcher
 from clusckpt.oracle.saved_by_conform import tolerance_notes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+
+MAX_SEARCHED_LINES: Final = 100
+"""If a trace has no slice, only this many lines are searched for a lost setting."""
 
 ADDITION_SHARE: Final = 0.25
 """The budget of each part of the report other than the verdict, relative to the full search."""
@@ -89,9 +95,10 @@ class _Additions:
         if options.evidence:
             with self._part("collect the evidence", requested=True):
                 checked = replace(checked, evidence=additions.collect_evidence(checked))
+        losses = None
         if checked.judgement.kind is JudgementKind.CONFORMS:
             with self._part("list the tested rules"):
-                checked = _with_basis(checked, done.watchers.basis if done.watchers else None)
+                checked, losses = _with_basis(checked, done.deciding)
         checked = replace(checked, advice=tuple(self._advice(checked)))
         with self._part("build the slice", requested=options.writes_slice):
             checked = additions.with_slice(checked, progress)
@@ -102,14 +109,14 @@ class _Additions:
                 checked = additions.with_other_readings(checked)
         if options.deciding == (WINDOWS_OBSERVED,):
             with self._part("look for a lost setting"):
-                losses = done.watchers.losses if done.watchers else None
-                checked = replace(checked, incident=_lost_setting(checked, losses))
+                incident = losses.incident() if losses else _lost_setting(checked, done.deciding)
+                checked = replace(checked, incident=incident)
         return checked
 
     def _replayed_lines(self) -> Iterable[TraceLine]:
         if not self._options.strict:
             return self._done.lines
-        return self._done.ordinary[self._done.judgement.deciding_report.reading][0].lines
+        return self._done.deciding.run.lines
 
     def _advice(self, checked: CheckedTrace) -> list[str]:
         trace, report, advice = self._trace, checked.judgement.deciding_report, []
@@ -141,11 +148,18 @@ class _Additions:
         return violation.line if lenient.progress > self._done.progress else None
 
 
-def _with_basis(checked: CheckedTrace, watcher: BasisWatcher | None) -> CheckedTrace:
-    if watcher is not None:
-        return replace(checked, basis=watcher.basis(checked.lines))
-    basis = verdict_basis(exact_header(checked.header), checked.run, checked.rules)
-    return replace(checked, basis=basis)
+def _with_basis(checked: CheckedTrace, found: Findings) -> tuple[CheckedTrace, LossWatcher | None]:
+    """Add the tested rules. The same replay looks for a lost setting, if all events are logged."""
+    header, basis, losses = structs.replace(checked.header, missing=()), BasisWatcher(), None
+    if checked.options.deciding == (WINDOWS_OBSERVED,) and not checked.header.missing:
+        losses = LossWatcher(header, checked.rules, MAX_SEARCHED_LINES)
+    lines = found.lines
+    report = follow_watched(
+        found.follower(header, checked.rules), lines, [basis, losses] if losses else [basis]
+    )
+    if report.violation:
+        return checked, None
+    return replace(checked, basis=basis.basis(lines)), losses
 
 
 def _with_open_choices(checked: CheckedTrace) -> CheckedTrace:
@@ -162,7 +176,7 @@ def _with_open_choices(checked: CheckedTrace) -> CheckedTrace:
     return replace(checked, judgement=judgement)
 
 
-def _lost_setting(checked: CheckedTrace, watcher: LossWatcher | None) -> Incident | None:
+def _lost_setting(checked: CheckedTrace, found: Findings) -> Incident | None:
     """Return the last lost setting of the run that the verdict is about."""
     if checked.judgement.kind not in {JudgementKind.CONFORMS, JudgementKind.VIOLATES}:
         return None
@@ -170,6 +184,7 @@ def _lost_setting(checked: CheckedTrace, watcher: LossWatcher | None) -> Inciden
     if checked.slice is not None and report.explained > MAX_SEARCHED_LINES:
         lines = checked.numbered_slice()
         return incident_in_run(checked.header, lines, checked.rules, report, MAX_SEARCHED_LINES)
-    if watcher is not None:
-        return watcher.incident()
-    return incident_in_run(checked.header, checked.lines, checked.rules, report, MAX_SEARCHED_LINES)
+    run = checked.lines if found.full else found.run.lines
+    return incident_in_run(
+        checked.header, run, checked.rules, report, MAX_SEARCHED_LINES, found.follower
+    )

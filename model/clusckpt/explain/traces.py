@@ -7,7 +7,7 @@ setting: by the rules, an offline edit is overwritten.
 from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import islice, takewhile
+from itertools import islice
 
 from msgspec import structs
 
@@ -31,7 +31,7 @@ from clusckpt.explain.topology import locate
 from clusckpt.oracle import Report, VerdictKind
 from clusckpt.oracle.accepted_run import accepted_lines, exact_header, is_exact
 from clusckpt.oracle.factored.follower import ProductFollower
-from clusckpt.oracle.followers import Position, follow_watched, follower_for
+from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched, follower_for
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
@@ -106,7 +106,12 @@ def incident_in_trace(
 
 
 def incident_in_run(
-    header: Header, lines: Iterable[TraceLine], rules: Rulebook, report: Report | None, limit: int
+    header: Header,
+    lines: Iterable[TraceLine],
+    rules: Rulebook,
+    report: Report | None,
+    limit: int,
+    create: FollowerFactory = follower_for,
 ) -> Incident | None:
     """Return the last loss in the run that a report accepted, unless it contradicts the report."""
     header, recorded = exact_header(header), list(islice(lines, limit + 1))
@@ -117,10 +122,7 @@ def incident_in_run(
         else set()
     )
     watcher = LossWatcher(header, rules, limit, assumed)
-    watched = takewhile(lambda _: not watcher.is_done, run)
-    found = follow_watched(
-        follower_for(header, rules, keep_going=True), watched, [watcher]
-    ).violation
+    found = follow_watched(create(header, rules, keep_going=True), run, [watcher]).violation
     if report is not None and found is not None:
         reported = {(violation.line, violation.rule) for violation in report.violations}
         if (found.line, found.rule) not in reported:
@@ -129,7 +131,7 @@ def incident_in_run(
 
 
 class LossWatcher:
-    """Looks for a lost setting in the first lines of a trace, during the oracle's pass."""
+    """Looks for a lost setting in the first lines of a trace."""
 
     def __init__(
         self,

@@ -1,4 +1,8 @@
-"""Create the follower for a trace, and collect other results during its one pass."""
+"""Create the follower for a trace, and replay the first lines of a checked trace for watchers.
+
+A watcher collects advice or rule coverage. It looks at a replay of its own after the verdict,
+because reading the states applies deferred writes early, which can cost precision.
+"""
 
 from collections.abc import Iterable, Sequence
 from typing import Protocol
@@ -76,7 +80,7 @@ class Watcher(Protocol):
 def follow_watched(
     follower: ProductFollower, lines: Iterable[TraceLine], watchers: Sequence[Watcher]
 ) -> Report:
-    """Check lines whose order is known, and show each to the watchers until they are done."""
+    """Replay lines of known order until the watchers are done; return the report so far."""
     follower.can_reread(lines)
     rest, position = iter(lines), None
     while watchers := [watcher for watcher in watchers if not watcher.is_done]:
@@ -92,7 +96,7 @@ def follow_watched(
             break
         position = Position(follower, line)
         _notify(watchers, "after", position)
-    return follower.follow_all(rest)
+    return follower.report()
 
 
 def _notify(watchers: Sequence[Watcher], method: str, argument: object) -> None:

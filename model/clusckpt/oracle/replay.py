@@ -8,6 +8,7 @@ and after every event.
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
+from dataclasses import dataclass, field
 from functools import partial
 from operator import attrgetter
 from typing import Final, Generic, Self, TypeVar, cast
@@ -54,6 +55,24 @@ RunSearch = Callable[[States], tuple[States, list[Step]] | None]
 """Takes the initial states, and returns a run with the states after it, if it finds one."""
 
 
+@dataclass
+class Progress(Generic[States]):
+    """Everything about a follower that changes as it reads lines.
+
+    `explained` counts the lines before the first violation, and `decisive` is set once the verdict
+    is undecided.
+    """
+
+    states: States
+    log: IncompleteLog
+    explained: int = 0
+    violations: tuple[Violation, ...] = ()
+    decisive: str = ""
+    last_observation: Observation | None = None
+    order: list[int] = field(default_factory=list)
+    partly_searched: Window = ()
+
+
 class BaseFollower(ABC, Generic[States]):
     """Checks a trace line by line under one reading, with any representation of the state set.
 
@@ -62,33 +81,27 @@ class BaseFollower(ABC, Generic[States]):
     """
 
     def __init__(
-        self, header: Header, rules: Rulebook, states: States, *, keep_going: bool
+        self, header: Header, rules: Rulebook, now: Progress[States], *, keep_going: bool
     ) -> None:
         """Start with the cluster of the header."""
-        self._header, self._rules, self._states = header, rules, states
+        self._header, self._rules = header, rules
         self._max_violations = MAX_VIOLATIONS if keep_going else 1
-        self._explained = 0
-        self._violations: list[Violation] = []
-        self._log = IncompleteLog(header, rules)
-        self._order: list[int] = []
-        self._partly_searched: Window = ()
-        self._decisive = ""
-        self._last_observation: Observation | None = None
+        self._now = now
 
     @property
     def has_ended(self) -> bool:
         """Whether the report is final: it is undecided or has reached the violation limit."""
-        return bool(self._decisive) or len(self._violations) >= self._max_violations
+        return bool(self._now.decisive) or len(self._now.violations) >= self._max_violations
 
     @property
     def has_violations(self) -> bool:
         """Whether any line so far violates a rule."""
-        return bool(self._violations)
+        return bool(self._now.violations)
 
     @property
     def breadth(self) -> int:
         """The size of the state set, as a measure of the work that one more line takes."""
-        return self._states.breadth
+        return self._now.states.breadth
 
     def violation_if_next(self, line: TraceLine) -> Violation | None:
         """Return the violation that a line would cause if it came next, without consuming it.
@@ -111,20 +124,20 @@ class BaseFollower(ABC, Generic[States]):
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
             return
-        if violation is not None and self._partly_searched:
-            self._decisive = too_many_orders_message(self._partly_searched, line)
+        if violation is not None and self._now.partly_searched:
+            self._now.decisive = too_many_orders_message(self._now.partly_searched, line)
             return
-        self._states, self._last_observation = states, line.observed
+        self._now.states, self._now.last_observation = states, line.observed
         if violation is not None:
-            self._violations.append(violation)
-        self._explained += not self._violations
+            self._now.violations += (violation,)
+        self._now.explained += not self._now.violations
 
     def _apply(self, line: TraceLine) -> tuple[States, Violation | None]:
         return self._attempt(partial(self._after, line), [line])
 
     def _after(self, line: TraceLine, states: States) -> tuple[States, Violation | None]:
         """Return the states after a line, and the violation if none matches."""
-        return states.after(line, self._last_observation)
+        return states.after(line, self._now.last_observation)
 
     def follow_all(self, lines: Iterable[TraceLine]) -> Report:
         """Check a trace until its report is final, and return the report."""
@@ -147,7 +160,7 @@ class BaseFollower(ABC, Generic[States]):
             if window:
                 self.follow(window[0])
                 if self._header.skew is not None:
-                    self._order.append(window[0].number)
+                    self._now.order.append(window[0].number)
                 window = window[1:]
 
     def _follow_orders(self, window: Window) -> Window:
@@ -163,17 +176,17 @@ class BaseFollower(ABC, Generic[States]):
             self._give_up(reason, window[-1])
             return ()
         if len(found.rest) < len(window):
-            self._states, self._last_observation = found.states, None
-        self._explained += 0 if self._violations else len(window) - len(found.rest)
+            self._now.states, self._now.last_observation = found.states, None
+        self._now.explained += 0 if self._now.violations else len(window) - len(found.rest)
         rest = set(map(id, found.rest))
-        self._order += [line.number for line in found.order or window if id(line) not in rest]
+        self._now.order += [line.number for line in found.order or window if id(line) not in rest]
         if not found.is_complete:
-            self._partly_searched = window
+            self._now.partly_searched = window
         return found.rest
 
     def _follow_incomplete(self, window: Window) -> None:
         """Check a window of a log with missing events; `oracle.missing` describes the method."""
-        log, first = self._log, len(self._log.lines)
+        log, first = self._now.log, len(self._now.log.lines)
         log.lines += window
         for index, line in enumerate(window, first):
             try:
@@ -182,43 +195,48 @@ class BaseFollower(ABC, Generic[States]):
                 self._give_up(reason, line)
                 return
             if found is not None:
-                self._states, self._last_observation = found[0], line.observed
+                self._now.states, self._now.last_observation = found[0], line.observed
                 log.run.append(found[1])
-                self._explained += not self._violations
+                self._now.explained += not self._now.violations
             elif self._recover(index) or self.has_ended:
                 return
 
     def _next_step(self, index: int, states: States) -> tuple[States, Step] | None:
-        line = self._log.lines[index]
+        line = self._now.log.lines[index]
         if (after := apply_lines(states, [line])) is not None:
             return after, Step(index)
         return apply_with_inference(states, index, line, self._header.missing)
 
     def _recover(self, index: int) -> bool:
         """Handle a line that the run rejects. Return whether another run explains every line."""
-        log, line = self._log, self._log.lines[index]
+        log, line = self._now.log, self._now.log.lines[index]
         violation = None
         with suppress(*UNDECIDED_ERRORS):
             # A subclass may have accepted lines on its own, and then the log is not whole.
-            if self._explained == index or self._violations:
+            if self._now.explained == index or self._now.violations:
                 violation = log.impossible_observation(log.lines[index:], self.violation_if_next)
-            if not violation and self._explained == index and not self._violations:
+            if not violation and self._now.explained == index and not self._now.violations:
                 is_explained, violation = self._search(index)
                 if is_explained:
                     return True
         if violation is not None:
-            self._violations.append(violation)
+            self._now.violations += (violation,)
             if violation.line == line.number:
                 with suppress(*UNDECIDED_ERRORS):
-                    self._states, self._last_observation = self._apply(line)[0], line.observed
+                    self._now.states, self._now.last_observation = (
+                        self._apply(line)[0],
+                        line.observed,
+                    )
                     log.run.append(Step(index))
                     return False
-        self._decisive = out_of_work_message(line.number) if is_out_of_work() else log.advice(index)
+        self._now.decisive = (
+            out_of_work_message(line.number) if is_out_of_work() else log.advice(index)
+        )
         return False
 
     def _search(self, index: int) -> tuple[bool, Violation | None]:
         """Search from the start. Return whether a run was found, or else a proven violation."""
-        log, header = self._log, self._header
+        log, header = self._now.log, self._header
         if not log.start_search():
             return False, None
         if violation := log.control_violation(
@@ -244,16 +262,9 @@ class BaseFollower(ABC, Generic[States]):
         with suppress(*UNDECIDED_ERRORS):
             found = fresh._attempt(search, ())  # noqa: SLF001
         if found is not None:
-            self._states, self._log.run = found
-            self._explained, self._last_observation = len(self._log.run), None
+            self._now.states, self._now.log.run = found
+            self._now.explained, self._now.last_observation = len(self._now.log.run), None
         return found is not None
-
-    def _continue_from(self, other: Self) -> None:
-        """Take over the progress of another follower of the same trace. Subclasses extend it."""
-        self._states, self._last_observation = other._states, other._last_observation
-        self._explained, self._violations = other._explained, other._violations
-        self._log, self._order = other._log, other._order
-        self._partly_searched, self._decisive = other._partly_searched, other._decisive
 
     def _restarted(self, header: Header) -> Self:
         """Return a follower of the same kind at the start of a trace."""
@@ -262,11 +273,11 @@ class BaseFollower(ABC, Generic[States]):
 
     def _attempt(self, operation: Callable[[States], _T], _lines: Sequence[TraceLine], /) -> _T:
         """Run an operation that applies some lines to the current states."""
-        return operation(self._states)
+        return operation(self._now.states)
 
     def _give_up(self, reason: Exception, line: TraceLine) -> None:
         """Leave the verdict undecided. A search that ran out of work may give another reason."""
-        self._decisive = (
+        self._now.decisive = (
             out_of_work_message(line.number)
             if is_out_of_work()
             else self._would_decide(reason, line)
@@ -278,15 +289,19 @@ class BaseFollower(ABC, Generic[States]):
 
     def report(self) -> Report:
         """Return the verdict on the lines so far."""
-        kind = VerdictKind.UNDECIDED if self._decisive else VerdictKind.CONFORMS
+        kind = VerdictKind.UNDECIDED if self._now.decisive else VerdictKind.CONFORMS
         return Report(
             self._rules.reading.name,
-            VerdictKind.VIOLATES if self._violations else kind,
-            self._explained,
-            tuple(self._violations),
-            "" if self._violations else self._decisive,
-            tuple(sorted(assumptions_of(self._log.run, self._log.lines), key=attrgetter("line"))),
-            tuple(reordered_runs(self._order or self._log.order())),
+            VerdictKind.VIOLATES if self._now.violations else kind,
+            self._now.explained,
+            self._now.violations,
+            "" if self._now.violations else self._now.decisive,
+            tuple(
+                sorted(
+                    assumptions_of(self._now.log.run, self._now.log.lines), key=attrgetter("line")
+                )
+            ),
+            tuple(reordered_runs(self._now.order or self._now.log.order())),
         )
 
 
@@ -296,12 +311,13 @@ class Follower(BaseFollower[ExplicitStates]):
     def __init__(self, header: Header, rules: Rulebook, *, keep_going: bool = False) -> None:
         """Start with the cluster of the header."""
         states = ExplicitStates([Candidate(initial_state(header), NO_PROVENANCE)], rules)
-        super().__init__(header, rules, states, keep_going=keep_going)
+        now = Progress(states, IncompleteLog(header, rules))
+        super().__init__(header, rules, now, keep_going=keep_going)
 
     @property
     def candidates(self) -> list[Candidate]:
         """The states that remain possible."""
-        return self._states.candidates
+        return self._now.states.candidates
 
     def _would_decide(self, _reason: Exception, line: TraceLine, /) -> str:
         """Return advice on how to get a verdict for a trace that is undecided at a line."""

@@ -9,7 +9,7 @@ it also knows which values a wrong implementation would have shown.
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from itertools import islice, takewhile
+from itertools import islice
 from typing import Final
 
 from clusckpt.core.containers import container_id
@@ -146,8 +146,7 @@ def verdict_basis(
         rules: the rulebook of a reading that explains them.
     """
     watcher = BasisWatcher()
-    watched = takewhile(lambda _: not watcher.is_done, lines)
-    report = follow_watched(follower_for(header, rules), watched, [watcher])
+    report = follow_watched(follower_for(header, rules), lines, [watcher])
     return watcher.basis(lines) if report.kind is VerdictKind.CONFORMS else None
 
 
@@ -167,7 +166,7 @@ def has_service_status(line: TraceLine) -> bool:
 
 
 class BasisWatcher:
-    """Collects the basis of a verdict from the first lines, during the pass that decides it."""
+    """Collects the basis of a verdict from the first lines of a trace."""
 
     def __init__(self) -> None:
         """Start with no rule tested."""

@@ -101,7 +101,7 @@ def test_exact_states_are_recovered_after_sampling():
     follower = FactoredFollower(run.header, RULES)
 
     assert follower.follow_all([*run.lines, partly]).violation.line == 99
-    assert not any(part.is_sample for part in follower._states.components.values())  # noqa: SLF001
+    assert not any(part.is_sample for part in follower._now.states.components.values())  # noqa: SLF001
 
 
 @pytest.mark.parametrize(
@@ -124,7 +124,7 @@ def assert_views_accept(header, lines, rules):
     """No view of any resource, or of any observed value, rejects a line of a legal trace."""
     follower = FactoredFollower(header, rules, thorough=True)
     lines = lines[: follower.follow_all(lines).explained]
-    states, platform = follower._states, header.cluster.platform  # noqa: SLF001
+    states, platform = follower._now.states, header.cluster.platform  # noqa: SLF001
     values = {
         (key_path(key), name, data)
         for line in lines

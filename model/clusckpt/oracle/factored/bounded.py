@@ -12,7 +12,7 @@ goes on from the nearest states, because the upper bound may still reject a late
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from itertools import islice
 from typing import Final, Self
 
@@ -22,7 +22,7 @@ from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.budget import is_out_of_work, out_of_work_message, share_of_budget, spend
 from clusckpt.oracle.candidates import NoLikelyState
 from clusckpt.oracle.clock_skew import Window
-from clusckpt.oracle.factored.follower import ProductFollower
+from clusckpt.oracle.factored.follower import FactoredProgress, ProductFollower
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, LineApplier
 from clusckpt.oracle.factored.upper_bound import UpperBound
 from clusckpt.oracle.missing.impossible import TraceFacts
@@ -42,8 +42,28 @@ _THOROUGH_SHARE: Final = 0.75
 _REPLAY_SHARE: Final = 0.1
 
 
+@dataclass
+class BoundedProgress(FactoredProgress):
+    """The progress of a `FactoredFollower`.
+
+    Attributes:
+        source, count, lines: the lines so far are the first `count` of `source`, or else `lines`.
+        undecided: the report at the first line that was between the bounds.
+    """
+
+    upper_bound: UpperBound = field(init=False)
+    is_thorough: bool = False
+    source: Iterable[TraceLine] | None = None
+    count: int = 0
+    lines: list[TraceLine] = field(default_factory=list)
+    undecided: Report | None = None
+
+
 class FactoredFollower(ProductFollower):
     """Gives the verdicts of `Follower` at a cost that is linear in the number of disjoint roots."""
+
+    _now: BoundedProgress
+    _record = BoundedProgress
 
     def __init__(
         self,
@@ -58,30 +78,30 @@ class FactoredFollower(ProductFollower):
         super().__init__(header, rules, keep_going=keep_going, settled=settled)
         # A view reads lines in file order, and assumes that none is missing.
         self._has_bounds = not header.missing and header.skew is None
-        self._is_thorough = thorough or not self._has_bounds
-        if not self._is_thorough:
-            self._states = replace(
-                self._states, max_controls=QUICK_CONTROLS, keeps_unfinished=False
+        self._now.is_thorough = thorough or not self._has_bounds
+        if not self._now.is_thorough:
+            self._now.states = replace(
+                self._now.states, max_controls=QUICK_CONTROLS, keeps_unfinished=False
             )
-        self._upper_bound = UpperBound(header, self._rules)
-        self._source: Iterable[TraceLine] | None = None
-        self._lines: list[TraceLine] = []
-        self._count = 0
-        self._undecided: Report | None = None
+        self._now.upper_bound = UpperBound(header, self._rules)
 
     @property
     def is_undecided(self) -> bool:
         """Whether some line is neither known to be possible, nor known to be a violation."""
-        return bool(self._undecided or self._decisive) and not self._violations
+        return bool(self._now.undecided or self._now.decisive) and not self._now.violations
 
     def report(self) -> Report:
         """Return the verdict on the lines so far."""
-        return self._undecided if self._undecided and not self._violations else super().report()
+        return (
+            self._now.undecided
+            if self._now.undecided and not self._now.violations
+            else super().report()
+        )
 
     def can_reread(self, lines: Iterable[TraceLine]) -> None:
         """Name the lines that will be followed. If they can be read twice, they are not kept."""
-        if self._has_bounds and not self._count and not isinstance(lines, Iterator):
-            self._source = lines
+        if self._has_bounds and not self._now.count and not isinstance(lines, Iterator):
+            self._now.source = lines
 
     def follow_all(self, lines: Iterable[TraceLine]) -> Report:
         """Check a trace until its report is final, and return the report."""
@@ -89,14 +109,14 @@ class FactoredFollower(ProductFollower):
         return super().follow_all(lines)
 
     def _earlier_lines(self) -> list[TraceLine]:
-        if self._source is not None:
-            self._lines, self._source = [*islice(self._source, self._count)], None
-        return self._lines
+        if self._now.source is not None:
+            self._now.lines, self._now.source = [*islice(self._now.source, self._now.count)], None
+        return self._now.lines
 
     def follow_window(self, window: Window) -> None:
         """Check lines of unknown order."""
         if self._header.skew is not None:
-            self._lines += window
+            self._now.lines += window
         super().follow_window(window)
 
     def follow(self, line: TraceLine) -> None:
@@ -105,47 +125,41 @@ class FactoredFollower(ProductFollower):
         super().follow(line)
         if not was_open or not self._has_bounds:
             return
-        self._count += 1
-        if self._source is None:
-            self._lines.append(line)
-        if self._violations and self._decisive:
+        self._now.count += 1
+        if self._now.source is None:
+            self._now.lines.append(line)
+        if self._now.violations and self._now.decisive:
             self._become_thorough()  # to list the later violations
-        if self._undecided and self._decisive and is_out_of_work():
-            advice = f"{self._undecided.decisive}; also, {out_of_work_message(line.number)}"
-            self._undecided = replace(self._undecided, decisive=advice)
-        if self._undecided or self._violations:
+        if self._now.undecided and self._now.decisive and is_out_of_work():
+            advice = f"{self._now.undecided.decisive}; also, {out_of_work_message(line.number)}"
+            self._now.undecided = replace(self._now.undecided, decisive=advice)
+        if self._now.undecided or self._now.violations:
             return
-        if self._decisive and not self._become_thorough():
+        if self._now.decisive and not self._become_thorough():
             self._continue_undecided(line)
-        elif self._is_thorough and self._lost_at and line.observed:
+        elif self._now.is_thorough and self._now.lost_at and line.observed:
             self._regain_precision()
 
     def _become_thorough(self) -> bool:
         """Follow the lines so far again; return whether that can tell more."""
-        has_shared_cell = any(len(cell.checkpoints) > 1 for cell in self._states.layout.cells)
-        hit_low_limit = self._has_cut_controls or (self._lost_at and has_shared_cell)
-        if self._is_thorough or not hit_low_limit or is_out_of_work():
+        has_shared_cell = any(len(cell.checkpoints) > 1 for cell in self._now.states.layout.cells)
+        hit_low_limit = self._now.has_cut_controls or (self._now.lost_at and has_shared_cell)
+        if self._now.is_thorough or not hit_low_limit or is_out_of_work():
             return False
-        self._is_thorough = True
+        self._now.is_thorough = True
         with share_of_budget(_THOROUGH_SHARE):
             other = self._followed_again()
-            if is_out_of_work() and self._decisive:
-                self._decisive = other._decisive or self._decisive  # noqa: SLF001
+            if is_out_of_work() and self._now.decisive:
+                self._now.decisive = other._now.decisive or self._now.decisive  # noqa: SLF001
         if is_better := not other.is_undecided and len(other.report().violations) >= len(
-            self._violations
+            self._now.violations
         ):
-            self._continue_from(other)
+            self._now = other._now  # noqa: SLF001
         return is_better
-
-    def _continue_from(self, other: Self) -> None:
-        super()._continue_from(other)
-        self._is_thorough, self._upper_bound = other._is_thorough, other._upper_bound
-        self._source, self._lines, self._count = other._source, other._lines, other._count
-        self._undecided = other._undecided
 
     def _followed_again(self) -> Self:
         """Return a follower that has checked the lines so far with all states."""
-        states = self._states
+        states = self._now.states
         other = type(self)(
             self._header,
             self._rules,
@@ -160,60 +174,64 @@ class FactoredFollower(ProductFollower):
     def _backtrack(self, search: RunSearch[FactoredStates]) -> bool:
         """Search with the low limit first: an assumed failure multiplies the control states."""
         quick = self._restarted(self._header)
-        quick._states = replace(quick._states, max_controls=QUICK_CONTROLS)  # noqa: SLF001
+        quick._now.states = replace(quick._now.states, max_controls=QUICK_CONTROLS)  # noqa: SLF001
         if not self._replace_run(search, quick):
-            return bool(quick._lost_at) and self._replace_run(search)  # noqa: SLF001
-        if quick._lost_at:  # noqa: SLF001
+            return bool(quick._now.lost_at) and self._replace_run(search)  # noqa: SLF001
+        if quick._now.lost_at:  # noqa: SLF001
             # Exact states are needed to show a violation later.
             with share_of_budget(_REPLAY_SHARE):
-                self._replace_run(lambda start: self._log.replayed(start, self._log.run))
+                self._replace_run(lambda start: self._now.log.replayed(start, self._now.log.run))
         return True
 
     def _continue_undecided(self, line: TraceLine) -> None:
-        self._undecided = super().report()
+        self._now.undecided = super().report()
         with suppress(*UNDECIDED_ERRORS):
-            self._states = self._nearest(line)[0]
-            self._decisive, self._last_observation = "", line.observed
-            self._explained += 1
+            self._now.states = self._nearest(line)[0]
+            self._now.decisive, self._now.last_observation = "", line.observed
+            self._now.explained += 1
 
     def _nearest(self, line: TraceLine) -> tuple[FactoredStates, Violation | None]:
         """Force a line on the states. The result is no longer a lower bound."""
 
         def forced(states: FactoredStates) -> tuple[FactoredStates, Violation | None]:
             applier = LineApplier(replace(states, repairs=True), line, states.route(line))
-            nearest, violation = applier.result(self._last_observation, trusts_sample=True)
+            nearest, violation = applier.result(self._now.last_observation, trusts_sample=True)
             return replace(nearest, repairs=states.repairs), violation
 
         return self._attempt(forced, [line])
 
     def _regain_precision(self) -> None:
-        for number in [number for number in self._lost_at if number in self._states.components]:
-            if self._states.components[number].is_idle:
+        for number in [
+            number for number in self._now.lost_at if number in self._now.states.components
+        ]:
+            if self._now.states.components[number].is_idle:
                 with suppress(*UNDECIDED_ERRORS):
                     states = self._flush_all([number])
-                    if exact := self._upper_bound.completed(states, number, self._earlier_lines()):
+                    if exact := self._now.upper_bound.completed(
+                        states, number, self._earlier_lines()
+                    ):
                         limit = min(states.max_controls, _CONTROLS_AFTER_A_LOSS)
-                        self._states = replace(
+                        self._now.states = replace(
                             states.with_components({number: exact}), max_controls=limit
                         )
-                        del self._lost_at[number]
+                        del self._now.lost_at[number]
 
     def _apply(self, line: TraceLine) -> tuple[FactoredStates, Violation | None]:
         try:
             return super()._apply(line)
         except Inexact as reason:
-            if self._skips_snapshots:
-                self._continue_from(self._followed_again())
+            if self._now.skips_snapshots:
+                self._now = self._followed_again()._now  # noqa: SLF001
                 return self._apply(line)
             if self._header.missing:  # `oracle.missing` has its own arguments
                 raise
-            bound, earlier = self._upper_bound, self._earlier_lines()
+            bound, earlier = self._now.upper_bound, self._earlier_lines()
             violation = (
-                bound.violation(self._states, reason.component, earlier, line)
+                bound.violation(self._now.states, reason.component, earlier, line)
                 if self._has_bounds
                 else None
             ) or self._impossible_observation([*earlier, line])
-            if violation is None and not (self._undecided and bound.has_budget):
+            if violation is None and not (self._now.undecided and bound.has_budget):
                 raise
         return self._nearest(line)[0], violation
 
@@ -240,7 +258,7 @@ class FactoredFollower(ProductFollower):
             if not self._become_thorough():
                 raise
             return self.violation_if_next(line)
-        if violation is None and self._undecided:
+        if violation is None and self._now.undecided:
             raise NoLikelyState
         return violation
 

@@ -2,8 +2,9 @@
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import dataclass, field
 from functools import partial
-from typing import Self, TypeVar
+from typing import ClassVar, Self, TypeVar
 
 from clusckpt.core.initial import initial_state
 from clusckpt.core.names import fold
@@ -19,7 +20,8 @@ from clusckpt.oracle.factored.regrouping import multiplied_out
 from clusckpt.oracle.factored.retries import regrouped, with_lower_precision
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, Overflow, initial_states
 from clusckpt.oracle.factored.transitions import Precision
-from clusckpt.oracle.replay import MAX_NAMED_RESOURCES, UNDECIDED_ERRORS, BaseFollower
+from clusckpt.oracle.missing.log import IncompleteLog
+from clusckpt.oracle.replay import MAX_NAMED_RESOURCES, UNDECIDED_ERRORS, BaseFollower, Progress
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
@@ -28,26 +30,45 @@ from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 _T = TypeVar("_T")
 
 
+@dataclass
+class FactoredProgress(Progress[FactoredStates]):
+    """The progress of a `ProductFollower`.
+
+    Attributes:
+        lost_at: for each component that is not exact, the line at which it had too many states.
+        has_cut_controls: whether control states were dropped.
+        skips_snapshots: whether each capture takes one step.
+        bursts: the writes that the states do not have yet.
+        last, deferred: the last line, and the last one that went into `bursts`.
+    """
+
+    lost_at: dict[int, TraceLine | None] = field(default_factory=dict)
+    has_cut_controls: bool = False
+    skips_snapshots: bool = False
+    bursts: Bursts = field(default_factory=Bursts)
+    last: TraceLine | None = None
+    deferred: TraceLine | None = None
+
+
 class ProductFollower(BaseFollower[FactoredStates]):
     """Follows factored states. It is undecided at a line that only a sample rejects."""
+
+    _now: FactoredProgress
+    _record: ClassVar[type[FactoredProgress]] = FactoredProgress
 
     def __init__(
         self, header: Header, rules: Rulebook, *, keep_going: bool = False, settled: bool = False
     ) -> None:
         """Start with the cluster of a header. `settled`: no resource is pending after a line."""
         states = initial_states(initial_state(header), rules, repairs=keep_going, settled=settled)
-        super().__init__(header, states.components[0].model.rules, states, keep_going=keep_going)
-        self._lost_at: dict[int, TraceLine | None] = {}
-        """For each component that is not exact, the line at which it had too many states."""
-        self._has_cut_controls = self._skips_snapshots = False
-        self._bursts = Bursts()
-        self._last: TraceLine | None = None
-        self._deferred: TraceLine | None = None
+        rules = states.components[0].model.rules
+        now = self._record(states, IncompleteLog(header, rules))
+        super().__init__(header, rules, now, keep_going=keep_going)
 
     @property
     def is_undecided(self) -> bool:
         """Whether some line is neither known to be possible, nor known to be a violation."""
-        return bool(self._decisive) and not self._violations
+        return bool(self._now.decisive) and not self._now.violations
 
     def without_snapshots(self) -> Self:
         """Let each capture take one step. That explains most traces, with far fewer states.
@@ -55,10 +76,10 @@ class ProductFollower(BaseFollower[FactoredStates]):
         A line that these states reject is undecided, unless a subclass tries again with snapshots.
         """
         if self._rules.delays_captures:
-            self._skips_snapshots = True
+            self._now.skips_snapshots = True
             lower = partial(Component.with_precision, precision=Precision.NO_SNAPSHOTS)
             with suppress(*UNDECIDED_ERRORS):  # the first line reports it
-                self._states = self._states.mapped(self._states.components, lower)
+                self._now.states = self._now.states.mapped(self._now.states.components, lower)
         return self
 
     def can_reread(self, lines: Iterable[TraceLine]) -> None:
@@ -66,24 +87,18 @@ class ProductFollower(BaseFollower[FactoredStates]):
 
     def follow(self, line: TraceLine) -> None:
         """Check one more line, unless the report is final."""
-        self._last = line
+        self._now.last = line
         may_defer = not self.has_ended and not self._header.missing
-        if may_defer and self._bursts.defer(self._states, line):
-            self._last_observation, self._deferred = line.observed, line
-            self._explained += not self._violations
+        if may_defer and self._now.bursts.defer(self._now.states, line):
+            self._now.last_observation, self._now.deferred = line.observed, line
+            self._now.explained += not self._now.violations
         else:
             super().follow(line)
 
     def follow_window(self, window: Window) -> None:
         """Check lines of unknown order."""
-        self._last = window[-1]
+        self._now.last = window[-1]
         super().follow_window(window)
-
-    def _continue_from(self, other: Self) -> None:
-        super()._continue_from(other)
-        self._lost_at, self._has_cut_controls = other._lost_at, other._has_cut_controls
-        self._skips_snapshots, self._bursts = other._skips_snapshots, other._bursts
-        self._last, self._deferred = other._last, other._deferred
 
     def _attempt(self, operation: Callable[[FactoredStates], _T], lines: Sequence[TraceLine]) -> _T:
         """Run an operation, with a coarser layout or a lower precision if it needs one."""
@@ -91,25 +106,27 @@ class ProductFollower(BaseFollower[FactoredStates]):
         while True:
             try:
                 if request is not None:
-                    self._states = regrouped(self._flush_all(self._states.components), request)
+                    self._now.states = regrouped(
+                        self._flush_all(self._now.states.components), request
+                    )
                     request = None
                 for line in lines:
                     self._flush(line)
-                return operation(self._states)
+                return operation(self._now.states)
             except LayoutTooFine as needed:
                 request = needed
             except Overflow as overflow:
-                self._states = with_lower_precision(self._states, overflow)
-                self._has_cut_controls |= overflow.is_of_controls
+                self._now.states = with_lower_precision(self._now.states, overflow)
+                self._now.has_cut_controls |= overflow.is_of_controls
                 for number in overflow.components:
-                    self._lost_at.setdefault(number, lines[-1] if lines else self._last)
+                    self._now.lost_at.setdefault(number, lines[-1] if lines else self._now.last)
 
     def _flush(self, line: TraceLine) -> None:
         """Apply the deferred writes that a line can depend on."""
-        route = self._states.route(line)
+        route = self._now.states.route(line)
         is_local = (
             isinstance(line.event, events.RegSetValueEx)
-            and route.cell not in self._states.layout.coupled
+            and route.cell not in self._now.states.layout.coupled
             and not route.parents
         )
         for number in route.components:
@@ -118,17 +135,17 @@ class ProductFollower(BaseFollower[FactoredStates]):
             self._flush_cells(number, cells)
 
     def _flush_cells(self, number: int, cells: Iterable[Cell | None] | None = None) -> None:
-        self._states = self._bursts.flush(self._states, number, cells)
+        self._now.states = self._now.bursts.flush(self._now.states, number, cells)
 
     def _flush_all(self, numbers: Iterable[int]) -> FactoredStates:
         for number in numbers:
             self._flush_cells(number)
-        return self._states
+        return self._now.states
 
     def _would_decide(self, reason: Exception, line: TraceLine) -> str:
-        states = self._states
+        states = self._now.states
         numbers = [reason.component] if isinstance(reason, Inexact) else [*states.components]
-        lost_at = next(filter(None, map(self._lost_at.get, numbers)), line)
+        lost_at = next(filter(None, map(self._now.lost_at.get, numbers)), line)
         precision = max(states.components[number].precision for number in numbers)
         advice = what_to_observe(
             self._header.cluster,
@@ -156,9 +173,13 @@ class ProductFollower(BaseFollower[FactoredStates]):
             TooManyCandidates: if there are more than `limit`.
         """
         states = self._attempt(lambda states: self._flush_all(states.components), ())
-        if self._last is not None:
+        if self._now.last is not None:
             # Internal steps are explored on demand, so they are missing where a line did not reach.
-            reached = () if self._last is self._deferred else states.route(self._last).components
+            reached = (
+                ()
+                if self._now.last is self._now.deferred
+                else states.route(self._now.last).components
+            )
             states = states.mapped(states.components.keys() - reached, Component.closed)
         return multiplied_out(states.components, limit)
 
@@ -191,8 +212,8 @@ class ProductFollower(BaseFollower[FactoredStates]):
 
         The candidates have control state only. The service has done most in the last one.
         """
-        states, seen = self._states, line.observed or Observation()
-        if line is self._deferred and not (seen.states or seen.owners):
+        states, seen = self._now.states, line.observed or Observation()
+        if line is self._now.deferred and not (seen.states or seen.owners):
             return
         route = states.route(line)
         parts: list[tuple[int, Cell | None, Observation | None]] = [(route.targets[0], None, None)]
@@ -214,7 +235,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
             )
             candidates = [product.control for product in products]
             if cell is not None:
-                if line is self._deferred:
+                if line is self._now.deferred:
                     continue
                 histories = {
                     history: None

@@ -10,8 +10,9 @@
 The rules allow much more, such as a resource that takes a day to start. A trace that only such a
 run explains conforms under an assumption. In strict mode it violates a rule.
 
-`run` checks a trace against this definition, with the steps of `factored.pace` and what
-`unfinished` finds in later lines. `causes` names what another trace needs.
+`run` follows a trace under this definition, with the steps of `factored.pace` and what
+`unfinished` finds in later lines. `oracle.passes` has the passes that do so.
+ `causes` names what another trace needs.
 """
 
 from clusckpt.oracle.ordinary.run import OrdinaryFollower, OrdinaryRun

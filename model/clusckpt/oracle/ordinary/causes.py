@@ -18,6 +18,7 @@ from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.budget import BASE_UNITS, OutOfWork, spend, work_budget
 from clusckpt.oracle.ordinary.run import OrdinaryRun
 from clusckpt.oracle.ordinary.unfinished import RESTORE_FAILED
+from clusckpt.oracle.passes import ordinary_report
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionKind, AssumptionRecord
@@ -102,7 +103,7 @@ def _named(run: OrdinaryRun, report: Report | None) -> list[AssumptionRecord] | 
 
 def _report(run: OrdinaryRun) -> Report:
     spend(sum(20 for _ in run.lines))  # A follower defers writes, which costs it nothing.
-    return run.report()
+    return ordinary_report(run)
 
 
 class _Search:

@@ -1,0 +1,249 @@
+"""Every pass that a verdict under one reading can take over a trace.
+
+`PASSES` lists them in order. Each looks at the `Findings` so far, and reads the trace only if it
+can change them. Most conforming traces need only the first.
+
+Within the full pass, the follower raises its own precision where a line needs it, which can mean
+reading the earlier lines again; see `factored.bounded`. `checking.search` takes the passes a second
+time if a trace shows a failed resource without the failure.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Final
+
+from msgspec import structs
+
+from clusckpt.core.names import fold
+from clusckpt.core.rules import Rulebook
+from clusckpt.oracle.accepted_run import accepted_lines
+from clusckpt.oracle.capture_delay import with_stated_delay
+from clusckpt.oracle.clock_skew import skew_windows
+from clusckpt.oracle.followers import FollowerFactory, follower_for
+from clusckpt.oracle.line import call_failed
+from clusckpt.oracle.ordinary.run import INSERTED, OrdinaryFollower, OrdinaryRun
+from clusckpt.oracle.ordinary.unfinished import RESTORE_FAILED, unfinished_work
+from clusckpt.oracle.resource_failures import recounted
+from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Header, TraceLine
+
+ORDINARY_SHARE: Final = 0.5
+"""The budget of the ordinary passes together, relative to that of the full pass."""
+
+
+@dataclass(slots=True)
+class Findings:
+    """What the passes over one trace have found so far.
+
+    Attributes:
+        run: the trace and the rulebook.
+        is_strict: whether only the ordinary run may explain the trace.
+        ordinary: the report on the ordinary run.
+        full: the report of the full pass, if it was needed.
+        follower: what replays the lines as the pass that gave the verdict did.
+        has_hindrances: whether the ordinary run met an open or protected key.
+    """
+
+    run: OrdinaryRun
+    is_strict: bool
+    ordinary: Report
+    full: Report | None = None
+    follower: FollowerFactory = follower_for
+    has_hindrances: bool = False
+
+    @property
+    def report(self) -> Report:
+        """The verdict."""
+        return self.full or self.ordinary
+
+    @property
+    def lines(self) -> Iterable[TraceLine]:
+        """The lines as the pass that gave the verdict followed them."""
+        lines = with_stated_delay(self.run.header, self.run.lines) if self.full else self.run.lines
+        if self.report.order or self.report.assumed:
+            return tuple(accepted_lines(lines, self.report))
+        return lines
+
+
+def _quick(found: Findings) -> None:
+    """Follow the ordinary run, with prompt steps and one-step captures."""
+    run = found.run
+
+    def create(header: Header, rules: Rulebook, *, keep_going: bool = False) -> OrdinaryFollower:
+        follower = OrdinaryFollower(header, rules, keep_going=keep_going, exceptions=run.exceptions)
+        return follower.without_snapshots()
+
+    follower = create(run.header, run.rules, keep_going=found.is_strict)
+    found.ordinary, found.follower = _report(follower, run), create
+    found.has_hindrances = follower.has_hindrances
+
+
+def _with_look_ahead(found: Findings) -> None:
+    """Follow it exactly, and hold back the work that later lines show to be unfinished."""
+    run, quick = found.run, found.ordinary
+    if quick.kind is VerdictKind.CONFORMS:
+        return
+    is_settled = run.header.conform is not None and run.header.conform.settled
+    lines = _by_time(run.header, run.lines)
+    work = {} if is_settled else unfinished_work(run.header.cluster, lines, run.rules)
+    if not work and quick.kind is not VerdictKind.UNDECIDED:
+        return
+    create = partial(OrdinaryFollower, unfinished=work, exceptions=run.exceptions)
+    follower = create(run.header, run.rules, keep_going=found.is_strict)
+    report = _report(follower, run)
+    if report.explained >= quick.explained or (quick.violation and not report.violation):
+        found.ordinary, found.follower = report, create
+        found.has_hindrances = follower.has_hindrances
+
+
+def _with_working_restores(found: Findings) -> None:
+    """Check a pass again, with only those restores blocked that the trace logs as failed."""
+    run = found.run
+    is_needed = found.has_hindrances and not run.exceptions.failed_restores
+    if is_needed and found.ordinary.kind is VerdictKind.CONFORMS:
+        exceptions = replace(run.exceptions, failed_restores=True)
+        report = ordinary_report(replace(run, lines=_Unblocked(run.lines), exceptions=exceptions))
+        if report.kind is not VerdictKind.CONFORMS:
+            found.ordinary = report
+
+
+def _full(found: Findings) -> None:
+    """Follow every run that the rules allow. In strict mode, only a violation counts."""
+    run, ordinary = found.run, found.ordinary
+    if ordinary.kind is VerdictKind.CONFORMS or (found.is_strict and ordinary.violation):
+        return
+    lines = with_stated_delay(run.header, run.lines)
+    report = counted_report(follower_for(run.header, run.rules, keep_going=True).follow_all, lines)
+    if report.violation or not found.is_strict:
+        found.full, found.follower = report, follower_for
+
+
+_Pass = Callable[[Findings], None]
+
+ORDINARY_PASSES: Final[Sequence[_Pass]] = (_quick, _with_look_ahead, _with_working_restores)
+
+PASSES: Final[Sequence[tuple[float, Sequence[_Pass]]]] = (
+    (ORDINARY_SHARE, ORDINARY_PASSES),
+    (1, (_full,)),
+)
+"""The passes in order, grouped by the budget that they share."""
+
+
+def take_passes(
+    run: OrdinaryRun,
+    budget: Callable[[float], AbstractContextManager[None]],
+    *,
+    is_strict: bool = False,
+    passes: Sequence[tuple[float, Sequence[_Pass]]] = PASSES,
+) -> Findings:
+    """Check a trace. `budget` limits the work inside a `with` block to a share of the default."""
+    found = Findings(run, is_strict, Report(run.rules.reading.name, VerdictKind.UNDECIDED, 0))
+    for share, group in passes:
+        with budget(share):
+            for take in group:
+                take(found)
+    return found
+
+
+def ordinary_report(run: OrdinaryRun) -> Report:
+    """Return the verdict on the ordinary run up to its first violation, in the current budget."""
+    return take_passes(run, lambda _: nullcontext(), passes=PASSES[:1]).ordinary
+
+
+def _report(follower: OrdinaryFollower, run: OrdinaryRun) -> Report:
+    return counted_report(follower.follow_all, _by_time(run.header, run.lines))
+
+
+def counted_report(
+    follow: Callable[[Iterable[TraceLine]], Report], lines: Iterable[TraceLine]
+) -> Report:
+    """Return a follower's report, in which inserted lines are not counted."""
+    counted = _Counted(lines)
+    return counted.recounted(follow(counted))
+
+
+def _by_time(header: Header, lines: Iterable[TraceLine]) -> Iterable[TraceLine]:
+    """Return merged logs in the order of their times."""
+    if header.skew is None:
+        return lines
+    return [line for window in skew_windows(lines, 0) for line in window]
+
+
+def shared_quick_pass(runs: Sequence[OrdinaryRun]) -> dict[str, Report]:
+    """Take the quick pass under several rulebooks at once. Return the reports that conform."""
+    lines = _Counted(_by_time(runs[0].header, runs[0].lines))
+    followers = [OrdinaryFollower(run.header, run.rules).without_snapshots() for run in runs]
+    for line in lines:
+        for follower in followers:
+            follower.follow(line)
+        if line.observed and all(follower.has_ended for follower in followers):
+            break
+    reports = [follower.report() for follower in followers if not follower.has_hindrances]
+    return {
+        report.reading: lines.recounted(report)
+        for report in reports
+        if report.kind is VerdictKind.CONFORMS
+    }
+
+
+@dataclass(slots=True)
+class _Counted:
+    """Lines that notice whether any was inserted, which saves a pass to count the others."""
+
+    lines: Iterable[TraceLine]
+    _has_insertions: bool = False
+
+    def __iter__(self) -> Iterator[TraceLine]:
+        number = None
+        for line in self.lines:
+            self._has_insertions |= line.number == number
+            number = line.number
+            yield line
+
+    def recounted(self, report: Report) -> Report:
+        return recounted(report, self.lines) if self._has_insertions else report
+
+
+@dataclass(frozen=True, slots=True)
+class _Unblocked:
+    """Lines in which no key is open or protected, except where a failed restore is logged.
+
+    The block is lifted around each line but an application's call, whose status it also decides.
+    """
+
+    lines: Iterable[TraceLine]
+
+    def __iter__(self) -> Iterator[TraceLine]:
+        blocks: dict[events.Hindrance, events.Hindrance] = {}  # by the event that lifts each
+        for line in self.lines:
+            event, logged = line.event, line.observed and line.observed.logged
+            if isinstance(event, events.Hindrance) and not call_failed(line):
+                blocks.pop(lifting := _lifting(event), None)
+                if _folded(event) != lifting:
+                    blocks[lifting] = event
+            if event.traits.origin == "application" or any(
+                entry.id in RESTORE_FAILED for entry in logged or ()
+            ):
+                yield line
+            else:
+                yield from (TraceLine(line.number, lift, extra=INSERTED) for lift in blocks)
+                yield line
+                yield from (
+                    TraceLine(line.number, block, extra=INSERTED) for block in blocks.values()
+                )
+
+
+def _lifting(event: events.Hindrance) -> events.Hindrance:
+    """Return the event that ends the kind of block that an event is about."""
+    if isinstance(event, events.RegOpenKeyEx | events.RegCloseKey):
+        return _folded(events.RegCloseKey(event.node, event.key, event.view))
+    return _folded(structs.replace(event, writable=True))
+
+
+def _folded(event: events.Hindrance) -> events.Hindrance:
+    if isinstance(event, events.CryptSetProvParam):
+        return structs.replace(event, node=fold(event.node))
+    return structs.replace(event, node=fold(event.node), key=fold(event.key))
