@@ -155,11 +155,15 @@ class Quorum(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """A group with its owner and its preferred owners, most preferred first."""
+    """A group with its owner and its preferred owners, most preferred first.
+
+    `target` is the destination of a move that has begun but has not yet changed the owner.
+    """
 
     name: str
     owner: Folded
     preferred: tuple[Folded, ...] = ()
+    target: Folded | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -260,6 +264,10 @@ class ClusterState(CachedHash):
         """Return the folded name of a resource's owner, given the resource's folded name."""
         return self.groups[self.resources[resource].group].owner
 
+    def is_moving(self, resource: Folded) -> bool:
+        """Return whether a resource's group is leaving its owner, given the folded name."""
+        return self.groups[self.resources[resource].group].target is not None
+
     def members(self, group: Folded) -> list[Folded]:
         """Return the resources of a group, sorted by name."""
         return sorted(name for name, entry in self.resources.items() if entry.group == group)
@@ -277,6 +285,11 @@ class ClusterState(CachedHash):
     def with_resource(self, name: Folded, resource: Resource) -> ClusterState:
         """Return a copy of the state with a resource added or replaced."""
         return self._with(self.nodes, self.resources.insert(name, resource))
+
+    def with_target(self, group: Folded, target: Folded | None) -> ClusterState:
+        """Return a copy of the state in which a group's move has begun, or has been abandoned."""
+        entry = replace(self.groups[group], target=target)
+        return replace(self, groups=self.groups.insert(group, entry))
 
     def _with(
         self, nodes: HashTrieMap[Folded, Node], resources: HashTrieMap[Folded, Resource]

@@ -61,6 +61,7 @@ _IMPOSSIBLE_EVENT_RULES: dict[type[events.Event], RuleID] = {
     events.DropStoredCopies: RuleID.DELETED_WITH_RESOURCE,
     events.RestoreCheckpoint: RuleID.RESTORE_BEFORE_ONLINE,
     events.BringOnline: RuleID.ONLINE_STATES,
+    events.TakeOffline: RuleID.MOVE_GROUP,
     events.FailoverClusterGroup: RuleID.FAILOVER,
     events.NodeCrash: RuleID.FAILOVER,
     events.NodeJoin: RuleID.FAILOVER,

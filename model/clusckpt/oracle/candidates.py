@@ -83,9 +83,12 @@ class Candidate:
 
 
 def apply_event(
-    candidates: Iterable[Candidate], event: AnyEvent, rules: Rulebook
+    candidates: Iterable[Candidate], event: AnyEvent, rules: Rulebook, *, slow_move: bool = False
 ) -> list[Candidate]:
-    """Return a candidate for every outcome of an event in every given candidate."""
+    """Return a candidate for every outcome of an event in every given candidate.
+
+    The outcome in which a move has only begun is left out, unless `slow_move` is set.
+    """
     return [
         Candidate(
             outcome.state,
@@ -95,7 +98,7 @@ def apply_event(
             candidate.began,
         )
         for candidate in candidates
-        for outcome in sorted_outcomes(candidate.state, event, rules)
+        for outcome in sorted_outcomes(candidate.state, event, rules, slow_move=slow_move)
     ]
 
 
@@ -181,20 +184,23 @@ def apply_internal_event(
         yield Candidate(outcome.state, provenance, candidate.outcome, logged, candidate.began)
 
 
-def sorted_outcomes(state: ClusterState, event: AnyEvent, rules: Rulebook) -> list[Outcome]:
+def sorted_outcomes(
+    state: ClusterState, event: AnyEvent, rules: Rulebook, *, slow_move: bool = False
+) -> list[Outcome]:
     """Return the outcomes of a step in a deterministic order.
 
-    The order decides which of several paths to the same state appears in a report.
+    The order decides which of several paths to the same state appears in a report. The outcome in
+    which a move has only begun is left out, unless `slow_move` is set.
     """
     size = size_of(state)
     spend(40 + 8 * size)
     try:
-        results = step(state, event, rules)
+        results = [end for end in step(state, event, rules) if slow_move or not end.begins_move]
     except TooManyOrders:
         spend(MAX_ORDERS * (40 + 8 * size))
         raise
     spend(sum(len(outcome.moves) for outcome in results) * (30 + size))
-    return sorted(results, key=_outcome_sort_key) if len(results) > 1 else list(results)
+    return sorted(results, key=_outcome_sort_key) if len(results) > 1 else results
 
 
 def size_of(state: ClusterState) -> int:

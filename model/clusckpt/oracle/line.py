@@ -37,13 +37,14 @@ from clusckpt_spec.api.states import ResourceState, state_from_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree, TraceLine
+from clusckpt_spec.formats.trace import Header, Observation, ObservedKey, ObservedTree, TraceLine
 
 MAX_REPAIRED: Final = 8
 """The most states that are repaired and kept after a violation."""
 
 _FORCED_STATES = {
     events.BringOnline: ResourceState.ONLINE_PENDING,
+    events.TakeOffline: ResourceState.OFFLINE_PENDING,
     events.DllOnline: ResourceState.ONLINE,
     events.DllOffline: ResourceState.OFFLINE,
     events.DllTerminate: ResourceState.OFFLINE,
@@ -77,8 +78,9 @@ def force_event(candidates: Iterable[Candidate], event: AnyEvent) -> list[Candid
 def adopt_observation(state: ClusterState, seen: Observation) -> ClusterState:
     """Return a state changed to agree with an observation, except for its lists, logs and files."""
     for group, node in seen.owners.items():
-        entry = replace(state.groups[fold(group)], owner=fold(node))
-        state = replace(state, groups=state.groups.insert(fold(group), entry))
+        if (entry := state.groups[fold(group)]).owner != fold(node):
+            entry = replace(entry, owner=fold(node), target=None)
+            state = replace(state, groups=state.groups.insert(fold(group), entry))
     for name, tree in seen.registry.items():
         registry = state.nodes[fold(name)].registry
         state = state.with_registry(fold(name), _with_tree(registry, tree, _canonical_path))
@@ -159,6 +161,8 @@ def apply_line(
     line: TraceLine,
     rules: Rulebook,
     earlier: Observation | None = None,
+    *,
+    settled: bool = False,
 ) -> tuple[list[Candidate], Violation | None]:
     """Return the candidates after a line, and the violation if no candidate matches it.
 
@@ -169,6 +173,7 @@ def apply_line(
         line: the event, with its status and the observation made right after it.
         rules: the rulebook of the reading to apply.
         earlier: the observation right before the line, which shows what the event changed.
+        settled: whether every move has ended by the end of its line, as an adapter guarantees.
 
     Raises:
         TooManyCandidates: if the number of possible states exceeds the limit.
@@ -180,7 +185,8 @@ def apply_line(
         for candidate in candidates
     ]
     before = closure(begun, rules, with_log=log_observed)
-    results = apply_event(before, line.event, rules)
+    slow_move = is_pending_move(line) and not settled
+    results = apply_event(before, line.event, rules, slow_move=slow_move)
     returned = [candidate for candidate in results if status_matches(candidate, line)]
     possible = closure(returned, rules, with_log=log_observed, online=observed_online(line))
     comparer = ObservationComparer(line, rules.reading)
@@ -209,6 +215,20 @@ def call_failed(line: TraceLine) -> bool:
     """Return whether a line's call returned an error, so that nothing should have changed."""
     succeeded = (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING)
     return line.returned is not None and status_number(line.returned) not in succeeded
+
+
+def is_pending_move(line: TraceLine) -> bool:
+    """Return whether a line is a move that returned 997. Only such a move can outlast its line."""
+    return (
+        isinstance(line.event, events.MoveClusterGroup)
+        and line.returned is not None
+        and status_number(line.returned) == Status.ERROR_IO_PENDING
+    )
+
+
+def is_settled(header: Header) -> bool:
+    """Return whether a header guarantees that nothing is in progress after a line."""
+    return header.conform is not None and header.conform.settled
 
 
 def status_matches(candidate: Candidate, line: TraceLine) -> bool:

@@ -38,6 +38,7 @@ class ExplicitStates:
 
     candidates: list[Candidate]
     rules: Rulebook
+    settled: bool = False
 
     @property
     def breadth(self) -> int:
@@ -48,7 +49,9 @@ class ExplicitStates:
         self, line: TraceLine, earlier: Observation | None = None
     ) -> tuple[Self, Violation | None]:
         """Return the states after a line; if there are none, the nearest ones and the violation."""
-        candidates, violation = apply_line(self.candidates, line, self.rules, earlier)
+        candidates, violation = apply_line(
+            self.candidates, line, self.rules, earlier, settled=self.settled
+        )
         return replace(self, candidates=candidates), violation
 
     def union(self, other: Self) -> Self:

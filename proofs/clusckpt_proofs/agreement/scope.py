@@ -225,6 +225,7 @@ class FiniteScope:
     def _internal(self) -> Iterator[AnyEvent]:
         for resource, group in zip(self.resource_names, self.groups, strict=True):
             yield events.BringOnline(resource)
+            yield events.TakeOffline(resource)
             yield events.DllOnline(resource)
             yield events.DllOffline(resource)
             yield events.DllTerminate(resource)

@@ -370,7 +370,7 @@ class CaptureDelayPasses(Event, frozen=True):
 
 
 class FailoverClusterGroup(Event, frozen=True):
-    """The Cluster service transfers a group whose owner is down to another node."""
+    """The Cluster service transfers a group to another node, after a failure or in a move."""
 
     traits = _TRANSFER
     group: str
@@ -381,6 +381,13 @@ class BringOnline(Event, frozen=True):
     """The Cluster service starts to bring a resource to its persistent state, Online."""
 
     traits = Traits("service", "resource", {"states"}, starts="persistent", missing=None, risk=None)
+    resource: str
+
+
+class TakeOffline(Event, frozen=True):
+    """The Cluster service starts to take a resource offline, because its group is moving."""
+
+    traits = Traits("service", "resource", {"states"}, starts="none", missing=None, risk=None)
     resource: str
 
 
@@ -469,6 +476,7 @@ InternalEvent = (
     | DropStoredCopies
     | TakeSnapshot
     | StoreSnapshot
+    | TakeOffline
 )
 AnyEvent = (
     RegistryWrite

@@ -20,6 +20,8 @@ from clusckpt.core.steps.elementary import (
 from clusckpt.core.steps.restore import finish_online
 from clusckpt_spec.api.states import ResourceState
 
+_STARTED = (ResourceState.ONLINE, ResourceState.ONLINE_PENDING)
+
 
 def in_dependency_order(state: ClusterState, group: Folded) -> list[Folded]:
     """Return a group's resources in topological order, dependencies first and ties by name."""
@@ -57,19 +59,30 @@ def should_auto_start(state: ClusterState, name: Folded) -> bool:
     """Return whether the Cluster service may now start a resource without an API call.
 
     The resource or one of its dependents must have the persistent state Online, and all its
-    dependencies must be online or coming online.
+    dependencies must be online or coming online. Nothing starts in a moving group.
     """
-    if not may_begin_online(state, name):
+    if not may_begin_online(state, name) or state.is_moving(name):
         return False
-    started = (ResourceState.ONLINE, ResourceState.ONLINE_PENDING)
     if any(
-        state.resources[other].state not in started for other in _direct_dependencies(state, name)
+        state.resources[other].state not in _STARTED for other in _direct_dependencies(state, name)
     ):
         return False
     return any(
         state.resources[other].persistent_online
         and (other == name or name in _transitive_dependencies(state, other))
         for other in state.members(state.resources[name].group)
+    )
+
+
+def should_auto_stop(state: ClusterState, name: Folded) -> bool:
+    """Return whether the Cluster service may now take a resource offline for a move.
+
+    The resource must be online, and none of its dependents may be online or coming online.
+    """
+    if not state.is_moving(name) or state.resources[name].state is not ResourceState.ONLINE:
+        return False
+    return not any(
+        name in other.dependencies and other.state in _STARTED for other in state.resources.values()
     )
 
 

@@ -195,9 +195,15 @@ def can_host(state: ClusterState, group: Folded, node: Folded) -> bool:
 
 @clause(RuleID.FAILOVER)
 def crash(transition: Transition, node: Folded) -> Transition:
-    """Stop a node. Its resources go offline without a save, and its registry is unchanged."""
+    """Stop a node. Its resources go offline without a save, and its registry is unchanged.
+
+    A move from or to the node is abandoned.
+    """
     down = replace(transition.state.nodes[node], up=False)
     state, changes = transition.state.with_node(node, down), []
+    for name, group in transition.state.groups.items():
+        if group.target is not None and node in {group.owner, group.target}:
+            state = state.with_target(name, None)
     for name, resource in transition.state.hosted_on(node):
         if resource.state in RUNNING:
             state = stop_resource(state, name, ResourceState.OFFLINE)

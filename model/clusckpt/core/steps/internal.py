@@ -20,7 +20,7 @@ from clusckpt.core.state import (
     Quorum,
     Resource,
 )
-from clusckpt.core.steps.dependencies import should_auto_start
+from clusckpt.core.steps.dependencies import should_auto_start, should_auto_stop
 from clusckpt.core.steps.elementary import (
     RUNNING,
     complete_offline,
@@ -309,8 +309,12 @@ def _resource_events(
         yield events.DllOnline(resource.name)
     if may_complete_offline(rules, state, name):
         yield events.DllOffline(resource.name)
-    # A test resource stops when asked. Assuming that it hung would excuse a missing save.
-    if resource.state is ResourceState.OFFLINE_PENDING and not rules.of_product:
+    if should_auto_stop(state, name):
+        yield events.TakeOffline(resource.name)
+    # A test resource stops when asked, and a move is orderly. Assuming that the resource hung would
+    # excuse a missing save. A trace can still record that it did.
+    is_stopping = resource.state is ResourceState.OFFLINE_PENDING
+    if is_stopping and not (rules.of_product or state.is_moving(name)):
         yield events.DllTerminate(resource.name)
 
 

@@ -10,6 +10,7 @@ from clusckpt.core.steps.dependencies import (
     resources_to_start,
     running_dependents,
     should_auto_start,
+    should_auto_stop,
 )
 from clusckpt.core.steps.elementary import (
     RUNNING,
@@ -30,6 +31,7 @@ from clusckpt_spec.formats.events import (
     FailClusterResource,
     OfflineClusterResource,
     OnlineClusterResource,
+    TakeOffline,
 )
 from clusckpt_spec.register.record import RuleID
 
@@ -191,3 +193,15 @@ def auto_start(_: Rulebook, state: ClusterState, event: BringOnline) -> frozense
         return frozenset()
     transition = begin_online(Transition(state), name)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.ONLINE_STATES)})
+
+
+def auto_stop(rules: Rulebook, state: ClusterState, event: TakeOffline) -> frozenset[Outcome]:
+    """Handle TakeOffline: the Cluster service stops a resource of a group that is moving.
+
+    The persistent state stays as it is. See `should_auto_stop` for the conditions.
+    """
+    name = fold(event.resource)
+    if name not in state.resources or not should_auto_stop(state, name):
+        return frozenset()
+    transition = begin_offline(rules, Transition(state), name)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.MOVE_GROUP)})

@@ -34,6 +34,12 @@ class Outcome:
     listing: Listing | None = None
     logged: frozenset[LogEntry] = frozenset()
 
+    @property
+    def begins_move(self) -> bool:
+        """Whether MoveClusterGroup has only accepted the move, and internal steps carry it out."""
+        is_pending = self.status is Status.ERROR_IO_PENDING
+        return is_pending and self.rule is RuleID.MOVE_GROUP and not self.moves
+
 
 def outcome(
     status: Status,

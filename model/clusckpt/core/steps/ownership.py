@@ -12,7 +12,7 @@ from clusckpt.core.steps.dependencies import (
     in_dependency_order,
     resources_to_start,
 )
-from clusckpt.core.steps.elementary import begin_online, can_host, crash, join
+from clusckpt.core.steps.elementary import RUNNING, begin_online, can_host, crash, join
 from clusckpt.core.steps.outcome import Outcome, outcome, unchanged
 from clusckpt.core.steps.side_effects import replicate_captures
 from clusckpt_spec.api.states import ResourceState
@@ -54,13 +54,17 @@ def _move_to(
 
     [MS-CMRP] ApiMoveGroup: the call may return before the move ends, and the group may end in a
     different state, because a resource can fail to come online on the new owner.
+
+    In one outcome the call only sets the group's `target`. The internal events TakeOffline,
+    DllOffline, FailoverClusterGroup and BringOnline then carry out the move.
     """
     if state.groups[group].owner == node:
         return unchanged(Status.ERROR_SUCCESS, state, _RULE)
     members = in_dependency_order(state, group)
     pending = any(state.resources[name].state in _PENDING for name in members)
-    if not can_host(state, group, node) or pending:
+    if not can_host(state, group, node) or pending or state.groups[group].target is not None:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
+    accepted = Transition(state.with_target(group, node))
     transition = _stop_and_transfer(rules, Transition(state), group, node)
     for name in members:
         if transition.state.resources[name].persistent_online:
@@ -70,7 +74,7 @@ def _move_to(
     if rules.of_product:
         ends |= {transition}  # from here on, resources come online in any order
     return frozenset(
-        {outcome(Status.ERROR_IO_PENDING, transition, _RULE)}
+        {outcome(Status.ERROR_IO_PENDING, early, _RULE) for early in (accepted, transition)}
         | {outcome(Status.ERROR_SUCCESS, end, _RULE) for end in ends}
     )
 
@@ -95,7 +99,7 @@ def transfer(transition: Transition, group: Folded, node: Folded) -> Transition:
     state = transition.state
     action = "move" if state.nodes[state.groups[group].owner].up else "failover"
     rule = RuleID.MOVE_GROUP if action == "move" else RuleID.FAILOVER
-    groups = state.groups.insert(group, replace(state.groups[group], owner=node))
+    groups = state.groups.insert(group, replace(state.groups[group], owner=node, target=None))
     change = Change(Part.OWNER, group, rule)
     return transition.to(replace(state, groups=groups), change, move=Move(action, (group, node)))
 
@@ -136,16 +140,20 @@ def fail_over_group(
     if node not in failover_targets(state, group):
         return _NO_OUTCOMES
     transition = _stop_and_transfer(rules, Transition(state), group, node)
-    return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.FAILOVER)})
+    rule = RuleID.FAILOVER if state.groups[group].target is None else _RULE
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
 def failover_targets(state: ClusterState, group: Folded) -> list[Folded]:
     """Return the nodes to which a group can fail over now, sorted by name.
 
     MsCS/failover: a group fails over if its owner is down or one of its resources has failed.
+    [MS-CMRP] ApiMoveGroup: a moving group is transferred when all are offline or failed.
     """
-    owner = state.groups[group].owner
+    owner, target = state.groups[group].owner, state.groups[group].target
     states = {state.resources[name].state for name in state.members(group)}
+    if target is not None:
+        return [target] if states.isdisjoint(RUNNING) else []
     failed = ResourceState.FAILED in states and not states & set(_PENDING)
     if state.nodes[owner].up and not failed:
         return []
@@ -170,11 +178,11 @@ def fail_back_group(
 def failback_target(state: ClusterState, group: Folded) -> Folded | None:
     """Return the best available node that a group prefers to its owner, or None.
 
-    A group does not fail back while its owner is down or one of its resources is pending.
+    A group does not fail back while it is moving, its owner is down or a resource is pending.
     """
     entry = state.groups[group]
     pending = any(state.resources[name].state in _PENDING for name in state.members(group))
-    if pending or not state.nodes[entry.owner].up:
+    if pending or entry.target is not None or not state.nodes[entry.owner].up:
         return None
     for node in entry.preferred:
         if node == entry.owner:

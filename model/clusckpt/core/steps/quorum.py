@@ -138,6 +138,7 @@ def restore_backup(
 def _load_backup(transition: Transition, backup: Backup) -> Transition:
     """Replace the database with a backup. The service restarts, so every resource is offline."""
     state = replace(transition.state, resources=backup.resources, copies=backup.copies)
+    # No move is left to abandon: every other node has left, and a move involves two nodes.
     for name in backup.resources:
         state = stop_resource(state, name, ResourceState.OFFLINE)
     changes = [

@@ -41,6 +41,7 @@ _HANDLERS: dict[type[events.Event], Handler] = {
     events.FailoverClusterGroup: ownership.fail_over_group,
     events.FailbackClusterGroup: ownership.fail_back_group,
     events.BringOnline: lifecycle.auto_start,
+    events.TakeOffline: lifecycle.auto_stop,
     events.RestoreCheckpoint: internal.restore_checkpoint,
     events.DllOnline: internal.dll_online,
     events.DllOffline: internal.dll_offline,

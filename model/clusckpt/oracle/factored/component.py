@@ -39,7 +39,9 @@ _SHAPES_PER_CONTROL: Final = 4
 """A low limit on control states also lowers the limit on the shapes of shared cells."""
 
 
+_STARTED: Final = (ResourceState.ONLINE, ResourceState.ONLINE_PENDING)
 _START = events.BringOnline | events.DllOnline
+_STOP = events.TakeOffline | events.DllOffline
 
 
 class TooManyControls(TooManyCandidates):
@@ -144,8 +146,8 @@ class Component(Struct, frozen=True):
             state = product.control.state
             possible = self.model.control_events(state)
             possible = _ample(product, possible, online, self.model.rules) or possible
-            # Each subset of the resources that can start leads to a control state of its own.
-            starting = sum(isinstance(event, _START) for event in possible)
+            # Each subset of the resources that can start or stop leads to another control state.
+            starting = sum(isinstance(event, _START | events.TakeOffline) for event in possible)
             if max(len(known), 2**starting) > max_controls:
                 raise TooManyControls
             successors = [
@@ -194,17 +196,23 @@ class Component(Struct, frozen=True):
                 yield after
 
     def step(
-        self, event: AnyEvent, status: int | None, lists: ClusterState | None = None
+        self,
+        event: AnyEvent,
+        status: int | None,
+        lists: ClusterState | None = None,
+        *,
+        slow_move: bool = False,
     ) -> "Component":
         """Apply an event to the control state, and keep the outcomes that return `status`.
 
         `lists` has the checkpoint lists of the cells, for a control code that reads them.
+        With `slow_move`, a move may only have begun. No cell takes part in that outcome.
         """
         products = []
         for product in self.products:
             state = product.control.state
             for outcome in self.model.control_outcomes(
-                join(state, lists) if lists else state, event
+                join(state, lists) if lists else state, event, slow_move=slow_move
             ):
                 if status is None or outcome.status.satisfied_by(status):
                     own = dataclasses.replace(outcome, state=state) if lists else outcome
@@ -361,7 +369,7 @@ def _ample(
 
     A resource that was seen online has to start. If nothing can fail or fail back, then its
     group can fail over and it can begin before other resources do anything. If it shares no cell,
-    it can finish first too.
+    it can finish first too. In a moving group, see `_ample_for_move`.
     """
     state = product.control.state
     if not online or len(possible) == 1:
@@ -378,11 +386,47 @@ def _ample(
             commutes = name not in shared or isinstance(event, events.BringOnline)
             if name in online and commutes and not _may_fail_back(state, name):
                 return [event]
+    if steps := _ample_for_move(state, possible, online, shared):
+        return steps
     failovers = [event for event in possible if isinstance(event, events.FailoverClusterGroup)]
     for failover in () if rules.has_side_effects else failovers:
         if not online.isdisjoint(state.members(fold(failover.group))):
             return [event for event in failovers if event.group == failover.group]
     return []
+
+
+def _ample_for_move(
+    state: ClusterState,
+    possible: Sequence[InternalEvent],
+    online: frozenset[Folded],
+    shared: set[Folded],
+) -> list[InternalEvent]:
+    """Leave out orders of the stops in a moving group.
+
+    Once a resource that was seen online has begun to stop, the whole group has to stop and move.
+    Any resource that shares no cell can then go first.
+    """
+    stops = [
+        event
+        for event in possible
+        if isinstance(event, _STOP) and state.is_moving(name := fold(event.resource))
+        if name not in shared
+    ]
+    for stop in stops:
+        members = online.intersection(state.members(state.resources[fold(stop.resource)].group))
+        if any(state.resources[name].state not in _STARTED for name in members):
+            return [stop]
+    first = next((stop for stop in stops if fold(stop.resource) in online), None)
+    if first is None:
+        return []
+    group = state.resources[fold(first.resource)].group
+    later = [
+        stop
+        for stop in stops
+        if stop is not first and fold(stop.resource) in online
+        if state.resources[fold(stop.resource)].group == group
+    ]
+    return [event for event in possible if event not in later]
 
 
 def _may_fail_back(state: ClusterState, resource: Folded) -> bool:

@@ -6,14 +6,14 @@ kept state is reached by real steps of the model, so the ordinary run is one of 
 """
 
 from collections import defaultdict, deque
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cache
-from typing import Final
+from typing import Final, NamedTuple
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import ClusterState
+from clusckpt.core.state import ClusterState, group_state
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import TooManyCandidates, candidate_key
 from clusckpt.oracle.factored.component import (
@@ -25,6 +25,8 @@ from clusckpt.oracle.factored.component import (
     insert_product,
     shared_weight,
 )
+from clusckpt.oracle.factored.layout import Cell
+from clusckpt.oracle.factored.postponing import cells_with_changes, enabling_steps, resource_of
 from clusckpt.oracle.factored.transitions import Precision
 from clusckpt.oracle.partial_order import ONLINE, shares_data
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
@@ -40,7 +42,11 @@ MAX_CONTROLS: Final = 256
 
 _QUICK_SHARED_WEIGHT: Final = 96
 
-_STARTED: Final = (ONLINE, state_label(ResourceState.ONLINE_PENDING))
+_STARTING, _STOPPING = map(state_label, PENDING)
+_OFFLINE: Final = state_label(ResourceState.OFFLINE)
+_STARTED: Final = (ONLINE, _STARTING)
+_LEAVING: Final = (ResourceState.ONLINE, ResourceState.OFFLINE_PENDING)
+_StateChange = events.BringOnline | events.DllOnline | events.TakeOffline | events.DllOffline
 _OwnerChange = events.FailoverClusterGroup | events.FailbackClusterGroup
 
 
@@ -64,12 +70,19 @@ class Unfinished:
 
     A resource stays in its state of `states`, unless it is on one of the nodes given with that
     state: those crash first, so the later line is about another start. Any part of a group in
-    `groups` may be behind, and so may the failover of a group in `failovers`.
+    `groups` may be behind, including every step of a move, and so may the failover of a group in
+    `failovers`. A moving group in `moves` may still be on its old node. If a node is given, a later
+    line shows the group there, which counts only if that is the old node.
     """
 
     states: Mapping[Folded, tuple[str, frozenset[Folded]]] = field(default_factory=dict)
     groups: frozenset[Folded] = frozenset()
     failovers: frozenset[Folded] = frozenset()
+    moves: Mapping[Folded, Folded | None] = field(default_factory=dict)
+
+    def delays_move(self, group: Folded, owner: Folded) -> bool:
+        """Return whether a group may take any time to leave a node."""
+        return group in self.groups or (group in self.moves and self.moves[group] in {None, owner})
 
 
 @dataclass(slots=True)
@@ -85,6 +98,8 @@ class Pace:
             is false if a failover may have done so.
         slow, is_spontaneous: to find out why a trace is not ordinary, these resources may take
             any time, and there may be restarts and moves that nothing shows.
+        is_settled: whether the trace guarantees that every move ends within its line.
+        slow_movers: the groups for which `admits_slow_move` has been true.
     """
 
     before: Unfinished = Unfinished()
@@ -95,10 +110,48 @@ class Pace:
     parked: Mapping[Folded, bool] = field(default_factory=dict)
     slow: frozenset[Folded] = frozenset()
     is_spontaneous: bool = False
+    is_settled: bool = False
+    slow_movers: frozenset[Folded] = frozenset()
+
+    def admits_slow_move(self, component: Component, group: Folded, seen: Observation) -> bool:
+        """Decide whether a move that returned 997 is followed step by step, and record that.
+
+        It is if this line or a later one may need it. Otherwise the group moves in one step.
+        """
+        states = (product.control.state for product in component.products)
+        if self.is_settled or not any(self._shows_slow_move(s, group, seen) for s in states):
+            return False
+        self.slow_movers |= {group}
+        return True
+
+    def _shows_slow_move(self, state: ClusterState, group: Folded, seen: Observation) -> bool:
+        if group not in state.groups:
+            return False
+        owner, members = state.groups[group].owner, state.members(group)
+        shown = {name: label for name, (label, _) in self.after.states.items()}
+        now = {fold(name): label for name, label in seen.states.items()}
+        running = [name for name in members if state.resources[name].state is ResourceState.ONLINE]
+        return (
+            self.after.delays_move(group, owner)
+            or not self.slow.isdisjoint(members)
+            or any(now.get(name) == _STOPPING for name in running)
+            or any(now.get(name, shown.get(name)) == _OFFLINE for name in running)
+            or any((fold(name), fold(node)) == (group, owner) for name, node in seen.owners.items())
+            or any(fold(name) == group and label != ONLINE for name, label in seen.groups.items())
+        )
 
 
-def advanced(component: Component, pace: Pace, line: TraceLine, moment: Moment) -> Component:
+def advanced(
+    component: Component,
+    pace: Pace,
+    line: TraceLine,
+    moment: Moment,
+    used: Collection[Cell] | None = None,
+) -> Component:
     """Take the steps that are due, and return the states in which none is left.
+
+    `used` has the cells that the event or the observation after this moment depends on. Steps of a
+    slow move that do not affect them are left for later. With None, no step is left.
 
     Raises:
         TooManyCandidates: if there are too many states on the way.
@@ -113,16 +166,20 @@ def advanced(component: Component, pace: Pace, line: TraceLine, moment: Moment) 
     kept: dict[object, list[Product]] = defaultdict(list)
     for start in component.products:
         judge = _Judge(component, start, pace, seen, moment)
-        waiting = deque([(start, frozenset[InternalEvent]())])
+        if used is not None:
+            is_delay = isinstance(line.event, events.CaptureDelayPasses)
+            may_capture = is_delay and moment is Moment.BEFORE_EVENT
+            judge.postpone_all_but([*used, *(cells_with_changes(start) if may_capture else ())])
+        waiting = deque([_Successor(start, frozenset())])
         while waiting:
-            product, restarts = waiting.popleft()
+            product, restarts, is_redundant = waiting.popleft()
             _require_small(component, product, pace)
             product = component.with_closed_cells(product)
             key = candidate_key(product.control, with_log=with_log)
             if not insert_product(visited[key, restarts, judge.key], product):
                 continue
             successors, is_finished = judge.successors(product, restarts)
-            if is_finished:
+            if is_finished and not is_redundant:
                 insert_product(kept[key], product)
             count += 1 + len(successors)
             spend(20 + len(product.control.state.resources))
@@ -142,8 +199,15 @@ def _require_small(component: Component, product: Product, pace: Pace) -> None:
         raise TooManyCandidates
 
 
-_Successor = tuple[Product, frozenset[InternalEvent]]
-"""A state, and the restarts of failed resources that led to it. None is tried twice."""
+class _Successor(NamedTuple):
+    """A state, and the restarts of failed resources that led to it. None is tried twice.
+
+    A redundant state is not kept, because a kept one can reach it during a later line.
+    """
+
+    product: Product
+    restarts: frozenset[InternalEvent]
+    is_redundant: bool = False
 
 
 class _Judge:
@@ -167,10 +231,19 @@ class _Judge:
         self._behind = frozenset(
             resource.group
             for resource in (state.resources.values() if is_first else ())
-            if resource.state in PENDING
+            if resource.state in PENDING or resource.group in pace.slow_movers
         )
-        self.key = self._behind, tuple(group.owner for _, group in sorted(state.groups.items()))
+        self._used: frozenset[Folded] | None = None
+        self.key: object = (
+            self._behind,
+            tuple(group.owner for _, group in sorted(state.groups.items())),
+        )
         """What the decisions depend on, besides the state in which they are made."""
+
+    def postpone_all_but(self, cells: Collection[Cell]) -> None:
+        """Leave out the optional steps of slow moves that these cells do not depend on."""
+        self._used = frozenset(self._shared).union(*(cell.resources for cell in cells))
+        self.key = self.key, self._used
 
     def successors(
         self, product: Product, restarts: frozenset[InternalEvent]
@@ -191,7 +264,7 @@ class _Judge:
                 state.resources[fold(event.resource)].state is ResourceState.FAILED
             )
             return [
-                (successor, restarts | {event} if is_restart else restarts)
+                _Successor(successor, restarts | {event} if is_restart else restarts)
                 for successor in component.after_internal(product, event)
                 if successor.control.state != state or urgencies[event] is _Urgency.OPTIONAL
             ]
@@ -202,9 +275,41 @@ class _Judge:
             own = [other for other in urgencies if _subject(other) == _subject(event)]
             if (component.is_sample or self._is_independent(event, state)) and after(event):
                 return [successor for other in own for successor in after(other)], False
-        taken = {event: after(event) for event in ([] if component.is_sample else urgencies)}
-        is_finished = not any(taken.get(event) for event in due)
-        return [successor for group in taken.values() for successor in group], is_finished
+        if component.is_sample:
+            return [], True
+        postponed, enabling = self._postponed(state, urgencies)
+        is_finished = not any(map(after, due))
+        return [
+            successor._replace(is_redundant=True)
+            if is_finished and event in enabling
+            else successor
+            for event in urgencies
+            if event not in postponed or event in enabling
+            for successor in after(event)
+        ], is_finished
+
+    def _postponed(
+        self, state: ClusterState, urgencies: Mapping[InternalEvent, _Urgency]
+    ) -> tuple[Collection[InternalEvent], Collection[InternalEvent]]:
+        """Return the steps that can wait, and those of them that lead to a step that cannot."""
+        if self._used is None:
+            return (), ()
+        wanted, groups = {name for name in self._used if name in state.resources}, set[Folded]()
+        is_observed = self._moment is Moment.BEFORE_OBSERVATION
+        for group in filter(state.groups.__contains__, self._pace.slow_movers):
+            label = self._groups.get(group) if is_observed else None
+            if label in {None, ONLINE, group_label(group_state(state, group))}:
+                groups.add(group)
+        for name, resource in state.resources.items() if is_observed else ():
+            if self._seen_state(name, state) not in {None, state_label(resource.state)}:
+                wanted.add(name)
+        postponed = [
+            event
+            for event, urgency in urgencies.items()
+            if urgency is _Urgency.OPTIONAL and (name := resource_of(event)) in state.resources
+            if name not in wanted and state.resources[name].group in groups
+        ]
+        return postponed, enabling_steps(state, wanted, postponed)
 
     def _is_independent(self, event: InternalEvent, state: ClusterState) -> bool:
         if isinstance(event, _OwnerChange | events.BringOnline | events.DropStoredCopies):
@@ -220,8 +325,9 @@ class _Judge:
         if isinstance(event, events.DropStoredCopies):
             return _Urgency.DUE
         name = fold(event.resource)
-        urgency = self._of_progress(name, state)
-        if isinstance(event, events.BringOnline | events.DllOnline | events.DllOffline):
+        is_leaving = state.is_moving(name) and state.resources[name].state in _LEAVING
+        urgency = self._of_stop(name, state) if is_leaving else self._of_progress(name, state)
+        if isinstance(event, _StateChange):
             return urgency
         # A restore, a save or a capture: it is due only as a part of a start or a stop that is due.
         is_part = isinstance(event, events.RestoreCheckpoint | events.CaptureCheckpoint)
@@ -230,6 +336,8 @@ class _Judge:
 
     def _of_owner_change(self, event: _OwnerChange, state: ClusterState) -> _Urgency:
         group = fold(event.group)
+        if state.groups[group].target is not None:
+            return _Urgency.FORBIDDEN if self._stays(group, state) else self._of_move(group, state)
         owner, shown = state.groups[group].owner, self._shown_owner(group)
         if shown == owner or (shown and fold(getattr(event, "node", shown)) != shown):
             return _Urgency.FORBIDDEN
@@ -241,6 +349,40 @@ class _Judge:
             state.members(group)
         )
         return _Urgency.OPTIONAL if may_wait else _Urgency.DUE
+
+    def _stays(self, group: Folded, state: ClusterState) -> bool:
+        """Return whether this line shows a moving group on its old node."""
+        if group in self._owners:
+            return self._owners[group] == state.groups[group].owner
+        return _STOPPING in map(self._states.get, state.members(group))
+
+    def _of_move(self, group: Folded, state: ClusterState) -> _Urgency:
+        """Decide whether a group goes on to leave its node."""
+        members, stays = state.members(group), self._stays(group, state)
+        has_left = not stays and (
+            group in self._owners or _STARTING in map(self._states.get, members)
+        )
+        if has_left and self._moment is Moment.BEFORE_OBSERVATION:
+            return _Urgency.DUE
+        may_wait = (
+            stays
+            or group in self._behind
+            or self._unfinished.delays_move(group, state.groups[group].owner)
+            or self._groups.get(group) == GROUP_PENDING
+            or not self._pace.slow.isdisjoint(members)
+        )
+        return _Urgency.OPTIONAL if may_wait else _Urgency.DUE
+
+    def _of_stop(self, name: Folded, state: ClusterState) -> _Urgency:
+        """Decide whether a resource of a moving group goes on to stop."""
+        resource, shown = state.resources[name], self._seen_state(name, state)
+        if shown == state_label(resource.state):
+            # Online alone is also true of the new node, so it does not hold the resource here.
+            if self._stays(resource.group, state):
+                return _Urgency.FORBIDDEN
+        elif shown and self._moment is Moment.BEFORE_OBSERVATION:
+            return _Urgency.DUE
+        return self._of_move(resource.group, state)
 
     def _shown_owner(self, group: Folded) -> Folded | None:
         return None if self._moment is Moment.AFTER_OBSERVATION else self._owners.get(group)
@@ -268,10 +410,14 @@ class _Judge:
         is_needed = shown in _STARTED and self._moment is Moment.BEFORE_OBSERVATION
         return _Urgency.OPTIONAL if may_wait and not is_needed else _Urgency.DUE
 
+    def _seen_state(self, name: Folded, state: ClusterState) -> str | None:
+        """Return the state in which this line shows a resource."""
+        is_online = self._groups.get(state.resources[name].group) == ONLINE
+        return self._states.get(name) or (ONLINE if is_online else None)
+
     def _shown_state(self, name: Folded, state: ClusterState) -> str | None:
         """Return the state in which this line, or else a later one, shows a resource."""
-        group = state.resources[name].group
-        shown = self._states.get(name) or (ONLINE if self._groups.get(group) == ONLINE else None)
+        group, shown = state.resources[name].group, self._seen_state(name, state)
         # An observation may come too early for a failover. Only a pending state excuses more.
         if self._moment is Moment.AFTER_OBSERVATION and not any(
             state.resources[member].state in PENDING for member in state.members(group)

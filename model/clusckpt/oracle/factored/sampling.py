@@ -15,6 +15,7 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import ClusterState
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.factored.component import Component, Product, insert_product
+from clusckpt.oracle.factored.postponing import resource_of
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import InternalEvent
@@ -25,6 +26,7 @@ _PER_CONTROL: Final = 3
 _MAX_PLACEMENTS: Final = 8
 
 _OwnerChange = events.FailoverClusterGroup | events.FailbackClusterGroup
+_Beginning = events.BringOnline | events.TakeOffline
 _NEVER_SAMPLED = _OwnerChange | events.DllTerminate | events.TakeSnapshot
 
 
@@ -85,15 +87,16 @@ class _Sampler:
             begun = self._run(
                 start,
                 lambda event, needed=needed: (  # type: ignore[misc]
-                    isinstance(event, events.BringOnline) or _resource_of(event) in needed
+                    isinstance(event, _Beginning) or resource_of(event) in needed
                 ),
             )
             yield from (self._run(begun, lambda _: True), begun, start)
 
     def _placements(self, product: Product) -> list[Product]:
-        """Return the product, and what each group's possible failovers lead to."""
-        placements = [product]
-        changes = [event for event in self.enabled(product) if isinstance(event, _OwnerChange)]
+        """Return the product, and what each group's move or possible failovers lead to."""
+        stopped = self._stopped(product)
+        placements = [product] if stopped is product else [product, stopped]
+        changes = [event for event in self.enabled(stopped) if isinstance(event, _OwnerChange)]
         for group, choices in groupby(changes, lambda event: fold(event.group)):
             # A state with another owner than the observed one would be rejected anyway.
             wanted = self._owners.get(group)
@@ -106,6 +109,20 @@ class _Sampler:
             ]
             placements = sorted((*placements, *moved), key=self.distance)[:_MAX_PLACEMENTS]
         return placements
+
+    def _stopped(self, product: Product) -> Product:
+        """Stop the moving groups, even a resource that was seen online: it can start again."""
+        state = product.control.state
+        leaving = {
+            name
+            for group, entry in state.groups.items()
+            if entry.target is not None and self._owners.get(group, entry.target) == entry.target
+            for name in state.members(group)
+        }
+        if not leaving:
+            return product
+        blind = _Sampler(self._component, Observation())
+        return blind._run(product, lambda event: resource_of(event) in leaving)
 
     def _needed(self, state: ClusterState) -> set[Folded]:
         """Return the resources whose states were observed, with the providers of online ones."""
@@ -126,12 +143,12 @@ class _Sampler:
             event
             for event in self.enabled(product)
             if not (taken[event] or isinstance(event, _NEVER_SAMPLED)) and allows(event)
-            if not self._is_as_seen(product.control.state, _resource_of(event))
+            if not self._is_as_seen(product.control.state, resource_of(event))
         ]:
             spend(3 * len(product.control.state.resources))
             before = product
             for event in due:
-                if not self._is_as_seen(product.control.state, _resource_of(event)):
+                if not self._is_as_seen(product.control.state, resource_of(event)):
                     for after in islice(self._after(product, event), 1):
                         product, taken[event] = after, 1
             if product is before:
@@ -141,7 +158,3 @@ class _Sampler:
     def _after(self, product: Product, event: InternalEvent) -> Iterator[Product]:
         component = self._component
         return map(component.with_closed_cells, component.after_internal(product, event))
-
-
-def _resource_of(event: InternalEvent) -> Folded:
-    return fold(getattr(event, "resource", ""))

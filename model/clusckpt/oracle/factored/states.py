@@ -27,7 +27,7 @@ from clusckpt.oracle.factored.routing import Checks, Route, Router
 from clusckpt.oracle.factored.sampling import sampled
 from clusckpt.oracle.factored.shapes import Place
 from clusckpt.oracle.factored.transitions import Precision, transitions_for
-from clusckpt.oracle.line import call_failed, force_event
+from clusckpt.oracle.line import call_failed, force_event, is_pending_move
 from clusckpt.oracle.observation import ObservationComparer
 from clusckpt.oracle.partial_order import observed_online
 from clusckpt.oracle.verdict import Violation, impossible_event, wrong_status
@@ -221,15 +221,14 @@ class LineApplier:
         self._status = None if line.returned is None else status_number(line.returned)
         self._with_log = bool(seen.logged)
         self._trusts_sample = False
-        self._states, self._before = states, self._begun(states)
+        self._states = states
+        self._before = self._begun(states)
         self.suspects: set[Cell] = set()
 
     def _begun(self, states: FactoredStates) -> FactoredStates:
         def begun(component: Component) -> Component:
             if states.pace:
-                return advanced(
-                    component.begin_line(), states.pace, self._line, Moment.BEFORE_EVENT
-                )
+                return self._advanced(component.begin_line(), states.pace, Moment.BEFORE_EVENT)
             return component.begin_line().closed(
                 with_log=self._with_log, max_controls=states.max_controls
             )
@@ -239,6 +238,27 @@ class LineApplier:
             self._line.event.traits
         )
         return before
+
+    def _advanced(self, component: Component, pace: Pace, moment: Moment) -> Component:
+        used = self._used_cells(moment) if pace.slow_movers else None
+        return advanced(component, pace, self._line, moment, used)
+
+    def _used_cells(self, moment: Moment) -> Collection[Cell] | None:
+        """Return the cells that the line goes on to use; None if every resource may matter."""
+        route, layout, event = self._route, self._states.layout, self._line.event
+        if moment is Moment.AFTER_OBSERVATION:
+            return ()
+        if moment is Moment.BEFORE_OBSERVATION:
+            checked = filter(None, chain.from_iterable(route.checks.values()))
+            return layout.cells if self._with_log or route.parents else [*layout.coupled, *checked]
+        if isinstance(event, events.CaptureDelayPasses):
+            return layout.coupled
+        if event.traits.reach == "cluster" or self._states.router.is_above_a_root(event):
+            return layout.cells
+        if event.traits.can_change("states", "resources"):
+            return None
+        own = layout.cells_of(fold(getattr(event, "resource", "")))
+        return [*own, route.cell] if route.cell else own
 
     def result(
         self, earlier: Observation | None, *, trusts_sample: bool = False
@@ -274,9 +294,7 @@ class LineApplier:
         """In the ordinary run, finish the work that the observation came too early for."""
         if states.pace is None or self._line.observed is None:
             return states
-        finish = partial(
-            advanced, pace=states.pace, line=self._line, moment=Moment.AFTER_OBSERVATION
-        )
+        finish = partial(self._advanced, pace=states.pace, moment=Moment.AFTER_OBSERVATION)
         return states.mapped(self._route.components, finish)
 
     def _rejected(self, earlier: Observation | None) -> tuple[FactoredStates, Violation | None]:
@@ -343,7 +361,12 @@ class LineApplier:
         return exact
 
     def _after_event(self, status: int | None) -> FactoredStates:
-        return after_event(self._before, self._line.event, status, self._route)
+        states, line = self._before, self._line
+        slow_move = is_pending_move(line) and not states.settled
+        if slow_move and states.pace and isinstance(line.event, events.MoveClusterGroup):
+            component, group = states.components[self._route.targets[0]], fold(line.event.group)
+            slow_move = states.pace.admits_slow_move(component, group, self._seen)
+        return after_event(states, line.event, status, self._route, slow_move=slow_move)
 
     def _closed(self, states: FactoredStates) -> FactoredStates:
         online = observed_online(self._line)
@@ -352,7 +375,7 @@ class LineApplier:
 
         def closed(component: Component) -> Component:
             if states.pace:
-                return advanced(component, states.pace, self._line, Moment.BEFORE_OBSERVATION)
+                return self._advanced(component, states.pace, Moment.BEFORE_OBSERVATION)
             if component.is_sample:
                 keeps_unfinished = states.keeps_unfinished or is_recent
                 return sampled(component, self._seen, keeps_unfinished=keeps_unfinished)
@@ -437,9 +460,17 @@ class LineApplier:
 
 
 def after_event(
-    states: FactoredStates, event: AnyEvent, status: int | None, route: Route | None = None
+    states: FactoredStates,
+    event: AnyEvent,
+    status: int | None,
+    route: Route | None = None,
+    *,
+    slow_move: bool = False,
 ) -> FactoredStates:
-    """Apply an event without any internal step, and keep the outcomes that return `status`."""
+    """Apply an event without any internal step, and keep the outcomes that return `status`.
+
+    With `slow_move`, a move may only have begun.
+    """
     route = route or states.route(TraceLine(0, event))
     targets, cell = route.targets, route.cell
     if states.router.is_above_a_root(event):
@@ -455,7 +486,9 @@ def after_event(
         and not control_code(event.code).needs_all_access
     ):
         lists = _certain(states, states.layout.cells_of(fold(event.resource)), checkpoint_lists)
-    return states.mapped(targets, lambda component: component.step(event, status, lists))
+    return states.mapped(
+        targets, lambda component: component.step(event, status, lists, slow_move=slow_move)
+    )
 
 
 def _shapes(states: FactoredStates, cell: Cell) -> set[ClusterState]:

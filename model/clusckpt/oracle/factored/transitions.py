@@ -171,7 +171,7 @@ class Transitions:
             context.state.resources[resource], dependencies=frozenset(), persistent_online=False
         )
         names = frozenset({resource})
-        state = context.state.with_resource(resource, alone)
+        state = context.state.with_resource(resource, alone).with_target(alone.group, None)
         for name, node in () if self.rules.spreads_copies else state.nodes.items():
             state = state.with_node(name, replace(node, up=True))
         own = self._control(state, names)
@@ -192,10 +192,12 @@ class Transitions:
         merged, trees = self.row(shape.filled([*map(as_tree, numbers)]), shape.cell)
         return merged, _selector(trees)
 
-    def _control_outcomes(self, state: ClusterState, event: AnyEvent) -> list[Outcome]:
+    def _control_outcomes(
+        self, state: ClusterState, event: AnyEvent, *, slow_move: bool = False
+    ) -> list[Outcome]:
         return [
             replace(outcome, state=self._intern(outcome.state))
-            for outcome in sorted_outcomes(state, event, self.rules)
+            for outcome in sorted_outcomes(state, event, self.rules, slow_move=slow_move)
         ]
 
     def _control_events(self, state: ClusterState) -> list[InternalEvent]:

@@ -192,7 +192,9 @@ def _has_all_states(product: Product, view: View, unit: Cell) -> bool:
         for other in view.states.components[number].products:
             state = other.control.state
             if any(
-                name not in control.groups or control.groups[name].owner != group.owner
+                name not in control.groups
+                or control.groups[name].owner != group.owner
+                or control.groups[name].target != group.target
                 for name, group in state.groups.items()
             ):
                 return False

@@ -8,12 +8,13 @@ the view rejects is a violation. What the omitted resources can do to the kept o
 * A dependent makes a resource start. Its persistent state is then taken as either value.
 * A provider that goes offline takes a resource with it.
 * A pending one can make a request fail. A request without a success status may have had no effect.
+* A running one delays a move. That needs no allowance, because every step of a move can wait.
 """
 
 from collections.abc import Iterator
 from copy import copy, deepcopy
 from dataclasses import replace
-from functools import reduce
+from functools import partial, reduce
 from itertools import product as cartesian_product
 
 from msgspec import structs
@@ -40,6 +41,7 @@ from clusckpt.oracle.factored.states import (
     after_event,
     initial_states,
 )
+from clusckpt.oracle.line import is_pending_move, is_settled
 from clusckpt.oracle.verdict import Violation
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
@@ -107,6 +109,7 @@ class View:
             # A restore that changes only forgotten values can still cause a capture.
             rules = replace(rules, captures_any_time=True)
         self.states = initial_states(initial_state(self._reduced(header)), rules, repairs=True)
+        self._is_settled = is_settled(header)
         self._relaxation: object = None
         self._earlier: Observation | None = None
 
@@ -176,21 +179,23 @@ class View:
         violation = None
         if alternatives != _NO_EVENT or seen != Observation() or relaxation != self._relaxation:
             own = TraceLine(line.number, line.event, line.returned if is_exact else None, seen)
-            violation = self._apply(own, alternatives)
+            slow_move = is_pending_move(line) and not self._is_settled
+            violation = self._apply(own, alternatives, slow_move=slow_move)
             self._relaxation, self._earlier = relaxation, seen
         outline.end_line(line, shown)
         return violation
 
-    def _apply(self, line: TraceLine, alternatives: Alternatives) -> Violation | None:
+    def _apply(
+        self, line: TraceLine, alternatives: Alternatives, *, slow_move: bool
+    ) -> Violation | None:
         request = None
         while True:
             try:
                 if request is not None:
                     self.states, request = regrouped(self.states, request), None
                 relaxed = self._relaxed(self.states)
-                self.states, violation = _Applier(self, relaxed, line, alternatives).result(
-                    self._earlier
-                )
+                applier = _Applier(self, relaxed, line, alternatives, slow_move=slow_move)
+                self.states, violation = applier.result(self._earlier)
             except LayoutTooFine as needed:
                 request = needed
             except Overflow as overflow:
@@ -295,13 +300,16 @@ class View:
             yield changed
 
     def after_any(
-        self, states: FactoredStates, alternatives: Alternatives, status: int | None
+        self,
+        states: FactoredStates,
+        alternatives: Alternatives,
+        status: int | None,
+        *,
+        slow_move: bool,
     ) -> FactoredStates:
         """Return the union of the states after each alternative, relaxed again."""
-        results = [
-            reduce(lambda before, event: after_event(before, event, status), sequence, states)
-            for sequence in alternatives
-        ]
+        after = partial(after_event, status=status, slow_move=slow_move)
+        results = [reduce(after, sequence, states) for sequence in alternatives]
         united = {
             number: component.with_products(
                 [product for result in results for product in result.components[number].products]
@@ -316,12 +324,20 @@ class _Applier(LineApplier):
     """Applies a line to a view, with alternatives in place of its event."""
 
     def __init__(
-        self, view: View, states: FactoredStates, line: TraceLine, alternatives: Alternatives
+        self,
+        view: View,
+        states: FactoredStates,
+        line: TraceLine,
+        alternatives: Alternatives,
+        *,
+        slow_move: bool,
     ) -> None:
-        self._view, self._alternatives = view, alternatives
+        self._view, self._alternatives, self._slow_move = view, alternatives, slow_move
         # The line's own event may name a resource that the view does not have.
         route = states.route(structs.replace(line, event=events.CaptureDelayPasses()))
         super().__init__(states, line, route)
 
     def _after_event(self, status: int | None) -> FactoredStates:
-        return self._view.after_any(self._before, self._alternatives, status)
+        return self._view.after_any(
+            self._before, self._alternatives, status, slow_move=self._slow_move
+        )

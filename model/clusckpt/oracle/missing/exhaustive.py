@@ -23,7 +23,7 @@ from clusckpt.oracle.candidates import (
     sorted_outcomes,
 )
 from clusckpt.oracle.clock_skew import Ordering, Prefix
-from clusckpt.oracle.line import status_matches
+from clusckpt.oracle.line import is_pending_move, is_settled, status_matches
 from clusckpt.oracle.missing.alphabet import control_events
 from clusckpt.oracle.missing.run import Events, Step
 from clusckpt.oracle.observation import ObservationComparer
@@ -55,7 +55,8 @@ def shortest_run(header: Header, lines: Sequence[TraceLine], rules: Rulebook) ->
         TooManyCandidates: if the search exceeds its limit.
         TooManyOrders: if bringing a resource online has too many possible outcomes.
     """
-    search, ordering = _Search(control_events(header, lines), rules), Ordering(lines, header.skew)
+    search = _Search(control_events(header, lines), rules, settled=is_settled(header))
+    ordering = Ordering(lines, header.skew)
     layer = {ordering.start: [_Path(Candidate(initial_state(header), NO_PROVENANCE))]}
     for _ in lines:
         reached: dict[Prefix, list[_Path]] = {}
@@ -80,17 +81,20 @@ class _Path:
 class _Search:
     """Applies lines to paths, within one budget."""
 
-    def __init__(self, missing: Sequence[AnyEvent], rules: Rulebook) -> None:
+    def __init__(self, missing: Sequence[AnyEvent], rules: Rulebook, *, settled: bool) -> None:
         self._missing, self._rules, self._budget = missing, rules, MAX_EXHAUSTIVE_STEPS
+        self._settled = settled
         self._edges: dict[ClusterState, list[tuple[Events, Outcome]]] = {}
 
     def after(self, paths: Iterable[_Path], index: int, line: TraceLine) -> Iterator[_Path]:
         """Yield the paths that explain one more line."""
         with_log = bool(line.observed and line.observed.logged)
-        results = []
+        results, slow_move = [], is_pending_move(line) and not self._settled
         for path in self._closure(paths, with_log=with_log):
             run = (*path.run, Step(index, path.pending))
-            for outcome in sorted_outcomes(path.candidate.state, line.event, self._rules):
+            for outcome in sorted_outcomes(
+                path.candidate.state, line.event, self._rules, slow_move=slow_move
+            ):
                 logged = path.candidate.logged | outcome.logged
                 candidate = Candidate(outcome.state, NO_PROVENANCE, outcome, logged)
                 if status_matches(candidate, line):

@@ -1,7 +1,8 @@
 """The ordinary run: what a cluster does when nothing is slow and nothing happens unseen.
 
 - The cluster finishes everything that a line starts before the next line, including a failover and
-  its restarts, unless the trace shows a resource as pending.
+  its restarts, unless the trace shows a resource as pending. A move that returned 997 is also
+  unfinished while the trace shows the old owner.
 - Nothing fails, restarts or moves unless it is logged or observed.
 - Restores succeed unless their failure is logged.
 - Lines happen in file order.

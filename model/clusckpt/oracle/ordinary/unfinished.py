@@ -5,7 +5,7 @@ started it. A logged internal step, such as `DllOnline`, shows the same. So the 
 backwards, and what they show is carried up to the first one that can have restarted the resource.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
@@ -15,7 +15,7 @@ from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.factored.outline import Outline
 from clusckpt.oracle.factored.pace import GROUP_PENDING, PENDING, Unfinished
-from clusckpt.oracle.line import call_failed
+from clusckpt.oracle.line import call_failed, is_pending_move
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -28,12 +28,17 @@ _STARTING, _STOPPING = _PENDING = tuple(map(state_label, PENDING))
 _OFFLINE: Final = state_label(ResourceState.OFFLINE)
 _STATE_BEFORE: Final[Mapping[type[events.Event], str]] = {
     events.BringOnline: _OFFLINE,
+    events.TakeOffline: state_label(ResourceState.ONLINE),
     events.RestoreCheckpoint: _STARTING,
     events.DllOnline: _STARTING,
     events.DllOffline: _STOPPING,
     events.DllTerminate: _STOPPING,
 }
 """The state that a logged step shows its resource to have been in."""
+
+_MoveStep = (
+    events.TakeOffline | events.DllOffline | events.DllTerminate | events.FailoverClusterGroup
+)
 
 
 def unfinished_work(
@@ -44,17 +49,48 @@ def unfinished_work(
     Index -1 stands for the start. The result is empty if the trace shows nothing as unfinished.
     """
     relevant = [
-        (index, line)
-        for index, line in enumerate(lines)
-        if not isinstance(line.event, events.RegistryWrite) or _shows_progress(line.observed)
+        (index, line, moves)
+        for index, (line, moves) in enumerate(_with_moves(lines))
+        if not isinstance(line.event, events.RegistryWrite)
+        or _shows_progress(line.observed)
+        or (moves and line.observed)
     ]
-    reader = _Reader(cluster, [line for _, line in relevant], rules)
+    reader = _Reader(cluster, [line for _, line, _ in relevant], rules)
     work, found = Unfinished(), {}
-    for index, line in reversed(relevant):
+    for index, line, moves in reversed(relevant):
         earlier = reader.before_event(reader.before_observation(work, line.observed), line)
+        if moves or work.moves:
+            earlier = replace(earlier, moves=reader.slow_moves(work.moves, line, moves))
         if earlier != work:
             found[index], found[-1], work = work, earlier, earlier
     return found
+
+
+_Moves = Mapping[Folded, Folded | None]
+"""Groups whose latest move returned 997, each with the node that the call named."""
+
+
+def _with_moves(lines: Iterable[TraceLine]) -> Iterator[tuple[TraceLine, _Moves]]:
+    """Yield each line with the moves that may be in progress before it."""
+    moves: _Moves = {}
+    for line in lines:
+        yield line, moves
+        event = line.event
+        if isinstance(event, events.MoveClusterGroup) and is_pending_move(line):
+            moves = {**moves, fold(event.group): fold(event.node) if event.node else None}
+        elif moves and not call_failed(line):
+            moves = {
+                group: node for group, node in moves.items() if not _ends_move(event, group, node)
+            }
+
+
+def _ends_move(event: events.Event, group: Folded, target: Folded | None) -> bool:
+    """Return whether the owner and the states after an event may have another cause than a move."""
+    if isinstance(event, events.NodeCrash):
+        return target in {None, fold(event.node)}
+    if event.traits.can_change("owners"):
+        return fold(getattr(event, "group", group)) == group
+    return event.traits.can_change("nodes") and event.traits.can_change("states")
 
 
 def _shows_progress(seen: Observation | None) -> bool:
@@ -90,7 +126,38 @@ class _Reader:
             kept | {name: (label, frozenset()) for name, label in held.items()},
             work.groups.difference(shown) | pending,
             work.failovers,
+            work.moves,
         )
+
+    def slow_moves(self, later: _Moves, line: TraceLine, before: _Moves) -> _Moves:
+        """Return `Unfinished.moves` before a line, given its later value and the moves begun."""
+        event, seen, found = line.event, line.observed or Observation(), dict(later)
+        owners = {fold(group): fold(node) for group, node in seen.owners.items()}
+        for name, label in seen.states.items():
+            if label in _PENDING and fold(name) in self._groups:
+                found[self._groups[fold(name)]] = None
+        for group, node in owners.items():
+            if found.get(group, node) is not None:
+                found[group] = node
+        name = fold(getattr(event, "resource", ""))
+        own = fold(getattr(event, "group", "")) or self._groups.get(name, name)
+        if isinstance(event, _MoveStep) and own in before:
+            # After a failure, a failover to another node is no part of the move.
+            if not hasattr(event, "node") or before[own] in {None, fold(event.node)}:
+                found[own] = None
+        elif event.traits.origin != "service" and not call_failed(line):
+            if event.traits.can_change("owners"):
+                found.pop(own, None)
+            elif event.traits.can_change("states"):
+                # The event may be why a resource is pending. Only an owner still shows the move.
+                shown = {group: owners.get(group) for group in found if not own or group == own}
+                found |= {group: node for group, node in shown.items() if node}
+                found = {group: node for group, node in found.items() if node or group not in shown}
+        return {
+            group: node
+            for group, node in found.items()
+            if group in before and (node is None or node != before[group])
+        }
 
     def before_event(self, work: Unfinished, line: TraceLine) -> Unfinished:
         """Drop the work that an event started, and add what the event shows."""
@@ -149,4 +216,4 @@ class _Reader:
             for other, value in work.states.items()
             if other not in ended or not (is_restart or value[0] in labels)
         }
-        return Unfinished(states, work.groups - {group}, failovers)
+        return Unfinished(states, work.groups - {group}, failovers, work.moves)

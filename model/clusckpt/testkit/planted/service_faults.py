@@ -207,7 +207,11 @@ def left_offline_by_a_move(state: ClusterState, event: AnyEvent, rules: Rulebook
     outcomes = step(state, event, rules)
     if not isinstance(event, MoveClusterGroup):
         return outcomes
-    pending = [outcome for outcome in outcomes if outcome.status is Status.ERROR_IO_PENDING]
+    pending = [
+        outcome
+        for outcome in outcomes
+        if outcome.status is Status.ERROR_IO_PENDING and not outcome.begins_move
+    ]
     ended = frozenset(
         replace(
             outcome, status=Status.ERROR_SUCCESS, state=_rested(outcome.state, fold(event.group))

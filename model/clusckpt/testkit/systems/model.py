@@ -244,6 +244,8 @@ class ModelSystem:
         except (KeyError, ValueError, TooManyOrders) as error:
             advice = "use only names that exist in this cluster"
             raise _refusal(type(event).__name__, str(error), advice) from error
+        # The adapter protocol requires a move to have ended when the call returns.
+        possible = frozenset(outcome for outcome in possible if not outcome.begins_move)
         if len(possible) <= 1:
             return next(iter(possible), None)
         return self._random.choice(sorted(possible, key=canonical_text))

@@ -195,7 +195,10 @@ class Explorer:
         known = state, event
         if known not in self._outcomes:
             found = self._model.behaviour(self._states[state], event, self._model.rules)
-            self._outcomes[known] = [self._route(event, outcome) for outcome in found]
+            # An implementation runs a vector as an adapter does: a move ends within its step.
+            self._outcomes[known] = [
+                self._route(event, outcome) for outcome in found if not outcome.begins_move
+            ]
         return self._outcomes[known]
 
     def _route(self, event: AnyEvent, outcome: Outcome) -> _Route:
