@@ -27,7 +27,7 @@ Effect = Literal[
     "resources",  # which resources exist, and how they are configured
     "lists",  # a checkpoint list, and the stored copy of each entry that comes or goes
     "copies",  # the stored copy of a checkpoint that stays listed
-    "states",  # the current or persistent state of a resource
+    "states",  # the current or persistent state of a resource, or whether its group is moving
     "owners",  # the owner of a group, to another possible owner
     "nodes",  # which nodes are up
     "quorum",

@@ -136,9 +136,13 @@ def restore_backup(
 
 @clause(RuleID.RESTORE_DATABASE, RuleID.IN_BACKUP)
 def _load_backup(transition: Transition, backup: Backup) -> Transition:
-    """Replace the database with a backup. The service restarts, so every resource is offline."""
+    """Replace the database with a backup. The service restarts, so every resource is offline.
+
+    The restart also abandons every move.
+    """
     state = replace(transition.state, resources=backup.resources, copies=backup.copies)
-    # No move is left to abandon: every other node has left, and a move involves two nodes.
+    for group in state.groups:
+        state = state.with_target(group, None)
     for name in backup.resources:
         state = stop_resource(state, name, ResourceState.OFFLINE)
     changes = [
