@@ -16,7 +16,7 @@ from clusckpt.oracle.budget import OutOfWork
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, apply_event, closure
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import FollowerFactory, follower_for
-from clusckpt.oracle.line import status_matches
+from clusckpt.oracle.line import is_pending_move, status_matches
 from clusckpt.oracle.observation import mismatches
 from clusckpt.oracle.observation_text import describe_observation
 from clusckpt.pages.descriptions import describe_event, describe_status
@@ -119,7 +119,8 @@ def _nearest_allowed(
     limit = 4 * MAX_STATES
     unlogged = [replace(candidate, logged=frozenset()) for candidate in before]
     try:
-        every = apply_event(closure(unlogged, rules, limit=limit), line.event, rules)
+        begun = closure(unlogged, rules, limit=limit)
+        every = apply_event(begun, line.event, rules, slow_move=is_pending_move(line))
         returned = [candidate for candidate in every if status_matches(candidate, line)]
         possible = closure(returned or every, rules, limit=limit)
     except (TooManyCandidates, TooManyOrders, OutOfWork):

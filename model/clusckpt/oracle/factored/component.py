@@ -22,12 +22,14 @@ from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, candidate_key
 from clusckpt.oracle.factored.cell import CellStates, both_ends
 from clusckpt.oracle.factored.layout import Cell
+from clusckpt.oracle.factored.move_orders import MoveOrders
 from clusckpt.oracle.factored.projection import join
 from clusckpt.oracle.factored.reach import affected_cells
 from clusckpt.oracle.factored.transitions import Context, Precision, Transitions
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
+from clusckpt_spec.formats.trace import Observation
 
 MAX_PRODUCTS: Final = 4096
 MAX_PRODUCTS_PER_CONTROL: Final = 128
@@ -39,9 +41,7 @@ _SHAPES_PER_CONTROL: Final = 4
 """A low limit on control states also lowers the limit on the shapes of shared cells."""
 
 
-_STARTED: Final = (ResourceState.ONLINE, ResourceState.ONLINE_PENDING)
 _START = events.BringOnline | events.DllOnline
-_STOP = events.TakeOffline | events.DllOffline
 
 
 class TooManyControls(TooManyCandidates):
@@ -120,6 +120,7 @@ class Component(Struct, frozen=True):
         *,
         with_log: bool = False,
         max_controls: int = MAX_PRODUCTS,
+        seen: Observation | None = None,
     ) -> "Component":
         """Add every state that the cluster service can reach by itself.
 
@@ -129,6 +130,7 @@ class Component(Struct, frozen=True):
             online: resources that were seen online; states in which they are not may be left out.
             with_log: whether states that differ only in their log entries are kept apart.
             max_controls: with more control states than this, `TooManyControls` is raised.
+            seen: the next observation; states of a move that contradict it may be left out.
         """
         if max_controls < MAX_PRODUCTS and self.precision < Precision.SAMPLED:
             weight = max(map(shared_weight, self.products), default=0)
@@ -138,6 +140,7 @@ class Component(Struct, frozen=True):
             return replace(self, products=[*map(self.with_closed_cells, self.products)])
         known: dict[object, list[Product]] = defaultdict(list)
         waiting, count = deque(self.products), 0
+        orders = seen and self._move_orders(seen)
         while waiting:
             product = self.with_closed_cells(waiting.popleft())
             similar = known[candidate_key(product.control, with_log=with_log)]
@@ -146,6 +149,10 @@ class Component(Struct, frozen=True):
             state = product.control.state
             possible = self.model.control_events(state)
             possible = _ample(product, possible, online, self.model.rules) or possible
+            if orders:
+                possible = [*orders.ample(state, possible)]
+                # A state that has to go on is no choice, and the observation will drop it.
+                max_controls += len(possible) == 1 and orders.must_go_on(state)
             # Each subset of the resources that can start or stop leads to another control state.
             starting = sum(isinstance(event, _START | events.TakeOffline) for event in possible)
             if max(len(known), 2**starting) > max_controls:
@@ -167,6 +174,16 @@ class Component(Struct, frozen=True):
                 raise TooManyCandidates
             waiting += successors
         return self.with_products([product for similar in known.values() for product in similar])
+
+    def _move_orders(self, seen: Observation) -> MoveOrders | None:
+        """Return the reduction for the groups that are moving, if there are any."""
+        groups = {
+            name
+            for product in self.products
+            for name, group in product.control.state.groups.items()
+            if group.target is not None
+        }
+        return MoveOrders(groups, seen, _sharing(self.products[0])) if groups else None
 
     def settled(self) -> "Component":
         """Drop the states in which a resource is pending, unless all are like that."""
@@ -332,6 +349,11 @@ def shared_weight(product: Product) -> int:
     return max((states.weight for states in shared), default=0)
 
 
+def _sharing(product: Product) -> set[Folded]:
+    """Return the resources that share a cell with another."""
+    return {name for cell in product.cells if len(cell.resources) > 1 for name in cell.resources}
+
+
 def _has_snapshots(state: ClusterState) -> bool:
     return any(resource.snapshots for resource in state.resources.values())
 
@@ -369,7 +391,7 @@ def _ample(
 
     A resource that was seen online has to start. If nothing can fail or fail back, then its
     group can fail over and it can begin before other resources do anything. If it shares no cell,
-    it can finish first too. In a moving group, see `_ample_for_move`.
+    it can finish first too.
     """
     state = product.control.state
     if not online or len(possible) == 1:
@@ -379,54 +401,18 @@ def _ample(
         for resource in state.resources.values()
     ):
         return []
-    shared = {name for cell in product.cells if len(cell.resources) > 1 for name in cell.resources}
+    shared = _sharing(product)
     for event in possible:
         if isinstance(event, events.BringOnline | events.DllOnline):
             name = fold(event.resource)
             commutes = name not in shared or isinstance(event, events.BringOnline)
             if name in online and commutes and not _may_fail_back(state, name):
                 return [event]
-    if steps := _ample_for_move(state, possible, online, shared):
-        return steps
     failovers = [event for event in possible if isinstance(event, events.FailoverClusterGroup)]
     for failover in () if rules.has_side_effects else failovers:
         if not online.isdisjoint(state.members(fold(failover.group))):
             return [event for event in failovers if event.group == failover.group]
     return []
-
-
-def _ample_for_move(
-    state: ClusterState,
-    possible: Sequence[InternalEvent],
-    online: frozenset[Folded],
-    shared: set[Folded],
-) -> list[InternalEvent]:
-    """Leave out orders of the stops in a moving group.
-
-    Once a resource that was seen online has begun to stop, the whole group has to stop and move.
-    Any resource that shares no cell can then go first.
-    """
-    stops = [
-        event
-        for event in possible
-        if isinstance(event, _STOP) and state.is_moving(name := fold(event.resource))
-        if name not in shared
-    ]
-    for stop in stops:
-        members = online.intersection(state.members(state.resources[fold(stop.resource)].group))
-        if any(state.resources[name].state not in _STARTED for name in members):
-            return [stop]
-    first = next((stop for stop in stops if fold(stop.resource) in online), None)
-    if first is None:
-        return []
-    group = state.resources[fold(first.resource)].group
-    later = [
-        stop
-        for stop in stops
-        if stop is not first and fold(stop.resource) in online
-        if state.resources[fold(stop.resource)].group == group
-    ]
-    return [event for event in possible if event not in later]
 
 
 def _may_fail_back(state: ClusterState, resource: Folded) -> bool:

@@ -380,7 +380,10 @@ class LineApplier:
                 keeps_unfinished = states.keeps_unfinished or is_recent
                 return sampled(component, self._seen, keeps_unfinished=keeps_unfinished)
             return component.closed(
-                online, with_log=self._with_log, max_controls=states.max_controls
+                online,
+                with_log=self._with_log,
+                max_controls=states.max_controls,
+                seen=self._line.observed,
             )
 
         states = states.mapped(self._route.components, closed)

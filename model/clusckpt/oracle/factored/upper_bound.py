@@ -61,7 +61,9 @@ class UpperBound:
             is_coarse = len(unit.checkpoints) > 1 and not needs_snapshots
             # With a single unit, the first view would be as large as the component itself.
             for only in chain([None] * (len(units) > 1), self._values(sample, unit, earlier, line)):
-                view = self.view(unit, only, earlier, line, is_coarse=is_coarse)
+                view = self.view(
+                    unit, only, earlier, line, is_coarse=is_coarse, settled=sample.settled
+                )
                 with suppress(*UNDECIDED_ERRORS):
                     if view and (violation := view.copy().follow(line)):
                         return _with_readable_data(violation)
@@ -109,6 +111,7 @@ class UpperBound:
         earlier: Sequence[TraceLine],
         *later: TraceLine,
         is_coarse: bool = False,
+        settled: bool = False,
     ) -> View | None:
         """Return a view that has followed the earlier lines; None if it cannot.
 
@@ -118,7 +121,7 @@ class UpperBound:
         key = unit, groups, only, is_coarse
         view, followed = self._views.get(key, (None, 0))
         if key not in self._views:
-            view = View(self._header, self._rules, unit, groups, only)
+            view = View(self._header, self._rules, unit, groups, only, settled=settled)
             if is_coarse:
                 view.states = view.states.mapped(
                     view.states.components, lambda part: part.with_precision(Precision.NO_SNAPSHOTS)
@@ -143,7 +146,7 @@ class UpperBound:
         (product,) = component.closed().products
         precision = Precision.EXACT
         for unit in units_of(sample, number):
-            view = self.view(unit, None, lines)
+            view = self.view(unit, None, lines, settled=sample.settled)
             if view is None or not _has_all_states(product, view, unit):
                 return None
             precision = max(

@@ -41,7 +41,7 @@ from clusckpt.oracle.factored.states import (
     after_event,
     initial_states,
 )
-from clusckpt.oracle.line import is_pending_move, is_settled
+from clusckpt.oracle.line import is_pending_move
 from clusckpt.oracle.verdict import Violation
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
@@ -94,8 +94,13 @@ class View:
         unit: Cell,
         groups: frozenset[Folded],
         only: OneValue | None = None,
+        *,
+        settled: bool = False,
     ) -> None:
-        """Start at the beginning of a trace. `groups` are all that the resources are ever in."""
+        """Start at the beginning of a trace. `groups` are all that the resources are ever in.
+
+        `settled` means that every move ends within its line.
+        """
         spend(500 + 100 * len(header.cluster.resources))
         self._groups, self._restricting = groups, set[Folded]()
         self._unit, self._only, self._cluster = unit, only, header.cluster
@@ -109,7 +114,7 @@ class View:
             # A restore that changes only forgotten values can still cause a capture.
             rules = replace(rules, captures_any_time=True)
         self.states = initial_states(initial_state(self._reduced(header)), rules, repairs=True)
-        self._is_settled = is_settled(header)
+        self._is_settled = settled
         self._relaxation: object = None
         self._earlier: Observation | None = None
 
