@@ -17,6 +17,7 @@ from clusckpt_spec.formats.events import (
     AnyEvent,
     ClusterResourceControl,
     InternalEvent,
+    MoveClusterGroup,
     RegSetValueEx,
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
@@ -62,11 +63,19 @@ class Driver:
         return step(self.state, event, self.rules)
 
     def do(self, event: AnyEvent, status: Status = Status.ERROR_SUCCESS) -> Outcome:
-        """Apply an event, which must have exactly one outcome with the given status."""
+        """Apply an event, which must have exactly one outcome with the given status.
+
+        A move changes the owner; see `begin_move` for its other outcome.
+        """
         fitting = [one for one in step(self.state, event, self.rules) if one.status is status]
-        (outcome,) = fitting
+        (outcome,) = (one for one in fitting if not one.begins_move)
         self.state = outcome.state
         return outcome
+
+    def begin_move(self, group: str, node: str) -> None:
+        """Request a move, and leave all of its steps to the Cluster service."""
+        outcomes = self.outcomes(MoveClusterGroup(group, node))
+        (self.state,) = (outcome.state for outcome in outcomes if outcome.begins_move)
 
     def write(self, node: str, key: str, text: str) -> Outcome:
         """Set the value `v` under a key of a node."""

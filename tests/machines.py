@@ -54,6 +54,7 @@ slashes = st.sampled_from(["", "", "", "\\"])
 Request = (
     events.OnlineClusterResource
     | events.BringOnline
+    | events.TakeOffline
     | events.DllOnline
     | events.DeleteClusterResource
 )
@@ -86,7 +87,7 @@ EVENTS_OF: dict[str, tuple[type[AnyEvent], ...]] = {
     "begin_online": (events.OnlineClusterResource,),
     "restore": (events.RestoreCheckpoint,),
     "complete_online": (events.DllOnline,),
-    "begin_offline": (events.OfflineClusterResource,),
+    "begin_offline": (events.OfflineClusterResource, events.TakeOffline),
     "save": (events.CaptureCheckpoint,),
     "complete_offline": (events.DllOffline,),
     "terminate": (events.DllTerminate,),
@@ -102,7 +103,7 @@ EVENTS_OF: dict[str, tuple[type[AnyEvent], ...]] = {
     "create": (events.CreateClusterResource,),
     "fail": (events.FailClusterResource,),
     "delete": (events.DeleteClusterResource,),
-    "move": (events.MoveClusterGroup,),
+    "move": (events.MoveClusterGroup, events.FailoverClusterGroup),
     "failover": (events.FailoverClusterGroup,),
     "crash": (events.NodeCrash,),
     "join": (events.NodeJoin,),
@@ -244,6 +245,17 @@ class ModelMachine(RuleBasedStateMachine):
         """A group is moved to a node, or to any."""
         target = None if node is None else _pick(self.nodes, node)
         self.perform(events.MoveClusterGroup(_pick(self.groups, group), target), choice)
+
+    @rule(group=picks, steps=st.integers(0, 8), choice=choices)
+    def move_slowly(self, group: int, steps: int, choice: int) -> None:
+        """A move is only accepted, and the Cluster service takes some of its steps."""
+        request = events.MoveClusterGroup(_pick(self.groups, group))
+        early = [at for at, end in enumerate(self.run.outcomes(request)) if end.begins_move]
+        if early:
+            self.perform(request, _pick(early, choice))
+            for _ in range(steps):
+                if enabled := list(internal_events(self.run.state, self.run.rules)):
+                    self.perform(_pick(enabled, choice))
 
     @rule(resource=picks, how=stops, choice=choices, changed=either)
     def stop(
@@ -475,7 +487,7 @@ class AgreementMachine(RuleBasedStateMachine):
     def system_moves(self, number: int) -> None:
         """Check that some event of the model matches a step of the transition system.
 
-        The system has no persistent states, so the model may use any. It also does not record
+        The system has no persistent states or targets, so the model may use any. It does not record
         why a key is blocked, although a crash clears only open handles. Scopes in which the
         system allows more than the model are skipped.
         """
@@ -531,7 +543,9 @@ def _run(machine: type[RuleBasedStateMachine], how: settings, first: int | None)
 
 
 def _unwanted(state: ClusterState) -> ClusterState:
-    """Return the same state, except that no stopped resource has the persistent state Online."""
+    """Return the same state, except that no group is moving and no stopped resource is wanted."""
+    for group in state.groups:
+        state = state.with_target(group, None)
     for name, resource in state.resources.items():
         if resource.state in STOPPED:
             state = state.with_resource(name, replace(resource, persistent_online=False))

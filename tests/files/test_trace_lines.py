@@ -29,7 +29,8 @@ ALL_CALLS = (
     "DeleteClusterResource, MoveClusterGroup, BackupClusterDatabase, RestoreClusterDatabase, "
     "NodeCrash, NodeJoin, QuorumChange, LoseStoredCopy, RecreateCheckpoints, CaptureDelayPasses, "
     "FailoverClusterGroup, FailbackClusterGroup, BringOnline, RestoreCheckpoint, DllOnline, "
-    "DllOffline, DllTerminate, CaptureCheckpoint, DropStoredCopies, TakeSnapshot, StoreSnapshot"
+    "DllOffline, DllTerminate, CaptureCheckpoint, DropStoredCopies, TakeSnapshot, StoreSnapshot, "
+    "TakeOffline"
 )
 
 

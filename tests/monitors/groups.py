@@ -113,7 +113,11 @@ def move_answers(
         yield from wrong_refusal(rule, before, outcome, refusal)
         return
     hosts, owner = _new_hosts(before, event), after.groups[group].owner
-    if owner not in hosts:
+    target = after.groups[group].target
+    if outcome.status is Status.ERROR_IO_PENDING and target in hosts:
+        if after.with_target(group, None) != before:
+            yield violation(rule, f"accepting the move of {group} changed more", "only its target")
+    elif owner not in hosts or target is not None:
         yield violation(rule, f"{group} is on {owner}", f"{group} on one of {sorted(hosts)}")
     elif outcome.status not in (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING):
         yield violation(rule, outcome.status.name, "ERROR_SUCCESS or ERROR_IO_PENDING")
@@ -125,7 +129,7 @@ def move_answers(
 def failover_has_a_reason(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """Check that a group fails over only if its owner is down or one of its resources failed.
+    """Check that a group fails over only if its owner is down, a resource failed, or it moves.
 
     A failback must go to an active possible owner that is preferred over the current one.
     """
@@ -296,6 +300,7 @@ def _refused_move(before: ClusterState, event: MoveClusterGroup) -> Status | Non
     if event.node is not None and fold(event.node) == before.groups[group].owner:
         return Status.ERROR_SUCCESS
     pending = any(_is_in(before, name, *_PENDING) for name in before.members(group))
+    pending |= before.groups[group].target is not None
     return Status.UNSPECIFIED_FAILURE if pending or not _new_hosts(before, event) else None
 
 
@@ -321,6 +326,9 @@ def _targets(
     hosts, down = _hosts_of(before, group) - {entry.owner}, not before.nodes[entry.owner].up
     if any(_is_in(before, name, *_PENDING) for name in members):
         return set()
+    if entry.target is not None:
+        runs = any(_is_online(before, name) for name in members)
+        return set() if runs or isinstance(event, FailbackClusterGroup) else hosts & {entry.target}
     if isinstance(event, FailoverClusterGroup):
         failed = any(_is_in(before, name, ResourceState.FAILED) for name in members)
         return hosts if down or failed else set()

@@ -63,7 +63,8 @@ def effects(before, outcome):
         or (change.part, change.rule) == (Part.CONTAINER, RuleID.RESTORE_BEFORE_ONLINE)
     }
     written = [pair for name, pair in nodes.items() if name not in restored]
-    moved = differing(before.groups, after.groups)
+    groups = differing(before.groups, after.groups)
+    moved = {name for name in groups if before.groups[name].owner != after.groups[name].owner}
     found = {
         "registry": any(old.registry != new.registry for old, new in written),
         "containers": any(differing(old.containers, new.containers) for old, new in written),
@@ -89,7 +90,8 @@ def effects(before, outcome):
         "states": any(
             (old.state, old.persistent_online) != (new.state, new.persistent_online)
             for old, new in kept.values()
-        ),
+        )
+        or groups - moved,
         "owners": moved,
         "nodes": any(old.up != new.up for old, new in nodes.values()),
         "quorum": before.quorum is not after.quorum,

@@ -5,6 +5,8 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
+import pytest
+
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.files.trace_file import dump_trace, load_trace
 from clusckpt.importers.facts import Sighting, SightingKind
@@ -110,6 +112,24 @@ def test_logs_of_several_nodes_are_merged_by_timestamp() -> None:
     assert trace.header.skew == 300
     assert [(line.at, line.clock) for line in trace.lines] == [(0, "NODE1"), (60, "NODE2")]
     assert replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES).kind is VerdictKind.CONFORMS
+
+
+@pytest.mark.parametrize("skew", [0, 300])
+@pytest.mark.parametrize("later", [SightingKind.SAVED, SightingKind.NOT_RESTORED])
+def test_a_save_on_the_old_node_during_a_move_conforms(later: SightingKind, skew: int) -> None:
+    """The saves of a move are on the old node, and the next entries on the new one."""
+    saved = replace(NOT_SAVED, kind=SightingKind.SAVED, status=0, node="NODE1")
+    old = [replace(saved, at=NOON + timedelta(seconds=second)) for second in (0, 1)]
+    new = replace(NOT_RESTORED, kind=later, at=NOON + timedelta(seconds=2))
+    trace, _ = trace_from_logs(CLUSTER, {"old": old, "new": [new]}, skew)
+    report = replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
+
+    assert [line.observed.owners["Exchange"] for line in trace.lines if line.observed] == [
+        "NODE1",
+        "NODE1",
+        "NODE2",
+    ]
+    assert report.kind is VerdictKind.CONFORMS
 
 
 def test_successful_save_gives_a_conforming_trace(tmp_path: Path) -> None:

@@ -81,6 +81,7 @@ def _sequences(owner, value):
         [write, events.TakeSnapshot("A", root), events.StoreSnapshot("A", root)],
         [events.NodeCrash(owner), events.NodeJoin(owner)],
         [events.MoveClusterGroup("GA", "N2"), events.FailbackClusterGroup("GA")],
+        [events.MoveClusterGroup("GA"), write, events.TakeOffline("A")],
     ]
 
 
@@ -131,6 +132,7 @@ def random_events(random, state, rules, values):
         events.FailoverClusterGroup(f"G{name}", node),
         events.FailbackClusterGroup(f"G{name}"),
         events.BringOnline(name),
+        events.TakeOffline(name),
         events.RestoreCheckpoint(name, key),
         events.DllOnline(name),
         events.DllOffline(name),

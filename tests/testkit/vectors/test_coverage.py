@@ -48,9 +48,13 @@ def test_every_rule_has_cases() -> None:
 
 
 def test_every_transition_is_taken() -> None:
-    """Every event and action occurs; no built-in reading deletes in two steps."""
+    """Every event and action occurs; no built-in reading deletes in two steps.
+
+    A move ends within its step of a vector, so the service never stops a resource on its own.
+    """
     assert {kind.__name__ for kind in get_args(AnyEvent)} - {*COVERED.events} == {
-        "DropStoredCopies"
+        "DropStoredCopies",
+        "TakeOffline",
     }
     assert set(COVERED.actions) == {action.name for action in CHECKPOINTS.actions}
 
