@@ -34,6 +34,7 @@ MAIN: Final = (
     "tests/stateful/test_machine.py",
     # The oracle.
     "tests/checking/test_check.py",
+    "tests/checking/test_histories.py",
     "tests/oracle/test_api.py",
     "tests/oracle/test_blame.py",
     "tests/oracle/test_judgement.py",

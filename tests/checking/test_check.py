@@ -24,7 +24,6 @@ from tests.commands import run
 DATA = Path(__file__).parents[1] / "data" / "realistic"
 FAILURE = str(DATA / "unlogged-failure.jsonl")
 ROWS = {
-    "skew-two-lines": "order",
     "missing-writes": "unlogged events",
     "unobserved-online": "pending",
     "unlogged-failure": "resource failure",
@@ -82,6 +81,16 @@ def test_no_loss_is_reported_if_the_accepted_run_has_none(name):
 
     assert _report(path).lost_setting == ()
     assert "does not have that value" not in run("explain", "--file", str(path)).stdout
+
+
+@pytest.mark.parametrize(
+    "path", [DATA / "skew-two-lines.jsonl", DATA.parent / "ordinary" / "skew-order-unnamed.jsonl"]
+)
+def test_an_order_within_the_skew_needs_no_assumption(path):
+    report = _report(path, strict=True)
+
+    assert (report.verdict, report.assumptions) == ("conforms", ())
+    assert report.order
 
 
 def test_recovery_steps_separate_assumed_facts():

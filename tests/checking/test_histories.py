@@ -1,13 +1,477 @@
 """Runs of a real cluster are checked as they were logged. See `tests/data/histories/README.md`."""
 
+import json
+import re
 from pathlib import Path
+from random import Random
+
+import pytest
 
 import clusckpt
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.trace_file import dump_trace, parse_trace
+from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
+from clusckpt_spec.formats import events
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.commands import run
 
 HISTORIES = Path(__file__).parents[1] / "data" / "histories"
 
+EXPECTED = {
+    "good-moves.application": "conforms",
+    "good-moves.operator": "conforms",
+    "good-crash.application": "conforms",
+    "good-crash.operator": "conforms",
+    "good-self.application": "conforms",
+    "merge.application": "violates",
+    "merge.operator": "violates",
+    "no-save-at-stop.application": "violates",
+    "no-save-at-stop.operator": "conforms",
+    "move-offline-pending": "conforms",
+    "skew-concatenated-lost-write": "violates",
+}
+MERGED = [name for name in EXPECTED if "." in name]
 
-def test_ordinary_order_is_the_order_of_the_times():
-    report = clusckpt.check(HISTORIES / "skew-concatenated-lost-write.jsonl", strict=True)
+KEY, OTHER = "Software\\Acme", "Software\\Other"
 
-    assert report.status == 1
+
+def report_on(trace, **options):
+    return clusckpt.check(trace, other_readings=False, **options).traces[0]
+
+
+def outcome(trace, **options):
+    """Return the verdict, followed by the kinds of its assumptions."""
+    report = report_on(trace, **options)
+    return ", ".join([report.verdict, *(assumption.kind for assumption in report.assumptions)])
+
+
+def resource(name, *keys, group="G", **more):
+    roots = [{"key": key} for key in keys]
+    return {"name": name, "group": group, "registry_checkpoints": roots, **more}
+
+
+def text_of(*lines, resources=None, **header):
+    resources = resources or [resource("R", KEY)]
+    groups = [{"name": name, "owner": "N1"} for name in sorted({r["group"] for r in resources})]
+    cluster = {"format": "clusckpt-cluster/1", "nodes": ["N1", "N2"], "groups": groups}
+    registry = {"N1": {KEY: {"v": 1}, OTHER: {"v": 1}}}
+    first = {"format": "clusckpt-trace/1", "cluster": cluster | {"resources": resources}}
+    return "\n".join(map(json.dumps, (first | {"registry": registry} | header, *lines)))
+
+
+def trace_of(*lines, **header):
+    return parse_trace(text_of(*lines, **header), "trace")
+
+
+def seen(node, value, key=KEY):
+    return {} if value is None else {"observed": {"registry": {node: {key: {"v": value}}}}}
+
+
+def started(node, value=None, name="R", key=KEY, **more):
+    return {"call": "Started", "resource": name, "node": node, **seen(node, value, key), **more}
+
+
+def stopped(node, name="R", **more):
+    return {"call": "Stopped", "resource": name, "node": node, **more}
+
+
+def write(value, node="N1", key=KEY, **more):
+    return {"call": "RegSetValueEx", "node": node, "key": key, "name": "v", "value": value, **more}
+
+
+def observe(node, value, **more):
+    return {"call": "Observe", **seen(node, value), **more}
+
+
+def move(**more):
+    return {"call": "MoveClusterGroup", "group": "G", "node": "N2", "returned": 0, **more}
+
+
+def polled(state, **more):
+    return {"call": "Observe", "observed": {"states": {"R": state}}, **more}
+
+
+ONLINE = {"call": "OnlineClusterResource", "resource": "R", "returned": 0, "at": 0}
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("name", EXPECTED)
+def test_recorded_run(name, strict):
+    assert outcome(HISTORIES / f"{name}.jsonl", strict=strict) == EXPECTED[name]
+
+
+@pytest.mark.parametrize("name", MERGED)
+def test_recorded_run_with_interleaved_logs(name):
+    header, *lines = (HISTORIES / f"{name}.jsonl").read_text(encoding="utf-8").splitlines()
+    clocks = [json.loads(line)["clock"] for line in lines]
+    logs = {
+        clock: iter([line for line, own in zip(lines, clocks, strict=True) if own == clock])
+        for clock in clocks
+    }
+    Random(name).shuffle(clocks)  # noqa: S311 - repeatable
+    trace = parse_trace("\n".join([header, *(next(logs[clock]) for clock in clocks)]), name)
+
+    assert outcome(trace) == EXPECTED[name]
+
+
+@pytest.mark.parametrize("name", MERGED)
+def test_library_and_plugin_give_the_same_verdict(name):
+    trace = clusckpt.load_trace(HISTORIES / f"{name}.jsonl")
+    rules, oracle = clusckpt.WINDOWS_OBSERVED_RULES, CheckpointOracle([WINDOWS_OBSERVED])
+    oracle.begin(trace.header)
+    for line in trace.lines:
+        times = {"at": line.at, "done": line.done, "clock": line.clock}
+        oracle.saw(line.event, returned=line.returned, observed=line.observed, **times)
+
+    assert clusckpt.replay(trace.header, trace.lines, rules).kind == EXPECTED[name]
+    assert (oracle.judgement.kind, oracle.assumptions) == (EXPECTED[name], ())
+    assert parse_trace(oracle.text(), name) == trace
+
+
+def test_replay_of_an_iterator_finds_a_later_notation():
+    trace = trace_of(ONLINE, write(2, returned="unknown"), observe("N1", 1))
+    report = clusckpt.replay(trace.header, iter(trace.lines), clusckpt.WINDOWS_OBSERVED_RULES)
+
+    assert (report.kind, report.explained) == ("conforms", 3)
+
+
+def test_write_during_a_move_that_returned_997():
+    assert outcome(HISTORIES / "write-during-move.jsonl") == "conforms, pending"
+
+
+def test_late_capture_after_a_clock_stepped_back():
+    assert outcome(HISTORIES / "time-goes-backwards.jsonl") == "conforms, late capture"
+
+
+def test_report_on_a_time_out_points_to_the_unknown_outcome():
+    path = HISTORIES / "write-timed-out.jsonl"
+    text = path.read_text(encoding="utf-8").replace("1460", '"unknown"')
+
+    (advice,) = report_on(path).advice
+
+    assert advice == (
+        'if the call of line 3 timed out, it may still have taken effect; log that as "returned": '
+        '"unknown"'
+    )
+    assert outcome(parse_trace(text, "trace")) == "conforms"
+
+
+def test_violation_names_the_logged_line_and_its_slice_violates(tmp_path):
+    path = HISTORIES / "no-save-at-stop.application.jsonl"
+    report = report_on(path)
+    run("check", str(path), "--slice", str(tmp_path))
+
+    assert [(found.line, found.event) for found in report.violations] == [(20, "Started")]
+    assert [told.line for told in report.slice.lines] == [2, 7, 11, 12, 20, 20]
+    assert outcome(next(tmp_path.glob("*.slice.jsonl"))) == "violates"
+
+
+def test_orderly_moves_lose_no_setting():
+    assert not report_on(HISTORIES / "good-moves.application.jsonl").lost_setting
+
+
+def test_timeline_draws_the_duration_of_each_call(tmp_path):
+    trace, page = tmp_path / "trace.jsonl", tmp_path / "page.html"
+    trace.write_text(
+        text_of(ONLINE, move(at=1, done=4), write(2, at=2, done=2.5)), encoding="utf-8"
+    )
+    run("check", str(trace), "--format", "html", "--output", str(page))
+    html = page.read_text(encoding="utf-8")
+
+    assert html.count('<path class="call"') == 2
+    assert "<dd>took 3 s</dd>" in html
+    assert "<dd>took 0.5 s</dd>" in html
+
+
+TWO = [resource("R", KEY), resource("S", OTHER)]
+NAME = [resource("Name", KEY), resource("R", dependencies=["Name"])]
+"""The checkpoint belongs to a provider that logs nothing, as for SQL Server."""
+
+CASES = {
+    # Calls take time.
+    "overlapping writes in either order": (
+        [ONLINE, write(2, at=1, done=3), write(3, at=2, done=4), observe("N1", 2, at=5)],
+        "conforms",
+    ),
+    "consecutive writes in the wrong order": (
+        [ONLINE, write(2, at=1, done=2), write(3, at=2.1, done=4), observe("N1", 2, at=5)],
+        "violates",
+    ),
+    "a value that goes back within one write": (
+        [ONLINE, write(2, at=1, done=9), observe("N1", 2, at=2), observe("N1", 1, at=3)],
+        "violates",
+    ),
+    "another write before the observation of a call": (
+        [ONLINE, write(2, at=1, done=9, **seen("N1", 3)), write(3, at=2, done=3)],
+        "conforms",
+    ),
+    "every state of a move is polled": (
+        [
+            ONLINE,
+            move(at=1, done=9),
+            *(
+                polled(state, at=at)
+                for at, state in enumerate(
+                    ["Online", "OfflinePending", "Offline", "OnlinePending"], 2
+                )
+            ),
+        ],
+        "conforms",
+    ),
+    "pending after a move that succeeded": (
+        [
+            ONLINE,
+            move(at=1, done=9),
+            polled("OfflinePending", at=5),
+            polled("OnlinePending", at=10),
+        ],
+        "violates",
+    ),
+    "a write before a lasting move is lost": (
+        [
+            ONLINE,
+            write(2, at=1, done=2),
+            move(at=3, done=9),
+            observe("N1", 2, at=4),
+            observe("N2", 1, at=10),
+        ],
+        "violates",
+    ),
+    "a write after a lasting move arrives": (
+        [
+            ONLINE,
+            move(at=1, done=4),
+            observe("N1", 1, at=2),
+            write(2, at=5, done=6),
+            observe("N2", 2, at=10),
+        ],
+        "violates",
+    ),
+    # An outcome can be unknown.
+    "an unknown write without effect": (
+        [ONLINE, write(2, returned="unknown"), observe("N1", 1)],
+        "conforms",
+    ),
+    "an unknown write with a late effect": (
+        [ONLINE, write(2, returned="unknown"), observe("N1", 1), observe("N1", 2)],
+        "conforms",
+    ),
+    "an unknown write that is undone": (
+        [ONLINE, write(2, returned="unknown"), observe("N1", 2), observe("N1", 1)],
+        "violates",
+    ),
+    "an unknown write with an effect after its end": (
+        [
+            ONLINE,
+            write(2, at=1, done=2, returned="unknown"),
+            observe("N1", 1, at=3),
+            observe("N1", 2, at=4),
+        ],
+        "violates",
+    ),
+    "an unknown write with an effect in the next run": (
+        [started("N1"), write(2, returned="unknown"), started("N1", 1), observe("N1", 2)],
+        "violates",
+    ),
+    "an unknown move without effect": (
+        [
+            ONLINE,
+            move(returned="unknown"),
+            {"call": "Observe", "observed": {"owners": {"G": "N1"}}},
+        ],
+        "conforms",
+    ),
+    # The application's view.
+    "a write is lost after a death": ([started("N1"), write(2), started("N2", 1)], "conforms"),
+    "a write is lost after a stop": (
+        [started("N1"), write(2), stopped("N1"), started("N2", 1)],
+        "violates",
+    ),
+    "a death long before the next start": (
+        [started("N1", at=0), write(2, at=1), started("N2", 1, at=5000)],
+        "conforms",
+    ),
+    "an old write is lost after a death": (
+        [started("N1", at=0), write(2, at=1), write(3, at=500), started("N2", 1, at=501)],
+        "conforms, late capture",
+    ),
+    "an offline change survives a start": (
+        [started("N1"), stopped("N1"), write(2), started("N1", 2)],
+        "violates",
+    ),
+    "two nodes run the application at once": (
+        [started("N1", at=0), started("N2", at=1), stopped("N1", at=2)],
+        "violates",
+    ),
+    "a stop without a start": ([stopped("N1")], "violates"),
+    "a logged crash, and a start on that node": (
+        [
+            started("N1"),
+            write(2),
+            {"call": "NodeCrash", "node": "N1"},
+            started("N2", 1),
+            stopped("N2"),
+            started("N1", 1),
+        ],
+        "conforms",
+    ),
+    "the application writes on after a move returned 997": (
+        [started("N1"), move(returned=997), write(2), stopped("N1"), started("N2", 2)],
+        "conforms",
+    ),
+    "such a write is lost": (
+        [started("N1"), move(returned=997), write(2), stopped("N1"), started("N2", 1)],
+        "violates",
+    ),
+}
+
+
+@pytest.mark.parametrize(("lines", "expected"), CASES.values(), ids=CASES)
+def test_small_history(lines, expected):
+    assert outcome(trace_of(*lines)) == expected
+
+
+@pytest.mark.parametrize(("own", "other", "expected"), [(1, 2, "conforms"), (2, 1, "violates")])
+def test_one_resource_of_a_group_dies_and_the_other_stops(own, other, expected):
+    lines = [
+        *(started("N1", name=name, at=0) for name in "RS"),
+        write(2, at=1),
+        write(2, key=OTHER, at=2),
+        stopped("N1", "S", at=300),
+        started("N2", own, at=301),
+        started("N2", other, "S", OTHER, at=302),
+    ]
+
+    assert outcome(trace_of(*lines, resources=TWO)) == expected
+
+
+@pytest.mark.parametrize(("end", "expected"), [([], "conforms"), ([stopped("N1")], "violates")])
+def test_provider_that_logs_nothing_ends_like_its_dependent(end, expected):
+    lines = [started("N1"), write(2), *end, started("N2", 1)]
+
+    assert outcome(trace_of(*lines, resources=NAME)) == expected
+
+
+@pytest.mark.parametrize(("skew", "expected"), [(1, "conforms"), (0.1, "violates")])
+def test_skew_lets_a_start_follow_a_stop_with_a_later_time(skew, expected):
+    lines = [started("N1", at=0), write(2, at=9.9), stopped("N1", at=10), started("N2", 2, at=9.5)]
+
+    assert outcome(trace_of(*lines, skew=skew), strict=True) == expected
+
+
+def test_missing_events_with_an_unknown_outcome_are_never_a_violation():
+    lines = [ONLINE, write(2, returned="unknown"), observe("N1", 1)]
+
+    assert report_on(trace_of(*lines, missing=["ownership"])).verdict != "violates"
+
+
+@pytest.mark.parametrize(
+    ("observed", "expected"),
+    [
+        ({"registry": {"N2": {KEY: {}}}}, "conforms"),
+        ({"registry": {"N2": {KEY: {}}}, "exact": True}, "violates"),
+        ({"registry": {"N2": {KEY: {"v": 1}}}, "exact": True}, "violates"),
+        ({"registry": {"N2": {KEY.upper(): {"V": 1, "new": 2}}}, "exact": True}, "conforms"),
+        ({"stored": {"R": {KEY: {KEY: {"new": 2}}}}, "exact": True}, "violates"),
+        ({"stored": {"R": {KEY: {KEY: {"new": 2, "v": 1}}}}, "exact": True}, "conforms"),
+    ],
+)
+def test_exact_observation_lists_every_value(observed, expected):
+    assert (
+        outcome(trace_of(ONLINE, write(2) | {"name": "New"}, move(observed=observed))) == expected
+    )
+
+
+def record_toy(oracle, restored):
+    """Follow the pattern of the how-to, with what a system has on N2 after the move."""
+    oracle.begin(SmallCluster())
+    oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
+    oracle.saw("RegSetValueEx", node="N1", key=KEY, name="Port", value=2)
+    oracle.saw("CaptureDelayPasses")
+    there, online = {"N2": {KEY: restored}}, {"SQL": "Online"}
+    oracle.saw("MoveClusterGroup", group="G", node="N2", states=online)
+    oracle.saw("Observe", registry=there, exact=True)
+
+
+@pytest.mark.parametrize("restored", [{}, {"Port": 1}], ids=["restores nothing", "never saves"])
+def test_plugin_rejects_a_wrong_whole_key_at_once(restored):
+    record_toy(CheckpointOracle([WINDOWS_OBSERVED]), {"Port": 2})
+
+    with pytest.raises(RuleBroken):
+        record_toy(CheckpointOracle([WINDOWS_OBSERVED]), restored)
+
+
+def test_logs_of_the_how_to_conform_unless_a_value_is_missing():
+    page = (Path(__file__).parents[2] / "docs/how-to/use-the-oracle.md").read_text(encoding="utf-8")
+    first, second, header = re.findall(r"```jsonl.*?\n(.*?)```", page, re.DOTALL)
+    empty = second.replace('{"Port": 2}', "{}")
+
+    assert outcome(parse_trace(header + second + first, "trace"), strict=True) == "conforms"
+    assert outcome(parse_trace(header + first + empty, "trace")) == "violates"
+
+
+def test_plugin_checks_a_history_at_the_end():
+    """The stop is recorded after the start that follows it."""
+    oracle = CheckpointOracle([WINDOWS_OBSERVED])
+    oracle.begin(SmallCluster())
+    oracle.saw("Started", resource="SQL", node="N2", at=9, registry={"N2": {KEY: {"Port": 1}}})
+    oracle.saw(events.Started("SQL", "N1"), at=0)
+    oracle.saw("RegSetValueEx", node="N1", key=KEY, name="Port", value=2, at=1, done=2)
+    oracle.check()
+    oracle.saw("Stopped", resource="SQL", node="N1", at=3)
+
+    with pytest.raises(RuleBroken, match="SQL stops in order on N1"):
+        oracle.check()
+
+
+def test_comments_and_letter_case_change_nothing(tmp_path):
+    shown = {"call": "Observe", "observed": {"states": {"R": "Online"}, "groups": {"G": "Online"}}}
+    header, *lines = text_of(ONLINE, shown, shown).splitlines()
+    path = tmp_path / "trace.jsonl"
+    changed = [
+        lines[0],
+        "  // then",
+        lines[1].replace("Online", "ONLINE"),
+        lines[2].replace("Online", "online"),
+    ]
+    path.write_text(
+        "\n".join(["# by hand", header, "\ufeff" + "\n".join(changed)]), encoding="utf-8"
+    )
+    trace = clusckpt.load_trace(path)
+
+    assert [line.number for line in trace.lines] == [3, 5, 6]
+    assert dump_trace(trace) == dump_trace(trace_of(ONLINE, shown, shown))
+
+
+def test_notation_that_is_written_with_escapes_is_found(tmp_path):
+    path = tmp_path / "trace.jsonl"
+    text = text_of(ONLINE, write(2, returned="unknown"), observe("N1", 1))
+    path.write_text(text.replace("unknown", "\\u0055nknown"), encoding="utf-8")
+
+    assert outcome(path) == "conforms"
+
+
+@pytest.mark.parametrize(
+    ("line", "problem"),
+    [
+        (write(2, done=1), '"done" without "at"'),
+        (write(2, at=2, done=1), '"done" before "at"'),
+        (write(2, at=2, done="soon"), "soon"),
+        (stopped("N1", returned="unknown"), "a status in a line of Stopped"),
+        (started("N3"), 'unknown node "N3"'),
+        ({"call": "Started", "resource": "R"}, "node"),
+    ],
+)
+def test_invalid_line_is_named(line, problem):
+    with pytest.raises(UnusableInput) as raised:
+        trace_of(write(2, at=0, done=1), line)
+
+    assert raised.value.line == 3
+    assert problem in raised.value.came
+
+
+def test_step_rejects_a_notation():
+    state = clusckpt.initial_state(trace_of().header)
+
+    with pytest.raises(UnusableInput, match="an event of the model"):
+        clusckpt.step(state, events.Started("R", "N1"))

@@ -26,7 +26,6 @@ KEY = "Software\\App"
 CONDITIONAL = {
     "crash-lost-write": ("pending", "R0 had not started again after line 3", 7),
     "failed-readd": ("unusual run", "the cluster was slow, or did something", 7),
-    "skew-order-unnamed": ("order", "line 4 happened before line 3", 5),
     "never_saves-iopending": ("pending", "SQL was still pending after line 2", 5),
     "lost-write-8": ("pending", "R0 was still pending after line 2", 12),
     "lost-write-12": ("pending", "R0 was still pending after line 2", 16),

@@ -6,7 +6,7 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_line import CALLS, parse_line, status_number
+from clusckpt.files.trace_line import LINE_CALLS, parse_line, status_number
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from clusckpt_spec.formats.events import (
@@ -28,9 +28,10 @@ ALL_CALLS = (
     "CreateClusterResource, OnlineClusterResource, OfflineClusterResource, FailClusterResource, "
     "DeleteClusterResource, MoveClusterGroup, BackupClusterDatabase, RestoreClusterDatabase, "
     "NodeCrash, NodeJoin, QuorumChange, LoseStoredCopy, RecreateCheckpoints, CaptureDelayPasses, "
+    "Observe, Died, "
     "FailoverClusterGroup, FailbackClusterGroup, BringOnline, RestoreCheckpoint, DllOnline, "
     "DllOffline, DllTerminate, CaptureCheckpoint, DropStoredCopies, TakeSnapshot, StoreSnapshot, "
-    "TakeOffline"
+    "TakeOffline, Started, Stopped"
 )
 
 
@@ -159,9 +160,9 @@ def test_status_name_and_number_are_equivalent() -> None:
             ),
         ),
         (
-            crash(observed={"states": {"R": "online"}}),
+            crash(observed={"states": {"R": "Onlin"}}),
             (
-                'unknown state "online" at observed.states.R; allowed: "Initializing", "Online", '
+                'unknown state "Onlin" at observed.states.R; allowed: "Initializing", "Online", '
                 '"Offline", "Failed", "Pending", "OnlinePending", "OfflinePending"; next: did you '
                 'mean "Online"?'
             ),
@@ -204,4 +205,4 @@ def test_created_resource_can_be_referenced() -> None:
 
 
 def test_call_names_match_the_event_types() -> None:
-    assert ", ".join(CALLS) == ALL_CALLS.removeprefix("one of ")
+    assert ", ".join(LINE_CALLS) == ALL_CALLS.removeprefix("one of ")

@@ -21,7 +21,14 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
     Resource,
 )
-from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
+from clusckpt_spec.formats.trace import (
+    TRACE_FORMAT,
+    ConformSettings,
+    Header,
+    Observation,
+    Trace,
+    TraceLine,
+)
 
 HISTORIES = Path(__file__).parents[1] / "data" / "histories"
 RULES = WINDOWS_OBSERVED_RULES
@@ -188,6 +195,14 @@ def test_a_settled_move_has_left_the_old_node(settled):
     report = FactoredFollower(checked.header, RULES, settled=settled).follow_all(checked.lines)
 
     assert report.kind is (VerdictKind.VIOLATES if settled else VerdictKind.CONFORMS)
+
+
+def test_a_settled_header_rules_out_a_slow_move():
+    checked = trace(move(**OLD), start=replace(header(), conform=ConformSettings(settled=True)))
+
+    assert verdicts(checked) == (VIOLATES, VIOLATES)
+    assert Follower(checked.header, RULES).follow_all(checked.lines).kind is VerdictKind.VIOLATES
+    assert shortest_run(checked.header, checked.lines, RULES) is None
 
 
 def test_online_alone_does_not_hold_a_resource_on_the_old_node():

@@ -12,7 +12,7 @@ from clusckpt.core.rules.capture import SAVE_FAILED
 from clusckpt.core.steps import Outcome, step
 from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.core.steps.restore import REGISTRY_RESTORE_FAILED
-from clusckpt.files.trace_line import CALLS
+from clusckpt.files.trace_line import LINE_CALLS
 from clusckpt.oracle.blame import is_online_trigger, rule_of_impossible_event
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.factored import cell
@@ -126,7 +126,7 @@ def test_code_with_a_case_for_each_event_knows_the_existing_ones(kind):
     """Each event has the fields of its reach, a description, and a rule to blame."""
     event = kind(**{field.name: "x" for field in structs.fields(kind) if field.required})
 
-    assert kind.traits.reach in {"cluster", *kind.__struct_fields__}
+    assert kind.traits.reach in {"cluster", "nothing", *kind.__struct_fields__}
     assert kind.__name__ in describe_event(event)
     assert rule_of_impossible_event(event) in RuleID
 
@@ -162,7 +162,7 @@ def test_unions_agree_with_the_traits():
     defined = [kind for kind in events.Event.__subclasses__() if kind.__module__ == events.__name__]
 
     assert unlisted(defined) == []
-    assert set(CALLS.values()) == set(defined)
+    assert set(LINE_CALLS.values()) == {*defined, events.Started, events.Stopped}
 
 
 def test_unions_without_a_new_event_are_detected():

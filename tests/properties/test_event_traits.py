@@ -119,8 +119,8 @@ def starts(before, after):
 def out_of_reach(before, event, after):
     """Return whether a step changed a node, or the state of a group, that it does not name."""
     reach = event.traits.reach
-    if reach == "cluster":
-        return False
+    if reach in {"cluster", "nothing"}:
+        return reach == "nothing" and after != before
     groups = differing(before.groups, after.groups) | {
         old.group
         for name, old in before.resources.items()

@@ -70,11 +70,13 @@ def as_json(report):
 
 @in_folder
 def test_check_keeps_its_verdicts_and_fields():
-    """The command and the function report the same assumptions, order and unreadable files."""
+    """The command and the function report the same failure, order and unreadable files."""
     paths = "0.4.0/trace.jsonl", "0.4.0/trace-failed.jsonl", "absent.jsonl"
     status = run(f"clusckpt check {' '.join(paths)} --format json --output now.json")
     report = clusckpt.check(*paths)
     (now,), (then,) = documents(Path("now.json")), documents(FILES / "check.json")
+    # Corrected in 0.6.0: an order within the skew is ordinary. The field `order` still has it.
+    assert then["traces"][0]["assumptions"].pop()["kind"] == "order"
 
     assert (status, report.status) == (2, 2)
     assert has_all(without_prose(now), without_prose(then))

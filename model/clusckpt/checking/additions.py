@@ -9,15 +9,19 @@ from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.core.names import fold_path, parse_path
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, evidence
+from clusckpt.oracle.accepted_run import exact_header
 from clusckpt.oracle.evidence import with_choice
+from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.ordinary import OrdinaryRun
 from clusckpt.oracle.passes import ordinary_report
 from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt_spec.ambiguities import AmbiguityID
-from clusckpt_spec.formats.events import ClusterResourceControl, RegDeleteTree
-from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.formats.events import ClusterResourceControl, Observe, RegDeleteTree
+from clusckpt_spec.formats.trace import Trace, TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
+
+FIRST_LINE: Final = 2
 
 SLICEABLE: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
 """The verdicts for which a slice is computed: no built-in reading allows the trace."""
@@ -37,10 +41,17 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
     from clusckpt.oracle.minimization import NotViolated, minimize_trace  # noqa: PLC0415 - for violations only
     from clusckpt.oracle.minimization.trials import MAX_WORK  # noqa: PLC0415 - as above
 
+    header, lines, report = checked.header, checked.lines, checked.judgement.deciding_report
+    if report.run and not header.missing:
+        header, plain = exact_header(header), _plain_run(report.run[: report.accepted + 1])
+        lines, last = plain, plain[-1]
+        violation = replace(violation, line=last.number, event=type(last.event).__name__)
+    elif report.run:
+        return checked
     try:
         minimized = minimize_trace(
-            checked.header,
-            checked.lines,
+            header,
+            lines,
             checked.rules,
             violation,
             max_work=MAX_WORK if checked.options.writes_slice else QUICK_SLICE_WORK,
@@ -48,14 +59,33 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
             follower=checked.follower,
         )
     except NotViolated:
-        # The violation depends on unlogged events, or on lines whose order is unknown.
+        # The violation depends on unlogged events, or on a call that is in progress.
         return checked
     if checked.options.strict:
         # The trials do not look ahead, so a slice may show a resource as pending and be ordinary.
         short = minimized.trace
         if ordinary_report(OrdinaryRun(short.header, short.lines, checked.rules)).violation is None:
             return checked
+    if report.run:
+        steps = tuple(report.run[number - FIRST_LINE] for number in minimized.lines)
+        minimized = replace(minimized, lines=tuple(step.number for step in steps), steps=steps)
     return replace(checked, slice=minimized)
+
+
+def _plain_run(steps: Sequence[TraceLine]) -> list[TraceLine]:
+    """Return steps as a trace of its own, which has only their order."""
+    lines = [
+        TraceLine(
+            number,
+            step.event,
+            step.returned,
+            None if isinstance(step, Step) and step.closes else step.observed,
+            step.done if step.done is not None and step.event.traits.is_write else step.at,
+            extra=step.extra,
+        )
+        for number, step in enumerate(steps, FIRST_LINE)
+    ]
+    return [line for line in lines if line.observed or not isinstance(line.event, Observe)] or lines
 
 
 def with_other_readings(checked: CheckedTrace) -> CheckedTrace:

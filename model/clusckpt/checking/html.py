@@ -10,6 +10,7 @@ from clusckpt.checking.results import CheckedTrace
 from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.budget import default_budget, work_budget
 from clusckpt.oracle.followers import follower_for
+from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt.pages.descriptions import describe_other_rule
 from clusckpt.pages.diagram import Diagram
@@ -17,7 +18,7 @@ from clusckpt.pages.diagram_builder import MAX_ROOTS, MAX_STEPS, build_diagram
 from clusckpt.pages.figure import SCRIPT, STYLE, figure
 from clusckpt.pages.html_frame import PAGE_STYLES, render_template
 from clusckpt_spec.formats.check import CheckReport, ReadingReport, TraceReport
-from clusckpt_spec.formats.trace import Header
+from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.register import rule
 
 DIAGRAM_SHARE: Final = 0.5
@@ -52,7 +53,8 @@ def draw_trace(checked: CheckedTrace) -> Drawing:
     header, report = checked.header, checked.judgement.deciding_report
     # A pass is drawn with every state that the rules allow, also in strict mode.
     follower = checked.follower if report.violation else follower_for
-    first = tuple(islice(accepted_lines(checked.lines, report), MAX_STEPS + 1))
+    shown = filter(_is_drawn(report.run or ()), accepted_lines(checked.lines, report))
+    first = tuple(islice(shown, MAX_STEPS + 1))
     is_large = len(first) > MAX_STEPS or count_checkpoints(header) > MAX_ROOTS
     units = default_budget(0, DIAGRAM_SHARE * max(1, checked.options.budget))
     if checked.slice is None or not is_large:
@@ -66,6 +68,12 @@ def draw_trace(checked: CheckedTrace) -> Drawing:
             checked.slice.trace.header, checked.numbered_slice(), checked.rules, follower
         )
     return Drawing(header, diagram, is_slice=True)
+
+
+def _is_drawn(run: Iterable[TraceLine]) -> Callable[[TraceLine], bool]:
+    """A call that took effect at once needs no step for its end."""
+    opened = {step.thread for step in run if isinstance(step, Step) and step.opens}
+    return lambda line: not (isinstance(line, Step) and line.closes) or line.thread in opened
 
 
 def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:

@@ -85,8 +85,8 @@ class CheckedTrace:
     def run(self) -> Iterable[TraceLine]:
         """The lines in the order that the deciding report accepted, with its assumed events."""
         report = self.judgement.deciding_report
-        if not (report.order or report.assumed):
-            return self.lines
+        if not report.assumed:
+            return report.run or self.lines
         return tuple(accepted_lines(self.lines, report))
 
     def numbered_slice(self) -> list[TraceLine]:

@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from clusckpt.checking.options import CheckOptions
+from clusckpt.files.trace_line import is_extended
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.budget import (
     BASE_LINES,
@@ -15,6 +16,7 @@ from clusckpt.oracle.budget import (
     work_budget,
 )
 from clusckpt.oracle.capture_delay import with_stated_delay
+from clusckpt.oracle.histories.expansion import History, history_of
 from clusckpt.oracle.ordinary import OrdinaryRun, causes
 from clusckpt.oracle.passes import ORDINARY_SHARE, PASSES, Findings, shared_quick_pass, take_passes
 from clusckpt.oracle.resource_failures import WithImpliedFailures, assumed_failures, recounted
@@ -44,6 +46,11 @@ class BudgetedLines:
                 if self._current:
                     self._current[0].units = default_budget(self._count, self._current[1])
             yield line
+
+    @property
+    def is_extended(self) -> bool:
+        """Whether the lines use the notations of a history. If they do, they are in memory."""
+        return isinstance(self._lines, Sequence) and any(map(is_extended, self._lines))
 
     @contextmanager
     def budget(self, share: float = 1) -> Iterator[None]:
@@ -89,8 +96,9 @@ class Decision:
     @property
     def progress(self) -> tuple[int, int]:
         """A key that is greater for a decision that explains more of a trace."""
-        violation = self.judgement.deciding_report.violation
-        return (2, 0) if self.has_passed else (1, 0) if violation is None else (0, violation.line)
+        report = self.judgement.deciding_report
+        violation = report.violation
+        return (2, 0) if self.has_passed else (1, 0) if violation is None else (0, report.explained)
 
 
 def decide(header: Header, lines: BudgetedLines, options: CheckOptions) -> Decision:
@@ -142,6 +150,10 @@ class _Search:
     def decision(self, lines: Iterable[TraceLine]) -> Decision:
         """Check some form of the lines under every reading."""
         header, deciding = self.header, self.options.deciding
+        given = lines
+        if header.skew is not None or self.source.is_extended:
+            given = list(lines)
+            lines = history_of(header, given) or given
         findings = {
             reading.name: take_passes(
                 OrdinaryRun(header, lines, rulebook_for(header, reading)),
@@ -156,7 +168,9 @@ class _Search:
         )
         ordered = {reading.name: reports[reading.name] for reading in self.options.readings}
         judgement = Judgement(ordered, tuple(reading.name for reading in deciding))
-        return Decision(with_stated_delay(header, lines), judgement, findings)
+        return Decision(
+            given if given is not lines else with_stated_delay(header, lines), judgement, findings
+        )
 
     def _others(self, lines: Iterable[TraceLine], readings: Sequence[Reading]) -> dict[str, Report]:
         """Check the readings that do not decide. They share a pass over the lines, and a budget."""
@@ -164,6 +178,9 @@ class _Search:
             return {}
         header = self.header
         runs = [OrdinaryRun(header, lines, rulebook_for(header, other)) for other in readings]
+        if isinstance(lines, History):
+            take = partial(take_passes, budget=self.source.budget, is_strict=self.options.strict)
+            return {run.rules.reading.name: take(run).report for run in runs}
         with self.source.budget(ORDINARY_SHARE * len(runs)):
             reports = shared_quick_pass(runs)
         rest = [other for other in readings if other.name not in reports]

@@ -16,16 +16,19 @@ from clusckpt.explain.traces import LossWatcher, incident_in_run
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.oracle import JudgementKind, with_open_choices
+from clusckpt.files.trace_line import status_number
+from clusckpt.oracle import JudgementKind, Violation, with_open_choices
 from clusckpt.oracle.budget import OutOfWork, Progress
 from clusckpt.oracle.followers import follow_watched
+from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.initial_values import header_hint
 from clusckpt.oracle.passes import Findings
 from clusckpt.oracle.resource_failures import is_failure
 from clusckpt.oracle.rule_coverage import BasisWatcher
 from clusckpt.oracle.saved_by_conform import tolerance_notes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
-from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
 MAX_SEARCHED_LINES: Final = 100
@@ -114,7 +117,7 @@ class _Additions:
         return checked
 
     def _replayed_lines(self) -> Iterable[TraceLine]:
-        if not self._options.strict:
+        if not self._options.strict or isinstance(self._done.deciding.run.lines, History):
             return self._done.lines
         return self._done.deciding.run.lines
 
@@ -131,6 +134,7 @@ class _Additions:
             if additions.loses_recreated_key(trace, checked):
                 advice.append(RECREATED_KEY_ADVICE)
         if report.violation:
+            advice += _unknown_outcome(trace, report.violation)
             with self._part("look for a value that the header lacks"):
                 advice += filter(None, [header_hint(trace.header, trace.lines, report.violation)])
         return advice
@@ -146,6 +150,17 @@ class _Additions:
         options = replace(self._options, assume_failures=True, other_readings=False, evidence=False)
         lenient = decide(header, self._lines, options)
         return violation.line if lenient.progress > self._done.progress else None
+
+
+def _unknown_outcome(trace: TraceFile, violation: Violation) -> list[str]:
+    """Return advice for a status that no source names, such as that of a time-out."""
+    if not violation.is_about_status:
+        return []
+    returned = next(line.returned for line in trace.lines if line.number == violation.line)
+    if not isinstance(returned, int) or status_number(returned) in {*Status}:
+        return []
+    problem = f"if the call of line {violation.line} timed out, it may still have taken effect"
+    return [f'{problem}; log that as "returned": "{UNKNOWN}"']
 
 
 def _with_basis(checked: CheckedTrace, found: Findings) -> tuple[CheckedTrace, LossWatcher | None]:
@@ -170,6 +185,8 @@ def _with_open_choices(checked: CheckedTrace) -> CheckedTrace:
     settled = () if options.by_all else WINDOWS_OBSERVED.reasons
     # Not the slice itself: it lacks events that matter only under another choice.
     minimized = checked.slice.related if checked.slice else None
+    if checked.judgement.deciding_report.run:
+        minimized = None  # It has only one order of the calls.
     judgement = with_open_choices(
         checked.judgement, header, checked.lines, options.deciding, settled, minimized
     )

@@ -29,15 +29,17 @@ from clusckpt.explain.facts import Facts, Names, Then
 from clusckpt.explain.scenarios import setting_of
 from clusckpt.explain.topology import locate
 from clusckpt.oracle import Report, VerdictKind
-from clusckpt.oracle.accepted_run import accepted_lines, exact_header, is_exact
+from clusckpt.oracle.accepted_run import accepted_lines, exact_header
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched, follower_for
+from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.events import (
     AnyEvent,
     CaptureDelayPasses,
+    Died,
     MoveClusterGroup,
     NodeCrash,
     OnlineClusterResource,
@@ -98,9 +100,14 @@ def incident_in_trace(
 
     The facts come from a run that the oracle accepts, in view of the later lines too.
     """
-    rules, first = rulebook_for(header, WINDOWS_OBSERVED), list(islice(lines, limit + 1))
+    rules, rest = rulebook_for(header, WINDOWS_OBSERVED), iter(lines)
+    first = list(islice(rest, limit + 1))
     report = None
-    if not is_exact(header):
+    if history := history_of(header, first) and history_of(header, [*first, *rest]):
+        # The first lines in time can be anywhere in the file.
+        history = replace(history, steps=history.steps[: limit + 1])
+        report = follower_for(header, rules, keep_going=True).follow_all(history)
+    elif header.missing:
         report = follower_for(header, rules, keep_going=True).follow_all(first)
     return incident_in_run(header, first, rules, report, limit)
 
@@ -234,7 +241,7 @@ def _steps(loss: _Loss, names: Names, facts: Facts, state: ResourceState | None)
             f"Line {line.number}: {names.setting} is set on {names.changed_on}, while "
             f"{names.service} is {label} on {names.running_on}."
         )
-    call = type(loss.line.event).__name__
+    call = type((getattr(loss.line, "source", None) or loss.line).event).__name__
     return written, f"Line {loss.line.number}: after {call}, {loss.owner} does not have that value."
 
 
@@ -283,12 +290,14 @@ class _Losses:
     def before(self, position: Position, *, is_assumed: bool) -> None:
         line, event = position.line, position.line.event
         self.has_log |= line.observed is not None and line.observed.logged is not None
-        self._crashed = isinstance(event, NodeCrash) or (
+        self._crashed = isinstance(event, NodeCrash | Died) or (
             self._crashed and _continues_failover(event)
         )
         if isinstance(event, NodeCrash):
             # The loss may show only at a later line, after the failover.
             self._before_a_crash |= {at for node, at in self._recent if node == fold(event.node)}
+        if isinstance(event, Died):
+            self._before_a_crash |= {at for _, at in self._recent}
         if isinstance(event, RegSetValueEx):
             self._record(event, line, is_assumed=is_assumed)
             self._recent.append((fold(event.node), line.number))

@@ -4,8 +4,12 @@ import re
 from datetime import UTC, datetime
 from typing import Any, Final
 
+from msgspec.structs import replace
+
 from clusckpt.files.locations import Fault, FileLine, Location
 from clusckpt.files.messages import invalid
+from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
+from clusckpt_spec.formats.trace import Moment, Observation
 from clusckpt_spec.formats.values import RegistryType
 
 _DATE_AND_TIME: Final = re.compile(r"[0-9]{4}[-0-9W]+[Tt ][0-9]{2}")
@@ -16,7 +20,21 @@ _TIME_FAULT: Final = (
 )
 
 
-def seconds_of(at: float | str | None, source: FileLine) -> float | None:
+def times_of(moment: Moment, source: FileLine) -> tuple[float | None, float | None]:
+    """Return when a call began and when it returned, in seconds.
+
+    Raises:
+        UnusableInput: A time is invalid, or the call returned without or before its beginning.
+    """
+    at, done = seconds_of(moment.at, source), seconds_of(moment.done, source, "done")
+    if done is not None and (at is None or done < at):
+        problem = '"done" without "at"' if at is None else '"done" before "at"'
+        advice = 'write when the call began as "at", and when it returned as "done"'
+        raise source.refusal(("done",), Fault(problem, 'a time, not earlier than "at"', advice))
+    return at, done
+
+
+def seconds_of(at: float | str | None, source: FileLine, field: str = "at") -> float | None:
     """Return a time in seconds. ISO 8601 becomes Unix time, and is UTC if it has no offset.
 
     Raises:
@@ -33,8 +51,29 @@ def seconds_of(at: float | str | None, source: FileLine) -> float | None:
     except ValueError:
         seconds = -1
     if seconds < 0 or not _DATE_AND_TIME.match(at):
-        raise source.refusal(("at",), Fault(invalid(at), *_TIME_FAULT))
+        raise source.refusal((field,), Fault(invalid(at), *_TIME_FAULT))
     return seconds
+
+
+_LABELS: Final = {
+    label.lower(): label
+    for label in (*map(state_label, ResourceState), *map(group_label, GroupState))
+}
+
+
+def with_state_labels(observed: Observation) -> Observation:
+    """Spell the states of resources and groups as the model does.
+
+    >>> with_state_labels(Observation({"A": "ONLINE", "B": "offline pending"})).states
+    {'A': 'Online', 'B': 'OfflinePending'}
+    """
+    if not observed.states and not observed.groups:
+        return observed
+    states, groups = (
+        {name: _LABELS.get(label.lower().replace(" ", ""), label) for name, label in part.items()}
+        for part in (observed.states, observed.groups)
+    )
+    return replace(observed, states=states, groups=groups)
 
 
 _ANY: Final = None

@@ -165,7 +165,8 @@ class Pseudonyms:
     def trace(self, trace: TraceFile) -> TraceFile:
         """Return a trace whose lines get their pseudonyms as they are read."""
         path = self.of("files", Path(trace.path).name)
-        return TraceFile(path, self.header(trace.header), _PseudonymizedLines(trace, self))
+        header, lines = self.header(trace.header), _PseudonymizedLines(trace, self)
+        return TraceFile(path, header, tuple(lines) if isinstance(trace.lines, tuple) else lines)
 
     def whole_trace(self, trace: Trace, path: str) -> Trace:
         """Return an in-memory trace with pseudonyms; `path` is for error messages."""

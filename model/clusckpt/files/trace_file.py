@@ -3,6 +3,7 @@
 A trace is read line by line, so only the length of each line is limited.
 """
 
+import re
 from collections.abc import Container, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -54,7 +55,7 @@ def open_trace(path: str | Path) -> Iterator[OpenTrace]:
         UnusableInput: The header is invalid. An invalid line raises when it is reached.
     """
     with text_lines(path) as every:
-        numbered = ((number, line) for number, line in every if line.strip())
+        numbered = _content(every)
         first = next(numbered, None)
         if first is None:
             raise empty_file_error(path)
@@ -63,6 +64,21 @@ def open_trace(path: str | Path) -> Iterator[OpenTrace]:
         yield OpenTrace(
             header, (parser.parsed(line, number) for number, line in numbered), parser.calls
         )
+
+
+def _content(lines: Iterable[tuple[int, str]]) -> Iterator[tuple[int, str]]:
+    """Skip blank lines and comments. Concatenated logs can each start with a byte order mark."""
+    for number, line in lines:
+        if line.startswith("{"):
+            yield number, line
+            continue
+        text = line.removeprefix("\ufeff")
+        if text.strip() and not text.lstrip().startswith(("#", "//")):
+            yield number, text
+
+
+_MAY_BE_EXTENDED: Final = re.compile(r'"(?:done|Started|Stopped|exact|(?i:unknown))"|\\u00[4-7]')
+"""Matches every line for which `is_extended` holds, even if it is written with escapes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,14 +110,21 @@ class _RereadableLines:
 
 
 def trace_file(path: str | Path) -> TraceFile:
-    """Open a trace for several passes. The lines of a pipe are kept in memory.
+    """Open a trace for several passes. The lines of a pipe or a history are kept in memory.
 
     Raises:
         UnusableInput: The header is invalid. An invalid line raises when it is reached.
     """
     with open_trace(path) as trace:
-        lines = _RereadableLines(path) if Path(path).is_file() else tuple(trace.lines)
+        is_streamed = Path(path).is_file() and not _may_be_extended(path)
+        lines = _RereadableLines(path) if is_streamed else tuple(trace.lines)
         return TraceFile(str(path), trace.header, lines)
+
+
+def _may_be_extended(path: str | Path) -> bool:
+    """Search the text, which is much faster than parsing it."""
+    with text_lines(path) as every:
+        return any(_MAY_BE_EXTENDED.search(line) for _, line in every)
 
 
 def load_trace(path: str | Path) -> Trace:
@@ -125,9 +148,7 @@ def parse_trace(text: str, path: str) -> Trace:
     Raises:
         UnusableInput: The text is not a valid trace.
     """
-    numbered = [
-        (line_number, line) for line_number, line in enumerate(text.split("\n"), 1) if line.strip()
-    ]
+    numbered = [*_content(enumerate(text.split("\n"), 1))]
     if not numbered:
         raise empty_file_error(path)
     (number, first), *rest = numbered
@@ -150,6 +171,8 @@ def _dump_line(line: TraceLine) -> bytes:
         fields["observed"] = line.observed
     if line.at is not None:
         fields["at"] = line.at
+    if line.done is not None:
+        fields["done"] = line.done
     if line.clock is not None:
         fields["clock"] = line.clock
     if line.extra is not None:

@@ -8,7 +8,7 @@ neither on the line number nor on the data in a registry value.
 from collections.abc import Callable, Container
 from functools import lru_cache
 from itertools import chain
-from typing import Any, Final, get_args
+from typing import Any, Final, Literal, get_args
 
 import msgspec
 
@@ -21,7 +21,7 @@ from clusckpt.files.hive_prefixes import (
     observation_without_hives,
 )
 from clusckpt.files.json_text import parse_json
-from clusckpt.files.line_notations import LINE_VALUES, seconds_of, with_raw_lists
+from clusckpt.files.line_notations import LINE_VALUES, times_of, with_raw_lists, with_state_labels
 from clusckpt.files.locations import Fault, FileLine
 from clusckpt.files.messages import did_you_mean, format_value, invalid
 from clusckpt.files.trace_checks import (
@@ -31,18 +31,28 @@ from clusckpt.files.trace_checks import (
     observation_faults,
 )
 from clusckpt_spec.api.status import Status
-from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
+from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx, RunEvent, TraceOnly
 from clusckpt_spec.formats.trace import (
     LEAST_STATUS,
     MOST_STATUS,
+    UNKNOWN,
+    Clock,
     Moment,
     Observation,
+    Seconds,
     TraceLine,
 )
-from clusckpt_spec.formats.values import WrittenValue
+from clusckpt_spec.formats.values import Dword, WrittenValue
 
-CALLS: dict[str, type[AnyEvent]] = {event.__name__: event for event in get_args(AnyEvent)}
+LINE_CALLS: dict[str, type[AnyEvent]] = {
+    event.__name__: event for event in get_args(AnyEvent | RunEvent)
+}
 """The event types by their name in the `call` field."""
+
+CALLS = {
+    name: event for name, event in LINE_CALLS.items() if not issubclass(event, TraceOnly | RunEvent)
+}
+"""Those that an adapter can be sent."""
 
 NO_MOMENT = Moment()
 """The time of a line that has neither `at` nor `clock`."""
@@ -78,8 +88,21 @@ def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNam
     event = event_of(fields, _event_type(fields, source), source, names)
     names.learn(event)
     observed = _parse_observation(seen, source, names)
-    at = seconds_of(moment.at, source)
-    return TraceLine(number, event, returned, observed, at, moment.clock, moment.extra)
+    if isinstance(event, TraceOnly | RunEvent) and returned not in {None, 0, "ERROR_SUCCESS"}:
+        problem = f"a status in a line of {type(event).__name__}, which is not a call"
+        raise source.refusal(("returned",), Fault(problem, "no status", 'remove "returned"'))
+    at, done = times_of(moment, source)
+    return TraceLine(number, event, returned, observed, at, moment.clock, moment.extra, done)
+
+
+def is_extended(line: TraceLine) -> bool:
+    """Return whether a line uses a notation of histories; see `oracle.histories`."""
+    return (
+        line.done is not None
+        or line.returned == UNKNOWN
+        or isinstance(line.event, RunEvent)
+        or (line.observed is not None and line.observed.exact)
+    )
 
 
 def event_of(
@@ -123,11 +146,11 @@ def status_number(returned: int | str) -> int:
 
 def _event_type(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:
     call = fields.get("call")
-    allowed = f"one of {', '.join(CALLS)}"
+    allowed = f"one of {', '.join(LINE_CALLS)}"
     if "call" not in fields:
         raise source.refusal((), Fault('missing field "call"', allowed, SEE_FORMAT_DOCS))
-    if isinstance(call, str) and call in CALLS:
-        return CALLS[call]
+    if isinstance(call, str) and call in LINE_CALLS:
+        return LINE_CALLS[call]
     advice = SEE_FORMAT_DOCS
     if isinstance(call, str):
         if aliased := event_of_cmdlet(call):
@@ -137,7 +160,7 @@ def _event_type(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:
         if instead := suggest_events(call):
             fault = Fault(f"unsupported call {format_value(call)}", "one event per line", instead)
             raise source.refusal(("call",), fault)
-        advice = did_you_mean(call, CALLS, SEE_FORMAT_DOCS)
+        advice = did_you_mean(call, LINE_CALLS, SEE_FORMAT_DOCS)
     problem = f"unknown call {format_value(call)}" if isinstance(call, str) else invalid(call)
     raise source.refusal(("call",), Fault(problem, allowed, advice))
 
@@ -147,10 +170,15 @@ def _parse_status(returned: object, source: FileLine) -> int | str | None:
         return None
     if isinstance(returned, str) and returned in Status.__members__:
         return returned
+    if isinstance(returned, str) and returned.lower() == UNKNOWN:
+        return UNKNOWN
     if type(returned) is int and LEAST_STATUS <= returned <= MOST_STATUS:
         return returned
     allowed = f"a 32-bit status code, or one of {', '.join(Status.__members__)}"
-    advice = "use the numeric status code, or omit the field if the status is unknown"
+    advice = (
+        f'use the numeric status code, "{UNKNOWN}" if the call may not have taken effect, or omit '
+        "the field"
+    )
     if isinstance(returned, str):
         advice = did_you_mean(returned, Status.__members__, advice)
     raise source.refusal(("returned",), Fault(invalid(returned), allowed, advice))
@@ -162,10 +190,14 @@ def _parse_observation(
     if observed is None:
         return None
     inside = FileLine(source.path, source.line, ("observed",))
-    observation = observation_without_hives(to_struct(observed, Observation, inside))
+    observation = _normalized(to_struct(observed, Observation, inside))
     if located := next(observation_faults(observation, names), None):
         raise inside.refusal(*located)
     return observation
+
+
+def _normalized(observed: Observation) -> Observation:
+    return with_state_labels(observation_without_hives(observed))
 
 
 MAX_CACHED_LINES: Final = 4096
@@ -173,6 +205,32 @@ MAX_CACHED_LINES: Final = 4096
 
 MAX_CACHED_LENGTH: Final = 4096
 """The maximum length of a cached line, in characters."""
+
+
+class _TimedWrite(msgspec.Struct, forbid_unknown_fields=True, omit_defaults=True, gc=False):
+    """A line that sets a string or a number, has its times in seconds, and observes nothing."""
+
+    call: Literal["RegSetValueEx"]
+    node: str
+    key: str
+    name: str
+    value: str | Dword
+    at: Seconds
+    done: Seconds | None = None
+    clock: Clock | None = None
+    view: str | msgspec.UnsetType = msgspec.UNSET
+    returned: int | str | None = None
+
+
+_decode_write = msgspec.json.Decoder(_TimedWrite).decode
+
+
+def _has_repeated_field(text: str, decoded: object) -> bool:
+    """Return whether a line may have a field twice; msgspec silently keeps the last.
+
+    Such a line has fewer quotes when it is encoded again, unless escapes add quotes.
+    """
+    return _encode(decoded).count(b'"') != text.count('"') or "\\u0022" in text
 
 
 class CachingLineParser:
@@ -188,6 +246,7 @@ class CachingLineParser:
         self._path, self._names = path, names
         self._known: dict[str, TraceLine] = {}
         self._allowed: set[bytes] = set()
+        self._writes: dict[object, TraceLine] = {}
         self._met: set[int] = set()
         self.calls: set[type[AnyEvent]] = set()
 
@@ -200,6 +259,9 @@ class CachingLineParser:
         known = self._known.get(text)
         if known is not None:
             return msgspec.structs.replace(known, number=number)
+        line = self._timed_write(text, number) if '"at"' in text else None
+        if line is not None:
+            return line
         line = parse_line_fast(text, number, self._allowed) or self._checked(text, number)
         # Cache a line only when it repeats: most lines occur once and would fill the cache.
         if hash(text) not in self._met:
@@ -210,6 +272,24 @@ class CachingLineParser:
             self._met.clear()
             self._known.clear()
         return line
+
+    def _timed_write(self, text: str, number: int) -> TraceLine | None:
+        """Parse the commonest line of a log, once a write to the same value was valid."""
+        try:
+            write = _decode_write(text)
+        except (msgspec.MsgspecError, *_MALFORMED_LINE_ERRORS):
+            return None
+        at, done = write.at, write.done
+        is_plain = len(text) <= MAX_CACHED_LENGTH and not _has_repeated_field(text, write)
+        if not is_plain or (done is not None and done < at):
+            return None
+        place = write.node, write.key, write.name, write.view, write.returned
+        if (known := self._writes.get(place)) is None:
+            if len(self._writes) >= MAX_CACHED_LINES:
+                self._writes.clear()
+            known = self._writes[place] = self._checked(text, number)
+        event = msgspec.structs.replace(known.event, value=write.value)
+        return TraceLine(number, event, known.returned, None, at, write.clock, None, done)
 
     def _checked(self, text: str, number: int) -> TraceLine:
         line = parse_line(text, self._path, number, self._names)
@@ -228,6 +308,8 @@ _MALFORMED_LINE_ERRORS: Final = (AttributeError, KeyError, RecursionError, TypeE
 """The exceptions that the fast path can raise for JSON that is not a trace line."""
 
 
+_MOMENT: Final = frozenset(Moment.__struct_fields__)
+
 _NOWHERE: Final = FileLine("")
 """The fast path discards its errors: `parse_line` repeats them with their location."""
 
@@ -243,9 +325,6 @@ def _is_simple(data: object, depth: int = 4) -> bool:
 def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceLine | None:
     """Parse a line if its `line_key` is in `allowed`; otherwise return None.
 
-    msgspec silently keeps the last of two fields with the same name. Such a line is detected
-    because it has fewer quotes when it is encoded again, unless escapes add quotes.
-
     >>> allowed = {line_key(TraceLine(2, CALLS["NodeCrash"]("N1")))}
     >>> parse_line_fast('{"call": "NodeCrash", "node": "N1"}', 3, allowed).event
     NodeCrash(node='N1')
@@ -254,24 +333,24 @@ def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceL
     """
     try:
         fields = _decode(text)
-        if _encode(fields).count(b'"') != text.count('"') or "\\u0022" in text:
+        if _has_repeated_field(text, fields):
             return None
         returned, seen = fields.pop("returned", None), fields.pop("observed", None)
         moment = NO_MOMENT
-        if "at" in fields or "clock" in fields or "extra" in fields:
+        if not _MOMENT.isdisjoint(fields):
             when = {name: fields.pop(name) for name in Moment.__struct_fields__ if name in fields}
             moment = msgspec.convert(when, Moment)
             if not _is_simple(moment.extra):
                 return None
-        if fields["call"] not in CALLS and (aliased := event_of_cmdlet(fields["call"])):
+        if fields["call"] not in LINE_CALLS and (aliased := event_of_cmdlet(fields["call"])):
             fields["call"] = aliased.__name__
-        event = msgspec.convert(fields, CALLS[fields["call"]])
+        event = msgspec.convert(fields, LINE_CALLS[fields["call"]])
         observed = None if seen is None else msgspec.convert(seen, Observation)
-        at = seconds_of(moment.at, _NOWHERE)
-        line = TraceLine(number, event, returned, observed, at, moment.clock, moment.extra)
+        at, done = times_of(moment, _NOWHERE)
+        line = TraceLine(number, event, returned, observed, at, moment.clock, moment.extra, done)
         if line_key(line) in allowed:
             return line
-        observed = observed and observation_without_hives(observed)
+        observed = observed and _normalized(observed)
         line = msgspec.structs.replace(line, event=event_without_hive(event), observed=observed)
         return line if line_key(line) in allowed else None
     except (msgspec.MsgspecError, UnusableInput, *_MALFORMED_LINE_ERRORS):

@@ -27,7 +27,7 @@ def accepted_lines(lines: Iterable[TraceLine], report: Report) -> Iterator[Trace
     assumed: dict[int, list[Assumption]] = defaultdict(list)
     for assumption in report.assumed:
         assumed[assumption.line].append(assumption)
-    for line in _in_accepted_order(lines, report):
+    for line in report.run or lines:
         own = assumed.pop(line.number, [])
         before = [event for item in own if item.before for event in item.events]
         after = [event for item in own if not item.before for event in item.events]
@@ -38,31 +38,3 @@ def accepted_lines(lines: Iterable[TraceLine], report: Report) -> Iterator[Trace
         yield replace(line, observed=None)
         yield from (TraceLine(line.number, event) for event in after[:-1])
         yield TraceLine(line.number, after[-1], observed=line.observed)
-
-
-def _in_accepted_order(lines: Iterable[TraceLine], report: Report) -> Iterator[TraceLine]:
-    ranks = {
-        number: (window, rank) for window in report.order for rank, number in enumerate(window)
-    }
-    waiting: list[TraceLine] = []
-    last = 0
-    # Windows of independent components can interleave, so a block ends with the last of them.
-    for line in lines:
-        if line.number > last:
-            yield from _sorted_block(waiting, ranks)
-            waiting = []
-        waiting.append(line)
-        last = max(last, line.number, *ranks.get(line.number, ((), 0))[0])
-    yield from _sorted_block(waiting, ranks)
-
-
-def _sorted_block(
-    block: list[TraceLine], ranks: dict[int, tuple[tuple[int, ...], int]]
-) -> list[TraceLine]:
-    """Give the lines of each window the positions that the window has in the file."""
-
-    def position(line: TraceLine) -> int:
-        window, rank = ranks.get(line.number, ((line.number,), 0))
-        return sorted(window)[rank]
-
-    return sorted(block, key=position)

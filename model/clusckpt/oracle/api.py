@@ -5,8 +5,10 @@ messages, to objects that a caller built, and then call the unchecked function o
 Code inside the project calls the unchecked functions directly.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
+from itertools import chain, islice, takewhile, tee
 from typing import Any, Final, cast
 
 from clusckpt.core.initial import initial_state as unchecked_state
@@ -22,12 +24,13 @@ from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import closest, invalid
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import header_of
-from clusckpt.files.trace_line import CALLS, event_of, line_of
+from clusckpt.files.trace_line import LINE_CALLS, event_of, is_extended, line_of
 from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.factored import replay as unchecked_replay
-from clusckpt.oracle.resource_failures import recounted
+from clusckpt.oracle.histories.expansion import history_of
+from clusckpt.oracle.passes import counted_report
 from clusckpt.oracle.verdict import Report
-from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.events import AnyEvent, RunEvent
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
@@ -65,6 +68,9 @@ def step(
             "step", state, ClusterState, "a ClusterState", "create one with initial_state(header)"
         )
         _require_event("step", event)
+        if isinstance(event, RunEvent):
+            place, advice = "step", "pass it to check or replay, or step the requests it implies"
+            raise UnusableInput(place, None, invalid(event), "an event of the model", advice)
         _require_rulebook("step", rules)
         source = FileLine("step")
         names = _cluster_names(sorted(node.name for node in state.nodes.values()))
@@ -117,11 +123,27 @@ def replay(
         _require_rulebook("replay", rules)
         require_iterable("replay", lines, "a list of TraceLine", _LINES_ADVICE)
         names = _cluster_names(header.cluster.nodes)
-        checked = (_checked_line(line, names) for line in lines)
-        if header.capture_delay is None:
-            return unchecked_replay(header, checked, rules)
-        timed = with_stated_delay(header, tuple(checked))
-        return recounted(unchecked_replay(header, timed, rules), timed)
+        checked: Iterator[TraceLine] = (_checked_line(line, names) for line in lines)
+        is_history = isinstance(lines, Sequence) and any(
+            isinstance(line, TraceLine)
+            and (line.done is not None or isinstance(line.event, RunEvent))
+            for line in lines
+        )
+        if header.capture_delay is None and header.skew is None and not is_history:
+            # Read only as far as needed, unless the trace turns out to be a history.
+            checked, every = tee(checked)
+            report = unchecked_replay(header, takewhile(_is_plain, checked), rules)
+            first = [*islice(every, report.explained + 1)]
+            if all(map(_is_plain, first)):
+                return report
+            checked = chain(first, every)
+        every_line = tuple(checked)
+        timed = with_stated_delay(header, history_of(header, every_line) or every_line)
+        return counted_report(partial(unchecked_replay, header, rules=rules), timed)
+
+
+def _is_plain(line: TraceLine) -> bool:
+    return not is_extended(line)
 
 
 def rulebook(reading: Reading) -> Rulebook:
@@ -220,7 +242,7 @@ def _require_type(place: str, given: object, kind: type, allowed: str, advice: s
 
 
 def _require_event(place: str, event: object) -> None:
-    if type(event) not in CALLS.values():
+    if type(event) not in LINE_CALLS.values():
         advice = 'use a class from clusckpt_spec.formats.events, such as NodeCrash("N1")'
         raise UnusableInput(place, None, invalid(event), "an event", advice)
 

@@ -10,6 +10,8 @@ from dataclasses import dataclass
 from typing import Final
 
 from clusckpt.oracle.accepted_run import is_exact
+from clusckpt.oracle.histories.expansion import history_of
+from clusckpt.oracle.histories.steps import Run
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -24,6 +26,10 @@ def with_stated_delay(header: Header, lines: Iterable[TraceLine]) -> Iterable[Tr
     """Apply the header's bound. If a change can be missing or misplaced, it proves nothing."""
     if header.capture_delay is None or not is_exact(header):
         return lines
+    if history := history_of(header, lines):
+        return (
+            history if history.has_choices else Run(WithCaptureDelay(history, header.capture_delay))
+        )
     return WithCaptureDelay(lines, header.capture_delay)
 
 
@@ -48,7 +54,7 @@ class WithCaptureDelay:
         number = 0
         for index, line in enumerate(self.lines):
             if line.at is not None:
-                times.append((index, line.at))
+                times.append((index, line.done or line.at))
                 while times[0][1] + self.seconds < line.at:
                     old = times.popleft()[0]
             held.append((index, line))
@@ -69,10 +75,11 @@ def may_show_capture(line: TraceLine) -> bool:
     """Return whether it can matter that a capture came before a line, and not after it."""
     if line.observed and line.observed.stored:
         return True
-    return line.event.traits.origin != "application" and not _is_query(line.event)
+    return line.event.traits.origin != "application" and not is_query(line.event)
 
 
-def _is_query(event: events.Event) -> bool:
+def is_query(event: events.Event) -> bool:
+    """Return whether an event is a control code that changes nothing."""
     return (
         isinstance(event, events.ClusterResourceControl)
         and not control_code(event.code).needs_all_access
@@ -83,4 +90,4 @@ def _may_need_capture(line: TraceLine) -> bool:
     """Return whether a tree can differ from its copy after an event. A restore can change both."""
     traits = line.event.traits
     can_change = traits.can_change("registry", "containers", "lists", "copies")
-    return traits.starts != "none" or (can_change and not _is_query(line.event))
+    return traits.starts != "none" or (can_change and not is_query(line.event))

@@ -12,9 +12,11 @@ from clusckpt.core.state import ClusterState
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.follower import ProductFollower
+from clusckpt.oracle.histories.steps import Step
+from clusckpt.oracle.line import is_settled
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Report
-from clusckpt_spec.formats.events import OfflineClusterResource
+from clusckpt_spec.formats.events import OfflineClusterResource, OnlineClusterResource, Started
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
@@ -29,8 +31,7 @@ class FollowerFactory(Protocol):
 
 def follower_for(header: Header, rules: Rulebook, *, keep_going: bool = False) -> FactoredFollower:
     """Return a follower that knows whether the header guarantees that no resource is pending."""
-    settled = header.conform is not None and header.conform.settled
-    return FactoredFollower(header, rules, keep_going=keep_going, settled=settled)
+    return FactoredFollower(header, rules, keep_going=keep_going, settled=is_settled(header))
 
 
 class Position:
@@ -46,10 +47,14 @@ class Position:
 
     @property
     def may_restore(self) -> bool:
-        """Whether the line can cause or reveal a restore. A bare offline request cannot."""
-        return self.line.observed is not None or not isinstance(
-            self.line.event, OfflineClusterResource
-        )
+        """Whether the line can cause or reveal a restore.
+
+        A bare offline request cannot, and nor can what a start implies before it is online.
+        """
+        line = self.line
+        if isinstance(line, Step) and line.source and isinstance(line.source.event, Started):
+            return isinstance(line.event, OnlineClusterResource)
+        return line.observed is not None or not isinstance(line.event, OfflineClusterResource)
 
     def sample(self) -> ClusterState:
         """Return the most advanced state of the components that the line involves."""

@@ -27,9 +27,11 @@ from clusckpt.core.state import (
     Copy,
     group_state,
 )
+from clusckpt.core.steps.dependencies import should_auto_start
 from clusckpt.oracle.blame import NO_COPY, Mismatch, format_names
 from clusckpt.oracle.buffer_observations import buffer_mismatches
 from clusckpt.oracle.candidates import Candidate
+from clusckpt.oracle.histories.steps import SETTLED
 from clusckpt_spec.api.states import group_label, state_label
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.formats.trace import (
@@ -118,11 +120,20 @@ def group_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatc
     for name, label in seen.groups.items():
         group = fold(name)
         actual = group_label(group_state(state, group))
-        if actual != label:
+        if actual != label and not (label == SETTLED and _is_settled(state, group)):
             member = next(iter(state.members(group)), group)
             yield Mismatch(
                 Part.STATE, member, None, f"state of group {name}", label, actual, ("groups", name)
             )
+
+
+def _is_settled(state: ClusterState, group: Folded) -> bool:
+    """Return whether a group is not moving, and none of its resources is starting or stopping."""
+    return state.groups[group].target is None and not any(
+        (label := state_label(state.resources[name].state)).endswith("Pending")
+        or (label == "Offline" and should_auto_start(state, name))
+        for name in state.members(group)
+    )
 
 
 class ObservationComparer:

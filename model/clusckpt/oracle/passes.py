@@ -20,10 +20,11 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.capture_delay import with_stated_delay
-from clusckpt.oracle.clock_skew import skew_windows
 from clusckpt.oracle.followers import FollowerFactory, follower_for
-from clusckpt.oracle.line import call_failed
-from clusckpt.oracle.ordinary.run import INSERTED, OrdinaryFollower, OrdinaryRun
+from clusckpt.oracle.histories.expansion import History
+from clusckpt.oracle.histories.steps import Run
+from clusckpt.oracle.line import call_failed, is_settled
+from clusckpt.oracle.ordinary.run import INSERTED, OrdinaryFollower, OrdinaryRun, position_of
 from clusckpt.oracle.ordinary.unfinished import RESTORE_FAILED, unfinished_work
 from clusckpt.oracle.resource_failures import recounted
 from clusckpt.oracle.verdict import Report, VerdictKind
@@ -62,10 +63,10 @@ class Findings:
     @property
     def lines(self) -> Iterable[TraceLine]:
         """The lines as the pass that gave the verdict followed them."""
-        lines = with_stated_delay(self.run.header, self.run.lines) if self.full else self.run.lines
-        if self.report.order or self.report.assumed:
-            return tuple(accepted_lines(lines, self.report))
-        return lines
+        lines = self.report.run or self.run.lines
+        if self.full and not self.report.run:
+            lines = with_stated_delay(self.run.header, lines)
+        return Run(accepted_lines(lines, self.report)) if self.report.assumed else lines
 
 
 def _quick(found: Findings) -> None:
@@ -86,9 +87,12 @@ def _with_look_ahead(found: Findings) -> None:
     run, quick = found.run, found.ordinary
     if quick.kind is VerdictKind.CONFORMS:
         return
-    is_settled = run.header.conform is not None and run.header.conform.settled
-    lines = _by_time(run.header, run.lines)
-    work = {} if is_settled else unfinished_work(run.header.cluster, lines, run.rules)
+    work = (
+        {} if is_settled(run.header) else unfinished_work(run.header.cluster, run.lines, run.rules)
+    )
+    if work and isinstance(run.lines, History | Run):
+        steps = list(run.lines)
+        work = {position_of(at, steps[at]) if at >= 0 else at: part for at, part in work.items()}
     if not work and quick.kind is not VerdictKind.UNDECIDED:
         return
     create = partial(OrdinaryFollower, unfinished=work, exceptions=run.exceptions)
@@ -105,7 +109,9 @@ def _with_working_restores(found: Findings) -> None:
     is_needed = found.has_hindrances and not run.exceptions.failed_restores
     if is_needed and found.ordinary.kind is VerdictKind.CONFORMS:
         exceptions = replace(run.exceptions, failed_restores=True)
-        report = ordinary_report(replace(run, lines=_Unblocked(run.lines), exceptions=exceptions))
+        steps = found.ordinary.run
+        lines = Run(_Unblocked(steps)) if steps else _Unblocked(run.lines)
+        report = ordinary_report(replace(run, lines=lines, exceptions=exceptions))
         if report.kind is not VerdictKind.CONFORMS:
             found.ordinary = report
 
@@ -154,27 +160,22 @@ def ordinary_report(run: OrdinaryRun) -> Report:
 
 
 def _report(follower: OrdinaryFollower, run: OrdinaryRun) -> Report:
-    return counted_report(follower.follow_all, _by_time(run.header, run.lines))
+    return counted_report(follower.follow_all, run.lines)
 
 
 def counted_report(
     follow: Callable[[Iterable[TraceLine]], Report], lines: Iterable[TraceLine]
 ) -> Report:
     """Return a follower's report, in which inserted lines are not counted."""
+    if isinstance(lines, History | Run):
+        return follow(lines)
     counted = _Counted(lines)
     return counted.recounted(follow(counted))
 
 
-def _by_time(header: Header, lines: Iterable[TraceLine]) -> Iterable[TraceLine]:
-    """Return merged logs in the order of their times."""
-    if header.skew is None:
-        return lines
-    return [line for window in skew_windows(lines, 0) for line in window]
-
-
 def shared_quick_pass(runs: Sequence[OrdinaryRun]) -> dict[str, Report]:
     """Take the quick pass under several rulebooks at once. Return the reports that conform."""
-    lines = _Counted(_by_time(runs[0].header, runs[0].lines))
+    lines = _Counted(runs[0].lines)
     followers = [OrdinaryFollower(run.header, run.rules).without_snapshots() for run in runs]
     for line in lines:
         for follower in followers:

@@ -6,16 +6,18 @@ and after every event.
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from contextlib import suppress
+from copy import copy
 from dataclasses import dataclass, field
 from functools import partial
 from operator import attrgetter
-from typing import Final, Generic, Self, TypeVar, cast
+from typing import Any, Final, Generic, Self, TypeVar, cast
 
 from msgspec.structs import replace
 
 from clusckpt.core.initial import initial_state
+from clusckpt.core.names import Folded
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.steps.restore import TooManyOrders
 from clusckpt.oracle.budget import OutOfWork, is_out_of_work, out_of_work_message
@@ -26,13 +28,11 @@ from clusckpt.oracle.candidates import (
     NoLikelyState,
     TooManyCandidates,
 )
-from clusckpt.oracle.clock_skew import (
-    OrderSearch,
-    Window,
-    apply_in_every_order,
-    reordered_runs,
-    skew_windows,
-)
+from clusckpt.oracle.histories import steps
+from clusckpt.oracle.histories.expansion import History, history_of
+from clusckpt.oracle.histories.reduction import Choice
+from clusckpt.oracle.histories.search import Focus, OrderSearch
+from clusckpt.oracle.line import is_settled
 from clusckpt.oracle.missing.backtracking import backtrack
 from clusckpt.oracle.missing.exhaustive import can_enumerate, shortest_run
 from clusckpt.oracle.missing.log import IncompleteLog
@@ -49,6 +49,11 @@ MAX_VIOLATIONS: Final = 100
 """A follower stops after this many violations."""
 
 
+VARIANTS_WITH_MISSING: Final = (
+    "no missing events explain line {} if every call took effect at once; to get a verdict, log "
+    'the missing events and remove "missing" from the header'
+)
+
 _T = TypeVar("_T")
 
 RunSearch = Callable[[States], tuple[States, list[Step]] | None]
@@ -60,7 +65,7 @@ class Progress(Generic[States]):
     """Everything about a follower that changes as it reads lines.
 
     `explained` counts the lines before the first violation, and `decisive` is set once the verdict
-    is undecided.
+    is undecided. `calls` has the group of each call that is in progress, by its thread.
     """
 
     states: States
@@ -69,8 +74,11 @@ class Progress(Generic[States]):
     violations: tuple[Violation, ...] = ()
     decisive: str = ""
     last_observation: Observation | None = None
-    order: list[int] = field(default_factory=list)
-    partly_searched: Window = ()
+    calls: Mapping[int, Folded] = field(default_factory=dict)
+
+    def fork(self) -> Self:
+        """Return a copy that shares nothing that changes. A log with missing events has none."""
+        return copy(self)
 
 
 class BaseFollower(ABC, Generic[States]):
@@ -113,19 +121,25 @@ class BaseFollower(ABC, Generic[States]):
         return self._apply(line)[1]
 
     def follow(self, line: TraceLine) -> None:
-        """Check one more line, unless the report is final."""
+        """Check one more line or step, unless the report is final."""
+        if isinstance(line, steps.Step) and (line.opens or line.closes):
+            calls = self._now.calls = dict(self._now.calls)
+            if line.opens:
+                calls[line.thread] = line.opens
+            elif calls.pop(line.thread, None) is None:
+                line = replace(line, observed=None)  # The call took effect at once.
+        self._follow(line)
+
+    def _follow(self, line: TraceLine) -> None:
         if self.has_ended:
             return
         if self._header.missing:
-            self._follow_incomplete((line,))
+            self.follow_window((line,))
             return
         try:
             states, violation = self._apply(line)
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
-            return
-        if violation is not None and self._now.partly_searched:
-            self._now.decisive = too_many_orders_message(self._now.partly_searched, line)
             return
         self._now.states, self._now.last_observation = states, line.observed
         if violation is not None:
@@ -141,51 +155,92 @@ class BaseFollower(ABC, Generic[States]):
 
     def follow_all(self, lines: Iterable[TraceLine]) -> Report:
         """Check a trace until its report is final, and return the report."""
-        for window in skew_windows(lines, self._header.skew):
-            self.follow_window(window)
+        history = history_of(self._header, lines)
+        if history and self._header.missing:
+            return self._follow_incomplete(history)
+        if history and history.has_choices:
+            self._prepare_search(history)
+            search = OrderSearch(self._header, history, self)
+            self._now = search.result()._now  # noqa: SLF001
+            return self.report().of_run(search.order)
+        lines = steps.Run(history) if history else lines
+        self.can_reread(lines)
+        for line in lines:
+            self.follow(line)
             if self.has_ended:
                 break
-        return self.report()
+        return self.report().of_run(lines) if isinstance(lines, steps.Run) else self.report()
 
-    def follow_window(self, window: Window) -> None:
-        """Check a window of lines whose order is unknown, in every possible order."""
+    def can_reread(self, lines: Iterable[TraceLine]) -> None:
+        """Name the lines that will be followed, for a follower that may read them again."""
+
+    def _prepare_search(self, history: History) -> None:
+        """Get ready to be forked, and to follow the steps of a history in any order."""
+
+    @property
+    def decisive(self) -> str:
+        """Why the verdict is undecided, if it is."""
+        return self._now.decisive
+
+    @property
+    def rejections(self) -> int:
+        """How many lines were not accepted."""
+        return len(self._now.violations) + bool(self._now.decisive)
+
+    def fork(self) -> Self:
+        """Return a follower that continues from here without affecting this one."""
+        other = copy(self)
+        other._now = self._now.fork()  # noqa: SLF001
+        return other
+
+    def trial(self) -> Self:
+        """Return a fork that only finds out whether it accepts a line."""
+        return self.fork()
+
+    def has_call(self, thread: int) -> bool:
+        """Return whether the call of a thread is in progress."""
+        return thread in self._now.calls
+
+    @abstractmethod
+    def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
+        """Remember the states at a place of a search, and return whether any is new there."""
+
+    def focus(self, _rejected: steps.Step, /) -> Focus | None:
+        """Return the parts of the cluster that the last rejection is about, if they are known."""
+        return None
+
+    def narrower(self, _rejected: steps.Step, _focus: Focus, /) -> list[Focus]:
+        """Return smaller parts of a focus, each of which may be enough for the last rejection."""
+        return []
+
+    def restricted(self, _choices: Sequence[Choice], _focus: Focus, /) -> list[Choice] | None:
+        """Return what some steps do to these parts; None if other parts may bear on them."""
+        return None
+
+    def is_separable(self) -> bool:
+        """Return whether no root has affected anything but itself so far."""
+        return False
+
+    def leave_undecided(self, decisive: str) -> None:
+        """Take back the last violation."""
+        self._now.violations, self._now.decisive = self._now.violations[:-1], decisive
+
+    def _follow_incomplete(self, history: History) -> Report:
+        """Check a history with missing events. Each call takes effect, and does so at once."""
+        taken = [step for step in history.steps if not step.closes]
+        for window in steps.windows(taken):
+            self.follow_window(window)
+        if history.variants and self._now.violations:
+            self._now.decisive = VARIANTS_WITH_MISSING.format(self._now.violations[0].line)
+            self._now.violations = ()
+        log = self._now.log
+        places = dict.fromkeys([*(step.index for step in log.run), *range(len(taken))])
+        return self.report().of_run([taken[place] for place in places])
+
+    def follow_window(self, window: Sequence[TraceLine]) -> None:
+        """Check lines of unknown order in a log with missing events; see `oracle.missing`."""
         if self.has_ended:
             return
-        if self._header.missing:
-            self._follow_incomplete(window)
-            return
-        while window and not self.has_ended:
-            if len(window) > 1:
-                window = self._follow_orders(window)
-            if window:
-                self.follow(window[0])
-                if self._header.skew is not None:
-                    self._now.order.append(window[0].number)
-                window = window[1:]
-
-    def _follow_orders(self, window: Window) -> Window:
-        """Follow as many lines as any order allows, and return the rest."""
-        search = partial(apply_in_every_order, window=window, skew=self._header.skew)
-        found: OrderSearch[States]
-        try:
-            try:
-                found = self._attempt(search, window)
-            except TooManyCandidates:
-                found = self._attempt(partial(search, first_only=True), window)
-        except UNDECIDED_ERRORS as reason:
-            self._give_up(reason, window[-1])
-            return ()
-        if len(found.rest) < len(window):
-            self._now.states, self._now.last_observation = found.states, None
-        self._now.explained += 0 if self._now.violations else len(window) - len(found.rest)
-        rest = set(map(id, found.rest))
-        self._now.order += [line.number for line in found.order or window if id(line) not in rest]
-        if not found.is_complete:
-            self._now.partly_searched = window
-        return found.rest
-
-    def _follow_incomplete(self, window: Window) -> None:
-        """Check a window of a log with missing events; `oracle.missing` describes the method."""
         log, first = self._now.log, len(self._now.log.lines)
         log.lines += window
         for index, line in enumerate(window, first):
@@ -301,7 +356,6 @@ class BaseFollower(ABC, Generic[States]):
                     assumptions_of(self._now.log.run, self._now.log.lines), key=attrgetter("line")
                 )
             ),
-            tuple(reordered_runs(self._now.order or self._now.log.order())),
         )
 
 
@@ -310,7 +364,8 @@ class Follower(BaseFollower[ExplicitStates]):
 
     def __init__(self, header: Header, rules: Rulebook, *, keep_going: bool = False) -> None:
         """Start with the cluster of the header."""
-        states = ExplicitStates([Candidate(initial_state(header), NO_PROVENANCE)], rules)
+        start = Candidate(initial_state(header), NO_PROVENANCE)
+        states = ExplicitStates([start], rules, is_settled(header))
         now = Progress(states, IncompleteLog(header, rules))
         super().__init__(header, rules, now, keep_going=keep_going)
 
@@ -318,6 +373,13 @@ class Follower(BaseFollower[ExplicitStates]):
     def candidates(self) -> list[Candidate]:
         """The states that remain possible."""
         return self._now.states.candidates
+
+    def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
+        """Remember the states at a place of a search, and return whether any is new there."""
+        known = visited.setdefault((place, frozenset(self._now.calls)), set())
+        count = len(known)
+        known.update(candidate.state for candidate in self.candidates)
+        return len(known) > count
 
     def _would_decide(self, _reason: Exception, line: TraceLine, /) -> str:
         """Return advice on how to get a verdict for a trace that is undecided at a line."""
@@ -360,12 +422,3 @@ def too_many_states_message(line: TraceLine, unseen: Sequence[str] = ()) -> str:
     )
     names = ", ".join(unseen[:MAX_NAMED_RESOURCES])
     return f"{problem}; to get a verdict, record the states of {names}{more} at that line"
-
-
-def too_many_orders_message(window: Window, line: TraceLine) -> str:
-    """Return the message for a rejected line after a window of which some orders were not tried."""
-    return (
-        f"no order that was tried explains line {line.number}, but the {len(window)} lines "
-        f"starting at line {window[0].number} have too many possible orders to try all; to get a "
-        "verdict, synchronize the clocks and reduce the skew in the header"
-    )

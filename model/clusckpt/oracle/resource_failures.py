@@ -12,7 +12,6 @@ from itertools import islice
 import msgspec
 
 from clusckpt.core.rules import Part
-from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.blame import is_online_trigger
 from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_spec.api.states import ResourceState, state_label
@@ -92,10 +91,12 @@ def _observed_failures(line: TraceLine) -> list[str]:
         return []
     if isinstance(line.event, FailClusterResource):
         return []
-    if line.returned is not None and status_number(line.returned) == Status.ERROR_SUCCESS:
+    if line.returned in {Status.ERROR_SUCCESS.value, Status.ERROR_SUCCESS.name}:
         return []
     return [name for name, state in line.observed.states.items() if state == _FAILED]
 
 
 def _failure_line(line: TraceLine, resource: str) -> TraceLine:
-    return TraceLine(line.number, FailClusterResource(resource), at=line.at, clock=line.clock)
+    return TraceLine(
+        line.number, FailClusterResource(resource), at=line.at, clock=line.clock, done=line.done
+    )

@@ -14,13 +14,12 @@ from typing import Final
 
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, FoldedPath, fold, fold_path, parse_path
-from clusckpt.core.registry import canonical, find
+from clusckpt.core.registry import canonical, find, key_path
 from clusckpt.core.rules import Part, Rulebook
 from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState
 from clusckpt.oracle.blame import Mismatch, can_affect, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
-from clusckpt.oracle.factored.cell import key_path
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import Position, follow_watched, follower_for
 from clusckpt.oracle.observation import RULES_BY_EVENT_ID

@@ -22,9 +22,6 @@ class StateSet(Protocol):
     ) -> tuple[Self, Violation | None]:
         """Return the states after a line; if there are none, the nearest ones and the violation."""
 
-    def union(self, other: Self) -> Self:
-        """Return the states that are in either set."""
-
     def samples(self, line: TraceLine, /) -> list[Candidate]:
         """Return some of the states, complete in everything that a line mentions."""
 
@@ -53,12 +50,6 @@ class ExplicitStates:
             self.candidates, line, self.rules, earlier, settled=self.settled
         )
         return replace(self, candidates=candidates), violation
-
-    def union(self, other: Self) -> Self:
-        """Return the states that are in either set."""
-        known = {candidate.state for candidate in self.candidates}
-        more = [candidate for candidate in other.candidates if candidate.state not in known]
-        return replace(self, candidates=self.candidates + more)
 
     def samples(self, _line: TraceLine, /) -> list[Candidate]:
         """Return all states."""

@@ -11,9 +11,9 @@ from typing import Final
 
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.budget import is_out_of_work
-from clusckpt.oracle.clock_skew import skew_windows
 from clusckpt.oracle.evidence import record_ambiguities, with_choice
 from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.events import ClusterResourceControl
@@ -28,7 +28,7 @@ def reports_by_reading(
     *,
     keep_going: bool = False,
 ) -> dict[str, Report]:
-    """Return the report under each reading, by name. Each line is read once and not kept.
+    """Return the report under each reading, by name. The lines are read once.
 
     Args:
         header: the cluster at the start.
@@ -40,16 +40,14 @@ def reports_by_reading(
         rules.reading.name: FactoredFollower(header, rules, keep_going=keep_going)
         for rules in rulebooks
     }
-    if len(followers) == 1:
-        return {name: follower.follow_all(lines) for name, follower in followers.items()}
-    if followers:
-        for window in skew_windows(lines, header.skew):
-            all_ended = True
-            for follower in followers.values():
-                follower.follow_window(window)
-                all_ended &= follower.has_ended
-            if all_ended:
-                break
+    history = history_of(header, lines)
+    if history or len(followers) == 1:
+        return {name: follower.follow_all(history or lines) for name, follower in followers.items()}
+    for line in lines if followers else ():
+        for follower in followers.values():
+            follower.follow(line)
+        if all(follower.has_ended for follower in followers.values()):
+            break
     return {name: follower.report() for name, follower in followers.items()}
 
 
@@ -141,8 +139,10 @@ MAX_TRIAL_STATES: Final = 20_000
 
 def _trial(trace: Trace, reading: Reading) -> Report:
     follower, states = FactoredFollower(trace.header, rulebook(reading)), 0
-    for window in skew_windows(trace.lines, trace.header.skew):
-        follower.follow_window(window)
+    if history := history_of(trace.header, trace.lines):
+        return follower.follow_all(history)
+    for line in trace.lines:
+        follower.follow(line)
         if follower.has_ended:
             break
         states += follower.breadth

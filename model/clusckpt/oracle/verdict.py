@@ -1,8 +1,8 @@
 """Verdicts, reports and violations, and the functions that describe a rejected line."""
 
 import re
-from collections.abc import Iterable
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
 
@@ -19,6 +19,7 @@ from clusckpt.oracle.blame import (
     was_observed,
 )
 from clusckpt.oracle.candidates import Candidate
+from clusckpt.oracle.histories.steps import Run, Step, reordered_runs
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, MoveClusterGroup
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
@@ -73,7 +74,8 @@ class Report:
     trace order; after each, the oracle accepts the observation as a fact and continues. For an
     undecided verdict, `decisive` describes the further observation that would decide it. `assumed`
     lists the unlogged events that were needed to explain the trace. `order` has the line numbers,
-    in an accepted order, of each window of clock skew whose file order was not accepted.
+    in the accepted order, of each stretch in which that is not the file order. For a history,
+    `run` has the steps in that order, of which the first `accepted` precede any violation.
     """
 
     reading: str
@@ -83,6 +85,30 @@ class Report:
     decisive: str = ""
     assumed: tuple[Assumption, ...] = ()
     order: tuple[tuple[int, ...], ...] = ()
+    run: Run | None = field(default=None, compare=False, repr=False)
+    accepted: int = field(default=0, compare=False, repr=False)
+
+    def of_run(self, steps: Sequence[TraceLine]) -> "Report":
+        """Restate a report on the steps of a history in terms of the lines that they come from."""
+        numbers = [step.number for step in steps]
+        explained = {*numbers[: self.explained]}.difference(numbers[self.explained :])
+        calls = {
+            step.number: type(step.source.event).__name__
+            for step in (reversed(steps) if self.violations else ())
+            if isinstance(step, Step) and step.source
+        }
+        return replace(
+            self,
+            explained=len(explained),
+            violations=tuple(
+                replace(found, event=calls.get(found.line, found.event))
+                for found in self.violations
+            ),
+            # A line takes its place with its last step: the death before a start can be long ago.
+            order=tuple(reordered_runs([*dict.fromkeys(reversed(numbers))][::-1])),
+            run=Run(steps),
+            accepted=self.explained,
+        )
 
     @property
     def violation(self) -> Violation | None:
@@ -274,6 +300,7 @@ class Slice:
         trials: the number of replays that minimization used.
         is_shortest: whether nothing more can be removed; false if the budget ran out.
         related: for a trace with many roots, every line about those that the violation involves.
+        steps: for a history, the step that each line of the slice is.
     """
 
     trace: Trace
@@ -282,3 +309,4 @@ class Slice:
     trials: int
     is_shortest: bool
     related: Trace | None = None
+    steps: tuple[TraceLine, ...] = ()

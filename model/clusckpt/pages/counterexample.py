@@ -4,10 +4,8 @@ from collections.abc import Iterator
 
 from clusckpt.core.registry import describe_value
 from clusckpt.files.secondary_output import secondary_output
-from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Violation
-from clusckpt.oracle.verdict import status_name
-from clusckpt.pages.descriptions import describe_event, describe_violation
+from clusckpt.pages.descriptions import describe_event, describe_status, describe_violation
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Cluster
@@ -94,6 +92,4 @@ def _dependency_suffix(cluster: Cluster, event: events.AnyEvent) -> str:
 
 
 def _status_suffix(line: TraceLine) -> str:
-    if line.returned is None:
-        return ""
-    return f" → {status_name(status_number(line.returned))}"
+    return "" if line.returned is None else f" → {describe_status(line)}"

@@ -10,12 +10,13 @@ from clusckpt.files.trace_line import status_number
 from clusckpt.importers.logs.findings import KEEP_KEY_ADVICE
 from clusckpt.oracle import Report, Violation
 from clusckpt.oracle.alternative_blame import OtherRule
+from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.observation_text import describe_observation
 from clusckpt.oracle.verdict import Slice, status_name
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionRecord, OtherRuleRecord, ViolationRecord
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.register import RuleID, rule
 
 _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
@@ -73,6 +74,10 @@ _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
     events.RecreateCheckpoints: lambda event: (
         f"The recovery tool recreates every stored copy of {event.resource}"
     ),
+    events.Observe: lambda _: "The cluster is observed",
+    events.Died: lambda event: f"The application of {event.resource} dies",
+    events.Started: lambda event: f"{event.resource} starts on {event.node}",
+    events.Stopped: lambda event: f"{event.resource} stops in order on {event.node}",
     events.CaptureDelayPasses: lambda _: "The capture delay passes, so every change is captured",
 }
 
@@ -105,13 +110,44 @@ def describe_status(line: TraceLine) -> str:
     >>> describe_status(TraceLine(2, NodeCrash("N1"), 0))
     'ERROR_SUCCESS (0)'
     """
+    if line.returned == UNKNOWN:
+        return "outcome unknown"
     return "" if line.returned is None else status_name(status_number(line.returned))
 
 
 def describe_slice(minimized: Slice) -> Iterator[tuple[int, str]]:
     """Describe each line of a slice, with its number in the original trace."""
-    for line, number in zip(minimized.trace.lines, minimized.lines, strict=True):
-        yield number, _describe_line(line)
+    steps = minimized.steps or minimized.trace.lines
+    for line, number, step in zip(minimized.trace.lines, minimized.lines, steps, strict=True):
+        yield number, _origin(step) + _describe_line(line)
+
+
+def describe_step(line: TraceLine) -> str:
+    """Describe the event of a line, or the part of a line that a step of a history is."""
+    if not isinstance(line, Step) or line.source is None:
+        return describe_event(line.event)
+    call = line.source.event
+    if line.closes:
+        return f"{type(call).__name__} returns"
+    if line.variant and line.source.returned == UNKNOWN and not line.opens:
+        return f"Without effect: {describe_event(call)}"
+    return _origin(line) + describe_event(line.event)
+
+
+def describe_duration(line: TraceLine) -> str:
+    """Say how long the call of a step took, or return "" if the trace does not show that."""
+    source = line.source if isinstance(line, Step) else None
+    if source is None or line.event is not source.event or source.at is None:
+        return ""
+    if source.done is None:
+        return "never returned" if source.returned == UNKNOWN else ""
+    return f"took {source.done - source.at:.3g} s"
+
+
+def _origin(line: TraceLine) -> str:
+    """Return the prefix for an event that the application's log only implies."""
+    source = line.source.event if isinstance(line, Step) and line.source else None
+    return f"{type(source).__name__} implies: " if isinstance(source, events.RunEvent) else ""
 
 
 def _describe_line(line: TraceLine) -> str:
@@ -151,7 +187,7 @@ def describe_other_rule(other: OtherRule | OtherRuleRecord) -> str:
 
 
 def log_assumptions(report: Report) -> Iterator[AssumptionRecord]:
-    """Yield the unlogged events and the order of lines that a report assumes."""
+    """Yield the unlogged events that a report assumes."""
     for assumed in report.assumed:
         place = f"just {'before' if assumed.before else 'after'} line {assumed.line}"
         described = "; ".join(map(describe_event, assumed.events))
@@ -161,13 +197,6 @@ def log_assumptions(report: Report) -> Iterator[AssumptionRecord]:
             assumed.line,
             f"an unlogged event, {place}: {described}",
             f'the {calls} calls up to line {assumed.line}, and remove their kind from "missing"',
-        )
-    for window in report.order:
-        yield AssumptionRecord(
-            "order",
-            min(window),
-            f"the lines happened in the order {', '.join(map(str, window))}, within the clock skew",
-            f"the times of lines {min(window)} to {max(window)} with one clock",
         )
 
 

@@ -216,6 +216,8 @@ class DiagramStep:
         moves: the captures, restores and losses.
         violation: the violation at this step, if any.
         why_blank: the reason why `cells` is None.
+        duration: how long the call took, if the trace shows that.
+        overlaps: how many steps before and after this one the call overlaps in time.
     """
 
     number: int
@@ -228,6 +230,8 @@ class DiagramStep:
     moves: tuple[DrawnMove, ...] = ()
     violation: Violation | None = None
     why_blank: str = ""
+    duration: str = ""
+    overlaps: tuple[int, int] = (0, 0)
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,10 +16,11 @@ from clusckpt.oracle.budget import OutOfWork
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, apply_event, closure
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import FollowerFactory, follower_for
+from clusckpt.oracle.histories.steps import Step, precedes
 from clusckpt.oracle.line import is_pending_move, status_matches
 from clusckpt.oracle.observation import mismatches
 from clusckpt.oracle.observation_text import describe_observation
-from clusckpt.pages.descriptions import describe_event, describe_status
+from clusckpt.pages.descriptions import describe_duration, describe_status, describe_step
 from clusckpt.pages.diagram import Diagram, DiagramStep, DrawnMove, carry_forward, detect_moves
 from clusckpt.pages.snapshots import (
     MAX_STATES,
@@ -179,6 +180,11 @@ def build_diagram(
     replayed = list(replay_lines(header, lines, rules, follower))
     steps = [drawing.step(number, line) for number, line in enumerate(replayed, 1)]
     first, last = _window(steps)
+    drawn = [line.line for line in replayed[first:last]]
+    steps[first:last] = (
+        replace(step, overlaps=_overlaps(drawn, index)) if step.duration else step
+        for index, step in enumerate(steps[first:last])
+    )
     return Diagram(
         rules.reading.name,
         drawing.scope,
@@ -191,6 +197,31 @@ def build_diagram(
         drawing.roots_left_out,
         any(line.is_sample for line in replayed),
     )
+
+
+def _status_line(line: TraceLine) -> TraceLine:
+    """Return the line whose status a step shows. An implied call has none."""
+    if not isinstance(line, Step) or line.source is None:
+        return line
+    return line.source if line.event is line.source.event else TraceLine(line.number, line.event)
+
+
+def _overlaps(lines: Sequence[TraceLine], index: int) -> tuple[int, int]:
+    """Return how far before and after a step there are steps that its call overlaps."""
+    own = lines[index]
+    near = [
+        other - index
+        for other, step in enumerate(lines)
+        if isinstance(own, Step) and isinstance(step, Step)
+        if step.source is own.source or _may_happen_during(step, own)
+    ]
+    return -min(near, default=0), max(near, default=0)
+
+
+def _may_happen_during(step: Step, call: Step) -> bool:
+    """A longer call around this one does not count, or a short write would look as long."""
+    is_around = step.begin < call.begin and call.end < step.end
+    return not (is_around or precedes(step, call) or precedes(call, step))
 
 
 def _why_blank(replayed: ReplayedLine) -> str:
@@ -230,9 +261,10 @@ class DiagramBuilder:
         plain = DiagramStep(
             number,
             line.number,
-            shortened(describe_event(line.event)),
-            describe_status(line),
+            shortened(describe_step(line)),
+            describe_status(_status_line(line)),
             describe_observation(line),
+            duration=describe_duration(line),
         )
         blank = _why_blank(replayed)
         if blank:

@@ -21,6 +21,10 @@ TEXT_LINES: Final = 5
 BLOCK: Final = 32
 ARROW: Final = 20
 
+TRACKS: Final = 4
+TRACK: Final = 9
+"""The number and the width of the tracks for calls, to the right of the text."""
+
 COLOURS: Final = 8
 PATTERNS: Final = 5
 """The numbers of colours and fill patterns. Labels cycle through each independently."""
@@ -103,14 +107,25 @@ class Row:
 
 
 @dataclass(frozen=True, slots=True)
+class Span:
+    """A line beside the steps that a call overlaps. It took effect at height `effect`."""
+
+    x: float
+    top: float
+    bottom: float
+    effect: float
+
+
+@dataclass(frozen=True, slots=True)
 class Chart:
-    """The geometry of a whole diagram: its size, lanes and rows."""
+    """The geometry of a whole diagram: its size, lanes, rows and the durations of calls."""
 
     width: float
     height: float
     heading: float
     lanes: tuple[Lane, ...]
     rows: tuple[Row, ...]
+    spans: tuple[Span, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,13 +150,29 @@ def chart(diagram: Diagram) -> Chart:
     """
     columns = lanes(diagram)
     numbers = {value.label: value.number for value in diagram.values}
-    start = _row(None, diagram.start, PreviousRow({}), columns, numbers)
+    has_spans = any(step.duration for step in diagram.steps)
+    room = TEXT_WIDTH - TEXT_START - has_spans * TRACKS * TRACK
+    start = _row(None, diagram.start, PreviousRow({}), columns, numbers, room=room)
     rows, above = [start], _as_previous(start, diagram.start)
     for step in diagram.steps:
-        row = _row(step, step.cells, above, columns, numbers)
+        row = _row(step, step.cells, above, columns, numbers, room=room)
         rows.append(row)
         above = _as_previous(row, step.cells)
-    return Chart(width(columns), above.end, HEADING, columns, tuple(rows))
+    return Chart(width(columns), above.end, HEADING, columns, tuple(rows), tuple(_spans(rows)))
+
+
+def _spans(rows: Sequence[Row]) -> Iterator[Span]:
+    """Put each call on the first free track, or else on the one that is free soonest."""
+    calls = sorted(
+        (rows[index - row.step.overlaps[0]].y, index, row.step.overlaps[1])
+        for index, row in enumerate(rows)
+        if row.step and row.step.duration
+    )
+    free = [0.0] * TRACKS
+    for top, index, later in calls:
+        track = min(range(TRACKS), key=lambda track: max(free[track], top))
+        free[track] = rows[index + later].y + rows[index + later].height
+        yield Span(TEXT_WIDTH - 8 - TRACK * track, top + 6, free[track] - 6, rows[index].y + 20)
 
 
 def _as_previous(row: Row, cells: Cells | None) -> PreviousRow:
@@ -155,8 +186,10 @@ def _row(
     above: PreviousRow,
     columns: Sequence[Lane],
     numbers: Mapping[str, int],
+    *,
+    room: int,
 ) -> Row:
-    y, text = above.end, tuple(_text(step))
+    y, text = above.end, tuple(_text(step, room))
     drawn = () if step is None else step.moves
     crossing = [move for move in drawn if move.kind is not MoveKind.LOST]
     top = y + 14 + ARROW * len(crossing)
@@ -177,13 +210,13 @@ def _row(
     )
 
 
-def _text(step: DiagramStep | None) -> Iterator[str]:
+def _text(step: DiagramStep | None, room: int) -> Iterator[str]:
     if step is None:
         yield "Initial state"
         return
-    yield from wrap_text(step.sentence, TEXT_WIDTH - TEXT_START, TEXT_LINES)
-    if step.answer:
-        yield from wrap_text(f"→ {step.answer}", TEXT_WIDTH - TEXT_START, 1)
+    yield from wrap_text(step.sentence, room, TEXT_LINES)
+    if result := ", ".join(filter(None, (step.answer, step.duration))):
+        yield from wrap_text(f"→ {result}", room, 2 if step.duration else 1)
     if step.violation is not None:
         yield f"✖ {step.violation.rule}"
 

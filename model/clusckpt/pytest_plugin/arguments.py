@@ -6,7 +6,7 @@ from typing import Final, cast
 from clusckpt.files.conversion import plain
 from clusckpt.files.locations import Fault, FileLine
 from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
-from clusckpt.files.trace_line import CALLS
+from clusckpt.files.trace_line import LINE_CALLS
 from clusckpt_spec.formats.events import AnyEvent, Event
 from clusckpt_spec.formats.trace import Moment, Observation
 
@@ -34,7 +34,7 @@ def line_fields(
     {'call': 'NodeCrash', 'node': 'N1', 'observed': {'owners': {'G': 'N2'}}}
     """
     event = _event_fields(call, source)
-    if kind := CALLS.get(str(event.get("call"))):
+    if kind := LINE_CALLS.get(str(event.get("call"))):
         _reject_unknown_fields(
             keywords, [*kind.__struct_fields__, "returned", "observed", *OBSERVATION_FIELDS], source
         )

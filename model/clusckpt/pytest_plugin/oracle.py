@@ -1,7 +1,7 @@
 """`CheckpointOracle`, the value of the `checkpoint_oracle` fixture."""
 
 import warnings
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from os import PathLike, fspath
 
@@ -12,15 +12,16 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.files.trace_line import line_of
+from clusckpt.files.trace_line import is_extended, line_of
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.api import checked_header, require_iterable, rulebook
 from clusckpt.oracle.budget import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.evidence import consistent_readings
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.followers import follower_for
+from clusckpt.oracle.histories.whole_keys import ValueNames
 from clusckpt.oracle.resource_failures import WithImpliedFailures
-from clusckpt.oracle.rule_coverage import rules_of_line
+from clusckpt.oracle.rule_coverage import rules_of_line, rules_tested
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import counterexample_lines
@@ -49,6 +50,9 @@ class UndecidedWarning(UserWarning):
 
 class CheckpointOracle:
     r"""Records the events of a test and raises `RuleBroken` as soon as they violate a rule.
+
+    With `skew`, `done`, an unknown outcome, `Started` or `Stopped`, a later call to `saw` can
+    belong before an earlier one. Such a trace is checked by `check`, and at the end of the test.
 
     Args:
         readings: the readings to apply. A trace is a violation only if all of them reject it.
@@ -87,6 +91,8 @@ class CheckpointOracle:
         self._followers: dict[str, FactoredFollower] = {}
         self._header: Header | None = None
         self._names: ClusterNames | None = None
+        self._values: ValueNames | None = None
+        self._is_history = False
         self._lines: list[TraceLine] = []
         self._expected: RuleID | None = None
         self._earlier: list[Verdict] = []
@@ -113,7 +119,8 @@ class CheckpointOracle:
         header = _header_of(cluster)
         self._header, self._names, self._lines = header, ClusterNames.of(header.cluster), []
         self._expected, self._tested, self._has_failures = None, set(), False
-        self._decisions = {}
+        self._decisions, self._values = {}, ValueNames(header)
+        self._is_history = header.skew is not None
         self._start_followers(header)
 
     def _start_followers(self, header: Header) -> None:
@@ -136,7 +143,8 @@ class CheckpointOracle:
 
         Args:
             call: an event, or its name, with its fields given as keyword arguments.
-            returned: the status, by number or name; None if it is unknown.
+            returned: the status, by number or name; None if it was not recorded, or "unknown" if
+                the call may not have taken effect.
             observed: the observation made after the event.
             keywords: fields of the call, and fields of the observation
                 (`states`, `owners`, `registry`, `stored`, `checkpoints`, ...) as in a trace file.
@@ -146,13 +154,18 @@ class CheckpointOracle:
             UnusableInput: if the arguments are not a valid trace line for this cluster.
         """
         __tracebackhide__ = True
-        names = self._require_begun()
+        names, values = self._require_begun()
         number = len(self._lines) + 2
         fields = line_fields(call, observed, keywords, FileLine(_FIXTURE_NAME, number))
         line = line_of(fields | {"returned": returned}, _FIXTURE_NAME, number, names)
         self._lines.append(line)
         self._decisions = {}
         self._has_results |= line.returned is not None or line.observed is not None
+        values.learn(line)
+        line = values.expanded(line)
+        self._is_history |= is_extended(line)
+        if self._is_history:
+            return
         for step in WithImpliedFailures([line]) if self._has_failures else [line]:
             self._follow(step)
         if self._assumes_failures and not self._has_failures and self._is_rejected:
@@ -162,7 +175,7 @@ class CheckpointOracle:
 
     def _retry_with_failures(self) -> None:
         """Check the lines again with the failures that they imply, as `clusckpt check` does."""
-        implied = WithImpliedFailures(self._lines)
+        implied = WithImpliedFailures([*map(self._require_begun()[1].expanded, self._lines)])
         steps = list(implied)
         if self._header is not None and implied.failures:
             self._has_failures, self._tested = True, set()
@@ -185,7 +198,8 @@ class CheckpointOracle:
     @property
     def _is_rejected(self) -> bool:
         """Whether no run explains the events under any reading, whatever comes later."""
-        return all(follower.has_violations for follower in self._followers.values())
+        followers = self._followers.values()
+        return not self._is_history and all(follower.has_violations for follower in followers)
 
     def _decision(self, header: Header, reading: Reading) -> Decision:
         """Check the whole trace as `clusckpt check` does."""
@@ -240,7 +254,7 @@ class CheckpointOracle:
         if (header := self._header) is not None and not self._is_rejected:
             for reading in self._readings:
                 # The followers know neither the ordinary run nor the times of the lines.
-                is_open = reports[reading.name].kind is VerdictKind.UNDECIDED
+                is_open = self._is_history or reports[reading.name].kind is VerdictKind.UNDECIDED
                 if is_open or self._is_strict or header.capture_delay is not None:
                     reports[reading.name] = self._decision(
                         header, reading
@@ -308,20 +322,29 @@ class CheckpointOracle:
         """Return each trace's verdict, and the rules that it exercised under the first reading."""
         if self.trace is None:
             return []
-        tested = tuple(sorted(self._tested))
+        tested = tuple(sorted(self._tested_by_history() if self._is_history else self._tested))
         return [*self._earlier, (self.judgement.kind, tested)]
+
+    def _tested_by_history(self) -> Iterable[RuleID]:
+        report, reading = self.judgement.reports[self._readings[0].name], self._readings[0]
+        if self._header is None or not report.run:
+            return self._tested
+        with work_budget(default_budget(len(self._lines))), suppress(OutOfWork):
+            run = Trace(self._header, report.run)
+            return rules_tested(run, rulebook_for(self._header, reading))
+        return self._tested
 
     def text(self) -> str:
         """Return the recorded trace in the trace file format."""
         return "" if self.trace is None else dump_trace(self.trace)
 
-    def _require_begun(self) -> ClusterNames:
-        if self._names is None:
+    def _require_begun(self) -> tuple[ClusterNames, ValueNames]:
+        if self._names is None or self._values is None:
             came, allowed = "a call to saw() before begin()", "begin(cluster) first, then saw(...)"
             raise UnusableInput(
                 _FIXTURE_NAME, None, came, allowed, "call begin(checkpoint_cluster)"
             )
-        return self._names
+        return self._names, self._values
 
     def _message(self, report: Report) -> str:
         if self.trace is None or report.violation is None:

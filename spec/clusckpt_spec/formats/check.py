@@ -77,7 +77,7 @@ class ReadingReport(_Part, frozen=True):
 
     `explained` is the number of lines accepted before the first violation or the end of the trace.
     `assumed` has the unlogged events. `decisive` is the observation that would decide an undecided
-    trace. `order` has the line numbers, in the accepted order, of each window that was reordered.
+    trace. `order` has the line numbers, in the accepted order, of each stretch that was reordered.
     """
 
     reading: str

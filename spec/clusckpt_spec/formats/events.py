@@ -42,7 +42,8 @@ class Traits:
     Attributes:
         origin: a Windows call of an `application`; a `request` to the Cluster service; a `tool`
             that shows no status; the `environment`, which cannot be refused; or the `service`.
-        reach: what the event acts on. Except for `cluster`, a field of this name identifies it.
+        reach: what the event acts on. Except for `cluster` and `nothing`, the field of this name
+            identifies it.
         changes: what it can change other than by a capture, a restore or the removal of a stored
             copy that no list refers to.
         starts: the resources that can leave Offline during it or because of it: `none`, those that
@@ -52,7 +53,7 @@ class Traits:
     """
 
     origin: Literal["application", "request", "tool", "environment", "service"]
-    reach: Literal["key", "container", "checkpoint", "resource", "group", "cluster"]
+    reach: Literal["key", "container", "checkpoint", "resource", "group", "cluster", "nothing"]
     changes: AbstractSet[Effect]
     starts: Literal["none", "persistent", "any"]
     missing: Missing | None
@@ -369,6 +370,19 @@ class CaptureDelayPasses(Event, frozen=True):
     traits = Traits("environment", "cluster", set(), starts="none", missing=None, risk=None)
 
 
+class Observe(Event, frozen=True):
+    """Nothing happens. The line only carries an observation."""
+
+    traits = Traits("application", "nothing", set(), starts="none", missing=None, risk=None)
+
+
+class Died(Event, frozen=True):
+    """The application of a resource ends without a save, and stays offline until it is started."""
+
+    traits = Traits("tool", "resource", {"states"}, starts="none", missing=None, risk=None)
+    resource: str
+
+
 class FailoverClusterGroup(Event, frozen=True):
     """The Cluster service transfers a group to another node, after a failure or in a move."""
 
@@ -458,6 +472,29 @@ class DropStoredCopies(Event, frozen=True):
     resource: str
 
 
+class Started(OnlineClusterResource, frozen=True):
+    """The application of a resource began to run on a node, with its checkpoints restored.
+
+    It implies the move and the online request that are needed. Without a `Stopped` since the last
+    start, it also implies that the previous run died.
+    """
+
+    traits = Traits(
+        "application", "resource", {"states", "owners"}, starts="any", missing=None, risk=None
+    )
+    node: str
+
+
+class Stopped(OfflineClusterResource, frozen=True):
+    """The application of a resource ended in order on a node. It implies an offline request."""
+
+    traits = Traits("application", "resource", {"states"}, starts="none", missing=None, risk=None)
+    node: str
+
+
+RunEvent = Started | Stopped
+"""Notations of a trace, which the oracle replaces by events of the model."""
+
 # Type checkers need these unions spelled out. A test compares each with the traits.
 RegistryWrite = RegCreateKeyEx | RegSetValueEx | RegDeleteValue | RegDeleteTree
 Hindrance = RegOpenKeyEx | RegCloseKey | RegSetKeySecurity | CryptSetProvParam
@@ -478,6 +515,8 @@ InternalEvent = (
     | StoreSnapshot
     | TakeOffline
 )
+TraceOnly = Observe | Died
+"""The events of the model that an adapter is never sent."""
 AnyEvent = (
     RegistryWrite
     | CryptGenKey
@@ -495,5 +534,6 @@ AnyEvent = (
     | NodeJoin
     | QuorumEvent
     | CaptureDelayPasses
+    | TraceOnly
     | InternalEvent
 )

@@ -29,7 +29,7 @@ from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Baseline
 from clusckpt_spec.formats.check import CHECK_FORMAT, CheckReport
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 from clusckpt_spec.formats.conformance import CONFORMANCE_FORMAT, ConformanceReport
-from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.events import AnyEvent, RunEvent, TraceOnly
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow, FleetSummary
 from clusckpt_spec.formats.gallery import GALLERY_FORMAT, GalleryReport
 from clusckpt_spec.formats.reading import LONGEST_SUMMARY, READING_FORMAT, ProductTable, ReadingFile
@@ -39,6 +39,7 @@ from clusckpt_spec.formats.trace import (
     LEAST_STATUS,
     MOST_STATUS,
     TRACE_FORMAT,
+    UNKNOWN,
     Header,
     Moment,
     Observation,
@@ -50,7 +51,10 @@ Schema = dict[str, Any]
 
 SCHEMA_FOLDER = Path(__file__).resolve().parent.parent / "schemas"
 DRAFT = "https://json-schema.org/draft/2020-12/schema"
-EVENTS: tuple[type[msgspec.Struct], ...] = get_args(AnyEvent)
+EVENTS: tuple[type[msgspec.Struct], ...] = tuple(
+    event for event in get_args(AnyEvent) if not issubclass(event, TraceOnly)
+)
+"""The events that an adapter can be sent."""
 
 
 def cluster_schema() -> Schema:
@@ -69,16 +73,17 @@ def trace_schema() -> Schema:
     >>> trace_schema()["anyOf"]
     [{'$ref': '#/$defs/Header'}, {'$ref': '#/$defs/Line'}]
     """
-    _, definitions = _components((Header, Observation, Moment, *EVENTS))
+    lines: tuple[type[msgspec.Struct], ...] = get_args(AnyEvent | RunEvent)
+    _, definitions = _components((Header, Observation, Moment, *lines))
     beside = _beside_event() | definitions.pop("Moment")["properties"]
     _allow_string_lists(definitions)
-    for event in EVENTS:
+    for event in lines:
         definitions[event.__name__]["properties"] |= beside
     definitions["Returned"] = _returned()
     definitions["Line"] = {
         "title": "Line",
         "description": "A line after the header: an event, its return status and an observation.",
-        "anyOf": [{"$ref": f"#/$defs/{event.__name__}"} for event in EVENTS],
+        "anyOf": [{"$ref": f"#/$defs/{event.__name__}"} for event in lines],
     }
     description = (
         "One line of a trace. The first line is the header, and each later line is an event."
@@ -294,10 +299,13 @@ def _beside_event() -> Schema:
 def _returned() -> Schema:
     return {
         "title": "Returned",
-        "description": "The status that a call returned: a 32-bit number or a known status name.",
+        "description": (
+            "The status that a call returned: a 32-bit number, a known status name, or unknown if "
+            "the call may or may not have taken effect."
+        ),
         "anyOf": [
             {"type": "integer", "minimum": LEAST_STATUS, "maximum": MOST_STATUS},
-            {"enum": list(Status.__members__)},
+            {"enum": [*Status.__members__, UNKNOWN]},
             {"type": "null"},
         ],
     }

@@ -19,6 +19,9 @@ LEAST_STATUS = -(2**31)
 MOST_STATUS = 2**32 - 1
 """The largest status. A status has 32 bits, and tools print it signed or unsigned."""
 
+UNKNOWN: Final = "unknown"
+"""In place of a status: the call may or may not have taken effect."""
+
 ObservedKey = dict[str, WrittenValue | None] | None
 """The observed values of a key, where null is a missing value, or null for a missing key."""
 
@@ -36,6 +39,9 @@ revoked permissions.
 
 Seconds = Annotated[float, msgspec.Meta(ge=0)]
 """Seconds since an arbitrary origin, on the clock of the line."""
+
+Clock = Annotated[str, msgspec.Meta(min_length=1, max_length=255)]
+"""The name of a clock."""
 
 OwnChoice = Literal[
     "A6 succeeds-empty",
@@ -81,7 +87,8 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
 
     `missing` lists the kinds of event that the source logs incompletely or not at all. `skew` is
     the maximum difference between two clocks, in seconds. If it is omitted, the lines are in
-    chronological order. `conform` is present in traces that `clusckpt conform` saved.
+    chronological order, unless one has `done`, `Started` or `Stopped`: then the clocks agree.
+    `conform` is present in traces that `clusckpt conform` saved.
     `capture_delay` is the longest time, in seconds, that the capture of a change can take.
     """
 
@@ -116,6 +123,7 @@ class Observation(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
     `output` is the output buffer of this line's control code in hexadecimal, and `bytes_returned`
     is lpcbBytesReturned. `groups` contains group states. `logged` contains event log entries since
     the previous line, and may be incomplete. `backup_files` lists the files of each backup by path.
+    With `exact`, each key in `registry` and `stored` has no values other than those listed.
     """
 
     states: dict[str, str] = {}
@@ -129,27 +137,29 @@ class Observation(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
     groups: dict[str, str] = {}
     logged: tuple[LoggedEvent, ...] | None = None
     backup_files: dict[str, tuple[str, ...]] = {}
+    exact: bool = False
 
 
 class Moment(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """The timestamp of a line, the clock that produced it, and the user's own data.
 
-    `at` is a number of seconds, or an ISO 8601 date and time.
+    `at` is when the call began and `done` when it returned, each as a number of seconds or as an
+    ISO 8601 date and time. The call takes effect in between.
     """
 
     at: Seconds | str | None = None
-    clock: Annotated[str, msgspec.Meta(min_length=1, max_length=255)] | None = None
+    clock: Clock | None = None
     extra: Any = None
+    done: Seconds | str | None = None
 
 
 class TraceLine(msgspec.Struct, frozen=True):
     """One line after the header: the event, the status it returned, what was observed.
 
-    In the file the fields of the event stand beside `returned`, `observed`, `at` and `clock`;
-    `number` is the line's number, counted from 1. `at` is when it happened by the `clock` of that
-    name, which is a node's, say. Lines of one clock are in order; of two lines of different clocks
-    the order is known only if they are further apart than the skew of the header. `extra` is
-    the user's own data, which no check reads.
+    In the file, the fields of the event are beside the others. `number` is the line's number,
+    counted from 1. The call takes effect between `at` and `done`, by the `clock` of that name, such
+    as a node's. The order of two lines of different clocks is known only if they are further apart
+    than the skew of the header. `extra` is the user's own data, which no check reads.
     """
 
     number: int
@@ -159,6 +169,7 @@ class TraceLine(msgspec.Struct, frozen=True):
     at: float | None = None
     clock: str | None = None
     extra: Any = None
+    done: float | None = None
 
 
 class Trace(msgspec.Struct, frozen=True):

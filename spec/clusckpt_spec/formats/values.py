@@ -36,7 +36,10 @@ HexBytes = Annotated[str, msgspec.Meta(pattern="^[0-9A-Fa-f]*$")]
 ByteCount = Annotated[int, msgspec.Meta(ge=0, le=0xFFFFFFFF)]
 """The size of a buffer in bytes, as an unsigned 32-bit number."""
 
-WrittenValue = str | Annotated[int, msgspec.Meta(ge=0, le=0xFFFFFFFF)] | RawValue
+Dword = Annotated[int, msgspec.Meta(ge=0, le=0xFFFFFFFF)]
+"""The data of a REG_DWORD."""
+
+WrittenValue = str | Dword | RawValue
 """A string for REG_SZ, an integer for REG_DWORD, or a raw value for any other type."""
 
 WrittenKey = dict[str, WrittenValue]

@@ -3,9 +3,9 @@
 import pytest
 
 from clusckpt.core.names import fold
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find, value_of
-from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES, Rulebook
-from clusckpt.core.steps import step
+from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find, key_path, value_of
+from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
+from clusckpt.core.steps import internal_events, step
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Resource
@@ -14,12 +14,15 @@ from clusckpt_spec.formats.events import (
     BringOnline,
     CreateClusterResource,
     DeleteClusterResource,
+    Died,
     DllOnline,
     FailClusterResource,
     NodeCrash,
+    Observe,
     OfflineClusterResource,
     OnlineClusterResource,
     RegDeleteTree,
+    RegSetValueEx,
     RestoreCheckpoint,
 )
 from tests.drive import ADD, Driver, with_root
@@ -246,3 +249,20 @@ def test_create_requires_group_unused_name_and_active_owner(cluster: Driver) -> 
 def test_service_does_not_start_unknown_or_offline_resource(cluster: Driver) -> None:
     assert not cluster.can(BringOnline("X"))
     assert not cluster.can(BringOnline("A"))
+
+
+def test_a_death_saves_nothing_and_starts_nothing(cluster: Driver) -> None:
+    rules = WINDOWS_OBSERVED_RULES
+    cluster.do(OnlineClusterResource("A"))
+    (written,) = step(cluster.state, RegSetValueEx("N1", KEY, "late", 1), rules)
+    (died,) = step(written.state, Died("A"), rules)
+
+    assert died.state.resource_state("A") == "Offline"
+    assert find(died.state.nodes[fold("N1")].registry, key_path(KEY)).values.get(fold("late"))
+    assert "late" not in died.state.stored_copy("A", KEY)[KEY]
+    assert list(internal_events(died.state, rules)) == []
+    assert cluster.statuses(Died("X")) == {Status.ERROR_RESOURCE_NOT_FOUND}
+
+
+def test_an_observation_changes_nothing(cluster: Driver) -> None:
+    assert [outcome.state for outcome in step(cluster.state, Observe())] == [cluster.state]

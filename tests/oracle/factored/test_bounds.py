@@ -9,9 +9,9 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
+from clusckpt.core.registry import key_path
 from clusckpt.files.trace_file import trace_file
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.factored.cell import key_path
 from clusckpt.oracle.factored.one_value import OneValue
 from clusckpt.oracle.factored.upper_bound import UpperBound, units_of
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
@@ -174,13 +174,14 @@ def test_views_accept_legal_traces_of_a_group(seed):
     assert_views_accept(run.header, lines, RULES)
 
 
-def test_a_follower_takes_over_every_attribute_of_another():
-    """An attribute that `_continue_from` forgets would mix two passes over one trace."""
-    header = trace_file(TRACES / min(path.name for path in TRACES.glob("*.jsonl"))).header
-    follower, other = FactoredFollower(header, RULES), FactoredFollower(header, RULES)
-    progress = vars(other).keys() - {"_header", "_rules", "_max_violations", "_has_bounds"}
-    for name in progress:
-        setattr(other, name, object())
-    follower._continue_from(other)  # noqa: SLF001 - the method under test
+def test_only_the_progress_record_changes_as_a_follower_reads():
+    """Another attribute that changed would mix two passes, or two forks, over one trace."""
+    trace = trace_file(TRACES / min(path.name for path in TRACES.glob("*.jsonl")))
+    follower = FactoredFollower(trace.header, RULES)
+    before = dict(vars(follower))
+    report = follower.follow_all(trace.lines)
 
-    assert {name for name in progress if vars(follower)[name] is not vars(other)[name]} == set()
+    assert report.explained
+    assert {name for name, value in vars(follower).items() if before.get(name) is not value} <= {
+        "_now"
+    }

@@ -120,6 +120,8 @@ def random_events(random, state, rules, values):
         ),
         events.ClusterResourceControl(name, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT_32BIT", key),
         events.FailClusterResource(name),
+        events.Died(name),
+        events.Observe(),
         events.DeleteClusterResource(name),
         events.CreateClusterResource(name, pick(("GA", "GB"))),
         events.BackupClusterDatabase("p"),

@@ -38,6 +38,7 @@ from clusckpt.core.registry.views import (
     canonical,
     in_32bit_view,
     is_shared,
+    key_path,
 )
 
 __all__ = [
@@ -62,6 +63,7 @@ __all__ = [
     "is_shared",
     "key_fits",
     "key_from_written",
+    "key_path",
     "mismatched_values",
     "missing_levels",
     "observed_matches",

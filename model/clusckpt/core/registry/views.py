@@ -15,9 +15,9 @@ For example, `Software\Classes\.txt` is shared because `Software\Classes` is, an
 `Software\Classes\CLSID\{...}` is redirected. All keys outside `Software` are shared.
 """
 
-from functools import cache
+from functools import cache, lru_cache
 
-from clusckpt.core.names import SEPARATOR, FoldedPath, Path, fold_path
+from clusckpt.core.names import SEPARATOR, FoldedPath, Path, fold_path, parse_path
 from clusckpt_spec.formats.cluster import Platform, View
 
 _SHARED = r"""
@@ -167,3 +167,9 @@ def _in_current_control_set(path: Path, current_set: int) -> Path:
     if fold_path(path[:1]) != _SYSTEM or fold_path(path[1:2]) != _control_set(current_set):
         return path
     return (path[0], CURRENT_CONTROL_SET, *path[2:])
+
+
+@lru_cache(maxsize=1 << 14)
+def key_path(key: str, view: View = "native", platform: Platform = "x64") -> FoldedPath:
+    """Return the canonical, folded path of a key."""
+    return fold_path(canonical(parse_path(key), view, platform=platform))

@@ -20,6 +20,7 @@ from clusckpt.core.steps.elementary import (
     fail,
     may_begin_online,
     set_persistent_state,
+    terminate,
 )
 from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, unchanged
 from clusckpt_spec.api.states import ResourceState
@@ -28,6 +29,7 @@ from clusckpt_spec.formats.events import (
     BringOnline,
     CreateClusterResource,
     DeleteClusterResource,
+    Died,
     FailClusterResource,
     OfflineClusterResource,
     OnlineClusterResource,
@@ -142,6 +144,15 @@ def fail_resource(
     if state.resources[name].state not in RUNNING:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     return frozenset({outcome(Status.ERROR_SUCCESS, fail(Transition(state), name), rule)})
+
+
+def die(_: Rulebook, state: ClusterState, event: Died) -> frozenset[Outcome]:
+    """Handle Died. Unlike a failure, it allows no restart or failover that no line records."""
+    name, rule = fold(event.resource), RuleID.OFFLINE_STATES
+    if failure := precondition_failure(state, name, rule):
+        return failure
+    transition = terminate(Transition(set_persistent_state(state, [name], online=False)), name)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
 @clause(RuleID.DELETE_STATES)

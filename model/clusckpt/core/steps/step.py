@@ -6,12 +6,19 @@ from typing import Any
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import codes, internal, lifecycle, ownership, quorum, registry_writes
-from clusckpt.core.steps.outcome import Outcome
+from clusckpt.core.steps.outcome import Outcome, unchanged
 from clusckpt.core.steps.side_effects import with_side_effects
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.register.record import RuleID
 
 Handler = Callable[[Rulebook, ClusterState, Any], frozenset[Outcome]]
+
+
+def _observe(_rules: Rulebook, state: ClusterState, _: events.Observe) -> frozenset[Outcome]:
+    return unchanged(Status.ERROR_SUCCESS, state, RuleID.ONLINE_STATES)
+
 
 _HANDLERS: dict[type[events.Event], Handler] = {
     events.RegCreateKeyEx: registry_writes.create_key,
@@ -38,6 +45,8 @@ _HANDLERS: dict[type[events.Event], Handler] = {
     events.LoseStoredCopy: quorum.lose_copy,
     events.RecreateCheckpoints: quorum.recreate_checkpoints,
     events.CaptureDelayPasses: internal.let_delay_pass,
+    events.Observe: _observe,
+    events.Died: lifecycle.die,
     events.FailoverClusterGroup: ownership.fail_over_group,
     events.FailbackClusterGroup: ownership.fail_back_group,
     events.BringOnline: lifecycle.auto_start,

@@ -21,10 +21,11 @@ from msgspec import structs
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.budget import is_out_of_work, out_of_work_message, share_of_budget, spend
 from clusckpt.oracle.candidates import NoLikelyState
-from clusckpt.oracle.clock_skew import Window
+from clusckpt.oracle.factored.component import MAX_PRODUCTS
 from clusckpt.oracle.factored.follower import FactoredProgress, ProductFollower
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, LineApplier
 from clusckpt.oracle.factored.upper_bound import UpperBound
+from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.missing.impossible import TraceFacts
 from clusckpt.oracle.replay import UNDECIDED_ERRORS, Follower, RunSearch
 from clusckpt.oracle.verdict import Report, Violation
@@ -76,8 +77,8 @@ class FactoredFollower(ProductFollower):
     ) -> None:
         """Start with the cluster of a header. `settled`: no resource is pending after a line."""
         super().__init__(header, rules, keep_going=keep_going, settled=settled)
-        # A view reads lines in file order, and assumes that none is missing.
-        self._has_bounds = not header.missing and header.skew is None
+        # A view reads lines in one order, and assumes that none is missing.
+        self._has_bounds = not header.missing
         self._now.is_thorough = thorough or not self._has_bounds
         if not self._now.is_thorough:
             self._now.states = replace(
@@ -103,26 +104,19 @@ class FactoredFollower(ProductFollower):
         if self._has_bounds and not self._now.count and not isinstance(lines, Iterator):
             self._now.source = lines
 
-    def follow_all(self, lines: Iterable[TraceLine]) -> Report:
-        """Check a trace until its report is final, and return the report."""
-        self.can_reread(lines)
-        return super().follow_all(lines)
+    def _prepare_search(self, history: History) -> None:
+        now = self._now
+        self._has_bounds, now.is_thorough, now.lines = False, True, list(history)
+        now.states = replace(now.states, max_controls=MAX_PRODUCTS, keeps_unfinished=True)
 
     def _earlier_lines(self) -> list[TraceLine]:
         if self._now.source is not None:
             self._now.lines, self._now.source = [*islice(self._now.source, self._now.count)], None
         return self._now.lines
 
-    def follow_window(self, window: Window) -> None:
-        """Check lines of unknown order."""
-        if self._header.skew is not None:
-            self._now.lines += window
-        super().follow_window(window)
-
-    def follow(self, line: TraceLine) -> None:
-        """Check one more line, unless the report is final."""
+    def _follow(self, line: TraceLine) -> None:
         was_open = not self.has_ended
-        super().follow(line)
+        super()._follow(line)
         if not was_open or not self._has_bounds:
             return
         self._now.count += 1

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from operator import attrgetter
 from typing import Final
@@ -16,12 +16,13 @@ from clusckpt.core.registry import (
     delete_key,
     find,
     key_fits,
+    key_path,
     observed_matches,
     put_key,
 )
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
-from clusckpt.oracle.factored.cell import key_path, place_of, valid_value
+from clusckpt.oracle.factored.cell import place_of, valid_value
 from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.provenance import MAX_REGISTRY_CHANGES
@@ -57,6 +58,18 @@ class Bursts:
         self._by_key: dict[tuple[str, str, View], Burst] = {}
         self.changed: Burst | None = None
         """The burst of the last deferred write, if that write changed its tree."""
+
+    def fork(self) -> "Bursts":
+        """Return a copy that can take other writes."""
+        other = Bursts()
+        for number, bursts in self._bursts.items():
+            for cell, burst in bursts.items():
+                own = replace(
+                    burst, trees=[*burst.trees], keys={**burst.keys}, paths={**burst.paths}
+                )
+                other._bursts[number][cell] = own
+                other._by_key |= dict.fromkeys(own.paths, own)
+        return other
 
     def cells(self, number: int) -> Iterable[Cell]:
         """Return the cells of a component that have deferred writes."""

@@ -16,6 +16,7 @@ from clusckpt.core.registry import (
     content_fits_everywhere,
     find,
     key_fits,
+    key_path,
     observed_matches,
     value_name_fits,
     value_of,
@@ -30,7 +31,7 @@ from clusckpt.oracle.factored.transitions import Context, Label, Precision, Row,
 from clusckpt.oracle.factored.versions import Tree, Version
 from clusckpt.oracle.observation import container_mismatches, copy_of
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.cluster import Platform, View
+from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.events import AnyEvent, KeyEvent
 from clusckpt_spec.formats.trace import Observation, ObservedKey
 
@@ -55,12 +56,6 @@ Rows = dict[Row, History]
 def place_of(event: KeyEvent, platform: Platform) -> Place:
     """Return the key that an event names."""
     return Place(fold(event.node), None, key_path(event.key, event.view, platform))
-
-
-@lru_cache(maxsize=1 << 14)
-def key_path(key: str, view: View = "native", platform: Platform = "x64") -> FoldedPath:
-    """Return the canonical, folded path of a key."""
-    return fold_path(canonical(parse_path(key), view, platform=platform))
 
 
 @dataclass(eq=False, slots=True)

@@ -1,17 +1,18 @@
 """Apply lines to factored states, and retry a line if the layout or precision must change."""
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from copy import copy, deepcopy
+from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import ClassVar, Self, TypeVar
+from typing import Any, ClassVar, Self, TypeVar
 
 from clusckpt.core.initial import initial_state
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
-from clusckpt.oracle.candidates import MAX_CANDIDATES, Candidate
-from clusckpt.oracle.clock_skew import Window
+from clusckpt.oracle.candidates import MAX_CANDIDATES, Candidate, TooManyCandidates
+from clusckpt.oracle.factored import focus
 from clusckpt.oracle.factored.bursts import Bursts
 from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.layout import Cell, Layout, LayoutTooFine
@@ -20,6 +21,9 @@ from clusckpt.oracle.factored.regrouping import multiplied_out
 from clusckpt.oracle.factored.retries import regrouped, with_lower_precision
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, Overflow, initial_states
 from clusckpt.oracle.factored.transitions import Precision
+from clusckpt.oracle.histories.reduction import Choice
+from clusckpt.oracle.histories.search import Focus
+from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.missing.log import IncompleteLog
 from clusckpt.oracle.replay import MAX_NAMED_RESOURCES, UNDECIDED_ERRORS, BaseFollower, Progress
 from clusckpt_spec.formats import events
@@ -40,6 +44,7 @@ class FactoredProgress(Progress[FactoredStates]):
         skips_snapshots: whether each capture takes one step.
         bursts: the writes that the states do not have yet.
         last, deferred: the last line, and the last one that went into `bursts`.
+        shares_layout: whether a fork has the same layout object, which must then not change.
     """
 
     lost_at: dict[int, TraceLine | None] = field(default_factory=dict)
@@ -48,6 +53,14 @@ class FactoredProgress(Progress[FactoredStates]):
     bursts: Bursts = field(default_factory=Bursts)
     last: TraceLine | None = None
     deferred: TraceLine | None = None
+    shares_layout: bool = False
+
+    def fork(self) -> Self:
+        """Return a copy that shares nothing that changes."""
+        self.shares_layout = True
+        other = copy(self)
+        other.lost_at, other.bursts = dict(self.lost_at), self.bursts.fork()
+        return other
 
 
 class ProductFollower(BaseFollower[FactoredStates]):
@@ -60,7 +73,8 @@ class ProductFollower(BaseFollower[FactoredStates]):
         self, header: Header, rules: Rulebook, *, keep_going: bool = False, settled: bool = False
     ) -> None:
         """Start with the cluster of a header. `settled`: no resource is pending after a line."""
-        states = initial_states(initial_state(header), rules, repairs=keep_going, settled=settled)
+        self._start = initial_state(header)
+        states = initial_states(self._start, rules, repairs=keep_going, settled=settled)
         rules = states.components[0].model.rules
         now = self._record(states, IncompleteLog(header, rules))
         super().__init__(header, rules, now, keep_going=keep_going)
@@ -82,23 +96,65 @@ class ProductFollower(BaseFollower[FactoredStates]):
                 self._now.states = self._now.states.mapped(self._now.states.components, lower)
         return self
 
-    def can_reread(self, lines: Iterable[TraceLine]) -> None:
-        """Name the lines that will be followed, for a follower that may read them again."""
+    def _follow(self, line: TraceLine) -> None:
+        if not self._defers(line):
+            super()._follow(line)
 
-    def follow(self, line: TraceLine) -> None:
-        """Check one more line, unless the report is final."""
-        self._now.last = line
-        may_defer = not self.has_ended and not self._header.missing
-        if may_defer and self._now.bursts.defer(self._now.states, line):
-            self._now.last_observation, self._now.deferred = line.observed, line
-            self._now.explained += not self._now.violations
-        else:
-            super().follow(line)
+    def _defers(self, line: TraceLine) -> bool:
+        """Accept a line without the model, if it is a write that can join a burst."""
+        now = self._now
+        now.last = line
+        if self.has_ended or self._header.missing or not now.bursts.defer(now.states, line):
+            return False
+        now.last_observation, now.deferred = line.observed, line
+        now.explained += not now.violations
+        return True
 
-    def follow_window(self, window: Window) -> None:
-        """Check lines of unknown order."""
+    def follow_window(self, window: Sequence[TraceLine]) -> None:
+        """Check lines of unknown order in a log with missing events."""
         self._now.last = window[-1]
         super().follow_window(window)
+
+    def trial(self) -> Self:
+        """Return a fork that only finds out whether it accepts a line."""
+        other = self.fork()
+        other._now.states = replace(other._now.states, is_trial=True)  # noqa: SLF001
+        return other
+
+    def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
+        """Remember the states at a place of a search, and return whether any is new there."""
+        known: list[FactoredStates] = visited.setdefault((place, frozenset(self._now.calls)), [])
+        with suppress(TooManyCandidates):
+            states = self._attempt(lambda states: self._flush_all(states.components), ())
+            self._now.shares_layout = True
+            for index, old in enumerate(known):
+                if united := old.union(states):
+                    known[index] = united
+                    return united is not old
+            known.append(states)
+        return True
+
+    def focus(self, rejected: Step, /) -> Focus | None:
+        """Return the parts of the cluster that the last rejection is about, if they are known."""
+        if self._now.decisive or not self.is_separable():
+            return None
+        return focus.parts_of(self._now.states, rejected, self._now.violations[-1].mismatch)
+
+    def narrower(self, rejected: Step, parts: Focus, /) -> list[Focus]:
+        """Return smaller parts of a focus, each of which may be enough for the last rejection."""
+        mismatch = self._now.violations[-1].mismatch
+        if mismatch is None:
+            return []
+        values = focus.values_of(self._now.states, rejected, mismatch, self._start)
+        return [parts | {value} for value in values]
+
+    def restricted(self, choices: Sequence[Choice], parts: Focus, /) -> list[Choice] | None:
+        """Return what some steps do to these parts; None if other parts may bear on them."""
+        return focus.restricted(self._now.states, choices, parts)
+
+    def is_separable(self) -> bool:
+        """Return whether no root has affected anything but itself so far."""
+        return not self._now.states.layout.coupled
 
     def _attempt(self, operation: Callable[[FactoredStates], _T], lines: Sequence[TraceLine]) -> _T:
         """Run an operation, with a coarser layout or a lower precision if it needs one."""
@@ -106,9 +162,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
         while True:
             try:
                 if request is not None:
-                    self._now.states = regrouped(
-                        self._flush_all(self._now.states.components), request
-                    )
+                    self._regroup(request)
                     request = None
                 for line in lines:
                     self._flush(line)
@@ -120,6 +174,12 @@ class ProductFollower(BaseFollower[FactoredStates]):
                 self._now.has_cut_controls |= overflow.is_of_controls
                 for number in overflow.components:
                     self._now.lost_at.setdefault(number, lines[-1] if lines else self._now.last)
+
+    def _regroup(self, request: LayoutTooFine) -> None:
+        states = self._flush_all(self._now.states.components)
+        if self._now.shares_layout:
+            states = replace(states, layout=deepcopy(states.layout))
+        self._now.states, self._now.shares_layout = regrouped(states, request), False
 
     def _flush(self, line: TraceLine) -> None:
         """Apply the deferred writes that a line can depend on."""

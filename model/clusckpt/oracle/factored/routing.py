@@ -10,10 +10,10 @@ from msgspec import Struct
 
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import FoldedPath, fold, fold_path
-from clusckpt.core.registry import canonical
+from clusckpt.core.registry import canonical, key_path
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.steps.codes.call import container_text, input_bytes, registry_path
-from clusckpt.oracle.factored.cell import key_path, place_of
+from clusckpt.oracle.factored.cell import place_of
 from clusckpt.oracle.factored.layout import (
     UNCOVERED,
     Cell,
@@ -142,6 +142,8 @@ class Router:
         layout = self._layout
         if cell is not None:
             return layout.cells[cell]
+        if event.traits.reach == "nothing":
+            return 0
         if event.traits.reach != "group" and not isinstance(event, events.CreateClusterResource):
             return layout.component_of(attrgetter("resource")(event))
         number = layout.groups.get(fold(attrgetter("group")(event)), 0)

@@ -1,5 +1,6 @@
 """The possible states of a whole cluster, and the effect of one line on them."""
 
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import partial, reduce
@@ -16,7 +17,13 @@ from clusckpt.core.state import ClusterState
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.candidates import Candidate, NoLikelyState, TooManyCandidates
 from clusckpt.oracle.factored.cell import CellStates, observed_keys, place_of
-from clusckpt.oracle.factored.component import MAX_PRODUCTS, Component, Product, TooManyControls
+from clusckpt.oracle.factored.component import (
+    MAX_PRODUCTS,
+    Component,
+    Product,
+    TooManyControls,
+    insert_product,
+)
 from clusckpt.oracle.factored.diagnosis import Diagnosis, with_control
 from clusckpt.oracle.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFine, initial_layout
 from clusckpt.oracle.factored.pace import Moment, Pace, advanced
@@ -62,6 +69,7 @@ class FactoredStates:
     `max_controls` limits the control states of a component that is followed exactly.
     `keeps_unfinished` makes a sample keep states in which the cluster service is behind.
     With a `pace`, only the ordinary run is followed.
+    `is_trial` means that nobody reads the description of a violation.
     """
 
     components: dict[int, Component]
@@ -73,6 +81,7 @@ class FactoredStates:
     max_controls: int = MAX_PRODUCTS
     keeps_unfinished: bool = True
     pace: Pace | None = None
+    is_trial: bool = False
 
     def with_components(self, changed: Mapping[int, Component]) -> "FactoredStates":
         """Return a copy with some components replaced."""
@@ -86,6 +95,7 @@ class FactoredStates:
             self.max_controls,
             self.keeps_unfinished,
             self.pace,
+            self.is_trial,
         )
 
     def route(self, line: TraceLine) -> Route:
@@ -121,30 +131,34 @@ class FactoredStates:
         """Return the states after a line; if there are none, the nearest ones and the violation."""
         return LineApplier(self, line, self.route(line)).result(earlier)
 
-    def union(self, other: "FactoredStates") -> "FactoredStates":
-        """Return the states that are in either set."""
-        changed = [
-            number
-            for number, mine in self.components.items()
-            if mine is not other.components[number]
-        ]
-        first, second = (states.mapped(changed, Component.closed) for states in (self, other))
-        extra = [
-            number
-            for number in changed
-            if not first.components[number].covers(second.components[number])
-        ]
-        missing = [
-            number
-            for number in changed
-            if not second.components[number].covers(first.components[number])
-        ]
-        if not extra or not missing:
-            return second if extra else first
-        if len({*extra, *missing}) > 1:
-            raise LayoutTooFine({*extra, *missing})
-        more = second.components[extra[0]].products
-        return first.mapped(extra, lambda mine: mine.with_products([*mine.products, *more]))
+    def union(self, other: "FactoredStates") -> "FactoredStates | None":
+        """Return the states that are in either set: this object if the other adds none.
+
+        The result is None if the sets differ in more than one component, or in their form.
+        """
+        if self.layout is not other.layout and self.layout != other.layout:
+            return None
+        differing = {}
+        for number, mine in self.components.items():
+            if (theirs := other.components[number]) is mine:
+                continue
+            if mine.precision is not theirs.precision:
+                return None
+            differing[number] = _with_closed_cells(mine), _with_closed_cells(theirs)
+        extra = {number for number, (mine, theirs) in differing.items() if not mine.covers(theirs)}
+        if not extra:
+            return self
+        lacking = {
+            number for number, (mine, theirs) in differing.items() if not theirs.covers(mine)
+        }
+        if not lacking or len(extra | lacking) > 1:
+            return None if lacking else other
+        mine, theirs = differing[min(extra)]
+        by_control: dict[ClusterState, list[Product]] = defaultdict(list)
+        for product in (*mine.products, *theirs.products):
+            insert_product(by_control[product.control.state], product)
+        products = [*chain.from_iterable(by_control.values())]
+        return self.with_components({min(extra): mine.with_products(products)})
 
     def cell_states(
         self, number: int, cell: Cell | None, rows: int | None = None
@@ -184,6 +198,10 @@ class FactoredStates:
         return with_data(product.control, cells)
 
 
+def _with_closed_cells(component: Component) -> Component:
+    return component.with_products([*map(component.with_closed_cells, component.products)])
+
+
 def initial_states(
     state: ClusterState, rules: Rulebook, *, repairs: bool, settled: bool = False
 ) -> FactoredStates:
@@ -221,6 +239,7 @@ class LineApplier:
         self._status = None if line.returned is None else status_number(line.returned)
         self._with_log = bool(seen.logged)
         self._trusts_sample = False
+        self._failing: list[int] = []
         self._states = states
         self._before = self._begun(states)
         self.suspects: set[Cell] = set()
@@ -270,6 +289,9 @@ class LineApplier:
         """
         if (states := self.accepted()) is not None:
             return states, None
+        if self._states.is_trial and not trusts_sample:
+            self._exact(self._failing)
+            return self._states, impossible_event(self._line)
         # Blame has to tell this line's changes from older ones, so run it again with a marker.
         marked = self._states.mapped(
             self._route.components,
@@ -281,12 +303,14 @@ class LineApplier:
     def accepted(self) -> FactoredStates | None:
         """Return the states that explain the line, or None."""
         states = self._after_event(self._status)
-        if self._empty_components(states):
+        self._failing = self._empty_components(states)
+        if self._failing:
             return None
         states = self._closed(states)
         for stage in self._stages():
             states = self._filtered(*stage(states))
-            if self._empty_components(states):
+            self._failing = self._empty_components(states)
+            if self._failing:
                 return None
         return self._finished(states)
 

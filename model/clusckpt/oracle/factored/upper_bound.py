@@ -11,9 +11,10 @@ from msgspec import structs
 
 from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, fold
+from clusckpt.core.registry import key_path
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.budget import spend
-from clusckpt.oracle.factored.cell import CellStates, key_path
+from clusckpt.oracle.factored.cell import CellStates
 from clusckpt.oracle.factored.component import Component, Product
 from clusckpt.oracle.factored.layout import Cell, LayoutTooFine, union_of
 from clusckpt.oracle.factored.one_value import OTHER_DATA, OneValue

@@ -22,12 +22,12 @@ from msgspec import structs
 from clusckpt.core.containers import container_id
 from clusckpt.core.initial import initial_state
 from clusckpt.core.names import Folded, fold, lies_under, overlap
+from clusckpt.core.registry import key_path
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.elementary import set_persistent_state
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import NoLikelyState
-from clusckpt.oracle.factored.cell import key_path
 from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.layout import Cell, LayoutTooFine
 from clusckpt.oracle.factored.one_value import Alternatives, OneValue

@@ -1,7 +1,7 @@
 """Search for a run that explains an incomplete log, best first, around a run that got stuck.
 
 The search can insert events before any recent line, drop an earlier assumption, and reorder lines
-within the clock skew. Few changes near the rejected line come first. Any run that it finds is
+whose order is unknown. Few changes near the rejected line come first. Any run that it finds is
 valid, but finding none shows nothing.
 """
 
@@ -13,7 +13,7 @@ from math import log2
 from typing import Final, Generic
 
 from clusckpt.oracle.budget import spend
-from clusckpt.oracle.clock_skew import Ordering, Prefix
+from clusckpt.oracle.histories.steps import Ordering, Prefix
 from clusckpt.oracle.missing.alphabet import likely_events
 from clusckpt.oracle.missing.run import Events, Step, apply_lines, apply_with_inference, expanded
 from clusckpt.oracle.state_set import States
@@ -75,7 +75,7 @@ class _Search(Generic[States]):
         self, header: Header, lines: Sequence[TraceLine], run: Sequence[Step], rejected: int
     ) -> None:
         self._header, self._lines, self._run, self._rejected = header, lines, run, lines[rejected]
-        self._ordering = Ordering(lines, header.skew)
+        self._ordering = Ordering(lines)
         self._kept = max(len(run) - MAX_LOOKBACK, 0)
         revised = [lines[step.index] for step in run[self._kept :] if step.before or step.after]
         self._events = likely_events(header, [self._rejected, *revised[-_REVISED_ASSUMPTIONS:]])
@@ -128,7 +128,7 @@ class _Search(Generic[States]):
 
         A resource that failed several times is out of reach of the search by single insertions.
         """
-        rest = list(self._ordering.remaining(start.prefix))
+        rest = self._ordering.remaining(start.prefix)
         failures = [events for events in self._events if isinstance(events[0], FailClusterResource)]
         for events in failures if len(rest) <= _MAX_REPEATS else ():
             if best := self._through(start, rest, dict.fromkeys(rest, events)):

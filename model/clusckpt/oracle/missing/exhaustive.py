@@ -22,7 +22,7 @@ from clusckpt.oracle.candidates import (
     candidate_key,
     sorted_outcomes,
 )
-from clusckpt.oracle.clock_skew import Ordering, Prefix
+from clusckpt.oracle.histories.steps import Ordering, Prefix
 from clusckpt.oracle.line import is_pending_move, is_settled, status_matches
 from clusckpt.oracle.missing.alphabet import control_events
 from clusckpt.oracle.missing.run import Events, Step
@@ -56,7 +56,7 @@ def shortest_run(header: Header, lines: Sequence[TraceLine], rules: Rulebook) ->
         TooManyOrders: if bringing a resource online has too many possible outcomes.
     """
     search = _Search(control_events(header, lines), rules, settled=is_settled(header))
-    ordering = Ordering(lines, header.skew)
+    ordering = Ordering(lines)
     layer = {ordering.start: [_Path(Candidate(initial_state(header), NO_PROVENANCE))]}
     for _ in lines:
         reached: dict[Prefix, list[_Path]] = {}

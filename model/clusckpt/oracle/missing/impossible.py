@@ -192,7 +192,7 @@ class TraceFacts:
             header.format,
             replace(header.cluster, resources=resources),
             missing=tuple(kind for kind in header.missing if kind != "registry"),
-            skew=header.skew,
+            skew=0,  # The lines may be steps, which bring their own order.
         )
         return bare, [_control_line(line) for line in self._lines]
 

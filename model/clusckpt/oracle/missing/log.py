@@ -48,11 +48,6 @@ class IncompleteLog:
         states = apply_lines(start, lines)
         return None if states is None else (states, run)
 
-    def order(self) -> list[int]:
-        """Return the line numbers in the order of the run; none if the trace has no skew."""
-        run = () if self._header.skew is None else self.run
-        return [self.lines[step.index].number for step in run]
-
     def impossible_observation(
         self, suspects: Sequence[TraceLine], violation_of: Callable[[TraceLine], Violation | None]
     ) -> Violation | None:

@@ -5,7 +5,8 @@
   unfinished while the trace shows the old owner.
 - Nothing fails, restarts or moves unless it is logged or observed.
 - Restores succeed unless their failure is logged.
-- Lines happen in file order.
+- Lines happen in an order that their times allow, or else in file order. A request can be in
+  progress until it returns.
 - Captures may lag as the reading allows, by at most the header's `capture_delay`, or a minute.
 
 The rules allow much more, such as a resource that takes a day to start. A trace that only such a

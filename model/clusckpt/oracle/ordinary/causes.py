@@ -16,6 +16,7 @@ from msgspec import structs
 from clusckpt.core.names import Folded, fold
 from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.budget import BASE_UNITS, OutOfWork, spend, work_budget
+from clusckpt.oracle.histories.steps import Run
 from clusckpt.oracle.ordinary.run import OrdinaryRun
 from clusckpt.oracle.ordinary.unfinished import RESTORE_FAILED
 from clusckpt.oracle.passes import ordinary_report
@@ -28,7 +29,7 @@ MAX_LINES: Final = 2_000
 """No cause is named in a longer trace."""
 
 MAX_CAUSES: Final = 3
-MAX_SWAP_DISTANCE: Final = 8
+_RECENT_TIMES: Final = 8
 
 _EVERYTHING: Final = "the states and owners of the resources after each line"
 
@@ -50,7 +51,7 @@ def assumptions(
         run: the trace.
         ordinary: the report of its ordinary run, which does not conform.
         accepted: the report of the full search, which does.
-        logged: the unlogged events and the orders that the full search assumed.
+        logged: the unlogged events that the full search assumed.
     """
     if ordinary.violation is None:
         return [*logged, unnamed(ordinary)]
@@ -58,7 +59,9 @@ def assumptions(
     named = None
     if len(lines) <= MAX_LINES:
         with suppress(OutOfWork), work_budget(BASE_UNITS // 4):
-            named = _named(replace(run, lines=lines), None if logged else ordinary)
+            named = _named(
+                replace(run, lines=Run(lines)), None if logged or accepted.run else ordinary
+            )
     if named is None:
         return [*logged, unnamed(ordinary)]
     if not logged:
@@ -152,11 +155,10 @@ class _Search:
                 "the header",
                 late_captures=True,
             )
-        yield from self._swaps()
 
     def _shown_delay(self) -> float:
         """Return the longest delay that the ordinary run still rejects, of the obvious ones."""
-        times = [line.at for line in self._earlier if line.at is not None][-MAX_SWAP_DISTANCE:]
+        times = [line.at for line in self._earlier if line.at is not None][-_RECENT_TIMES:]
         bound = self._run.capture_seconds
         for gap in sorted((later - earlier for earlier, later in pairwise(times)), reverse=True)[
             :2
@@ -169,22 +171,6 @@ class _Search:
             ):
                 return delay
         return bound
-
-    def _swaps(self) -> Iterator[_Cause]:
-        """Move one line before the lines of other clocks that are within the skew."""
-        lines, skew = self._lines, self._run.header.skew
-        last = min(self._end + MAX_SWAP_DISTANCE, len(lines) - 1)
-        for index in range(last, 0, -1) if skew is not None else ():
-            moved = lines[index]
-            for place in range(index - 1, max(-1, index - MAX_SWAP_DISTANCE - 1), -1):
-                if not _can_swap(lines[place], moved, skew or 0):
-                    break
-                order = [*lines[:place], moved, *lines[place:index], *lines[index + 1 :]]
-                first = lines[place].number
-                text = f"line {moved.number} happened before line {first}, within the clock skew"
-                decisive = f"the times of lines {first} to {moved.number} with one clock"
-                record = AssumptionRecord("order", first, text, decisive)
-                yield _Cause(replace(self._run, lines=order), record)
 
     def _unseen_restart(self) -> _Cause:
         return self._cause(
@@ -261,9 +247,3 @@ def _duration(seconds: float) -> str:
         if seconds >= 2 * size:
             return f"{int(seconds / size + 0.01)} {unit}"
     return f"{seconds:g} seconds"
-
-
-def _can_swap(first: TraceLine, second: TraceLine, skew: float) -> bool:
-    if first.at is None or second.at is None:
-        return False
-    return first.clock != second.clock and abs(second.at - first.at) <= skew

@@ -5,10 +5,13 @@ that ends this *outdates* it. Once that line is older than the delay, the states
 copy, or a snapshot of it, are dropped. The others stay, so a young change may be uncaptured.
 """
 
+from bisect import bisect_left
 from collections import defaultdict, deque
 from collections.abc import Iterable, Iterator
+from copy import copy as shallow_copy
 from functools import lru_cache
 from itertools import product as combinations
+from math import inf
 from typing import NamedTuple
 
 from clusckpt.core.names import FoldedPath
@@ -34,6 +37,8 @@ class _Stored(NamedTuple):
     trees: tuple[object, ...]
 
     def with_tree(self, path: FoldedPath, tree: RegistryKey) -> "_Stored":
+        if self.paths == (path,):
+            return _Stored(self.checkpoint, self.paths, (tree,))
         pairs = zip(self.paths, self.trees, strict=True)
         trees = tuple(tree if own == path else old for own, old in pairs)
         return _Stored(self.checkpoint, self.paths, trees)
@@ -55,9 +60,37 @@ class Deadlines:
         """Advance the time. A line without one is as old as the next line that has one."""
         self._index += 1
         if line.at is not None:
-            self._times.append((self._index, line.at))
+            # No line is younger than a later one, even if a clock stepped back.
+            latest = line.at if line.done is None else line.done
+            while self._times and self._times[-1][1] > latest:
+                self._times.pop()
+            self._times.append((self._index, latest))
             while self._times[0][1] + self._seconds < line.at:
                 self._last_old = self._times.popleft()[0]
+
+    def fork(self) -> "Deadlines":
+        """Return a copy that can follow other lines."""
+        other = shallow_copy(self)
+        outdated = defaultdict(dict, {key: {**own} for key, own in self._outdated.items()})
+        vars(other).update(
+            _times=self._times.copy(),
+            _examined=self._examined.copy(),
+            _current=self._current.copy(),
+            _outdated=outdated,
+        )
+        return other
+
+    def outdating_times(self) -> dict[object, float]:
+        """Return when each copy was outdated; never, for a current one."""
+        times = list(self._times)
+        found: dict[object, float] = {}
+        for checkpoint, current in self._current.items():
+            for stored, index in self._outdated[checkpoint].items():
+                place = bisect_left(times, (index,))
+                found[stored] = times[place][1] if place < len(times) else inf
+                found[stored] = -inf if index <= self._last_old else found[stored]
+            found |= dict.fromkeys(current, inf)
+        return found
 
     def record_deferred(self, burst: Burst) -> None:
         """Note a write that no state has yet. If it needs no capture, `examine` finds that out."""

@@ -1,9 +1,11 @@
 """Check a trace against the ordinary run."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Hashable, Iterable, Mapping
+from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from typing import Final
+from math import inf
+from typing import Any, Final, Self
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
@@ -14,7 +16,8 @@ from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.outline import Outline
 from clusckpt.oracle.factored.pace import PENDING, Pace, Unfinished
 from clusckpt.oracle.factored.states import FactoredStates
-from clusckpt.oracle.line import call_failed
+from clusckpt.oracle.histories.steps import Step
+from clusckpt.oracle.line import call_failed, is_settled
 from clusckpt.oracle.ordinary.deadlines import Deadlines
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Violation
@@ -54,12 +57,29 @@ def _longest_delay(header: Header) -> float:
 
 @dataclass
 class OrdinaryProgress(FactoredProgress):
-    """The progress of an `OrdinaryFollower`. `index` counts the lines."""
+    """The progress of an `OrdinaryFollower`.
+
+    `index` counts the lines, and `shown` is the work that later lines show to be unfinished.
+    """
 
     pace: Pace = field(default_factory=Pace)
     deadlines: Deadlines | None = None
     index: int = 0
+    shown: Unfinished = field(default_factory=Unfinished)
     has_hindrances: bool = False
+
+    def fork(self) -> Self:
+        """Return a copy that shares nothing that changes."""
+        other = super().fork()
+        other.pace, other.deadlines = copy(self.pace), self.deadlines and self.deadlines.fork()
+        other.states = self.states.with_components({})
+        other.states.pace = other.pace
+        return other
+
+
+def position_of(index: int, line: TraceLine) -> int:
+    """Return the key of a line in `unfinished`. That of a step is the same in every order."""
+    return -2 - line.rank if isinstance(line, Step) else index
 
 
 class OrdinaryFollower(ProductFollower):
@@ -83,12 +103,12 @@ class OrdinaryFollower(ProductFollower):
         """
         super().__init__(exact_header(header), rules, keep_going=keep_going)
         self._unfinished, self._slow = unfinished or {}, exceptions.slow
-        start = self._unfinished.get(-1, Unfinished())
+        start = self._now.shown = self._unfinished.get(-1, Unfinished())
         self._now.pace = Pace(
             start, start, is_quick=unfinished is None, is_spontaneous=exceptions.unseen_restarts
         )
         self._now.states = replace(self._now.states, pace=self._now.pace)
-        self._is_settled = header.conform is not None and header.conform.settled
+        self._now.pace.is_settled = is_settled(header)
         has_delay = rules.delays_captures and not exceptions.late_captures
         self._longest_delay = _longest_delay(header) if has_delay else None
 
@@ -97,16 +117,44 @@ class OrdinaryFollower(ProductFollower):
         """Whether a line so far opened or protected a key or a container."""
         return self._now.has_hindrances
 
-    def follow(self, line: TraceLine) -> None:
-        """Check one more line, unless the report is final."""
+    def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
+        """Remember the states at a place of a search. A copy with a later deadline is new too."""
+        now = self._now
+        is_new = super().visit(
+            visited, (place, frozenset(now.pace.parked.items()), now.pace.slow_movers)
+        )
+        latest: dict[object, float] = visited.setdefault((Deadlines, place), {})
+        for stored, time in now.deadlines.outdating_times().items() if now.deadlines else ():
+            if time > latest.get(stored, -inf):
+                latest[stored], is_new = time, True
+        return is_new
+
+    def _set_pace(self, line: TraceLine) -> None:
+        """Say what is unfinished after a line: what later lines show, and the calls in progress."""
+        now, pace = self._now, self._now.pace
         if self._unfinished:
-            pace = self._now.pace
-            pace.before, pace.after = pace.after, self._unfinished.get(self._now.index, pace.after)
-            self._now.index += 1
+            now.shown = self._unfinished.get(position_of(now.index, line), now.shown)
+            now.index += 1
+        pace.before, pace.after = pace.after, now.shown
+        if now.calls:
+            pace.after = replace(now.shown, groups=now.shown.groups.union(now.calls.values()))
         if self._slow:
-            slow = self._slow.items()
-            self._now.pace.slow = frozenset(name for name, first in slow if first <= line.number)
-        if self._is_settled and line.observed and _PENDING & {*line.observed.states.values()}:
+            pace.slow |= {name for name, first in self._slow.items() if first == line.number}
+
+    def _follow(self, line: TraceLine) -> None:
+        now = self._now
+        # Nearly every line of a long trace is such a write, and no step of the service is due.
+        if (
+            now.deadlines
+            and not (self._unfinished or self._slow or line.observed)
+            and self._defers(line)
+        ):
+            now.deadlines.begin_line(line)
+            if now.bursts.changed:
+                now.deadlines.record_deferred(now.bursts.changed)
+            return
+        self._set_pace(line)
+        if now.pace.is_settled and line.observed and _PENDING & {*line.observed.states.values()}:
             # The full search decides this: it knows whether the resource could have finished.
             self._now.decisive = f"line {line.number} shows a pending resource in a settled trace"
         self._now.pace.is_inserted = line.extra is INSERTED
@@ -115,11 +163,11 @@ class OrdinaryFollower(ProductFollower):
             self._now.has_hindrances |= line.event.traits.can_change("access")
             self._update_parked(line.event)
         if self.has_ended or (line.at is None and self._now.deadlines is None):
-            super().follow(line)
+            super()._follow(line)
             return
         try:
             self._advance_time(line)
-            super().follow(line)
+            super()._follow(line)
             self._record_changes(line)
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
@@ -178,9 +226,10 @@ class OrdinaryFollower(ProductFollower):
 
     def _update_parked(self, event: events.Event) -> None:
         parked = self._now.pace.parked = dict(self._now.pace.parked)
-        if isinstance(event, events.OfflineClusterResource):
+        if isinstance(event, events.OfflineClusterResource | events.Died):
             if dependents := self._outline.dependents.get(name := fold(event.resource)):
-                parked |= dict.fromkeys((name, *dependents), True)
+                is_alone = isinstance(event, events.Died)
+                parked |= dict.fromkeys((name,) if is_alone else (name, *dependents), True)
         elif not parked:
             return
         elif isinstance(event, events.OnlineClusterResource):

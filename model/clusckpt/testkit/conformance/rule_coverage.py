@@ -13,12 +13,12 @@ from msgspec.structs import replace
 
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, fold, lies_under
+from clusckpt.core.registry import key_path
 from clusckpt.core.rules import Part, Rulebook
 from clusckpt.core.rules.clause import Where
 from clusckpt.oracle.blame import Mismatch, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.factored.cell import key_path
 from clusckpt.oracle.rule_coverage import has_service_status, last_change, observed_places
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats import events

@@ -110,7 +110,11 @@ def observation_error(observation: Observation, names: ClusterNames) -> str | No
     >>> names = ClusterNames.of(Cluster(CLUSTER_FORMAT, ("N1",), (), ()))
     >>> observation_error(Observation(owners={"G": "N1"}), names)
     'unknown group "G" at owners.G; expected a group of the cluster: none'
+    >>> observation_error(Observation(exact=True), names)
+    'exact is only for traces; expected each value that was asked for, or null'
     """
+    if observation.exact:
+        return "exact is only for traces; expected each value that was asked for, or null"
     return _first_error(observation_faults(observation, names))
 
 

@@ -24,7 +24,7 @@ from clusckpt.testkit.vectors.paths import PathStep, states_observed_as
 from clusckpt.testkit.vectors.script import PlannedEvent, Script, Topic
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.adapter import NamedValues, ObserveParams
-from clusckpt_spec.formats.events import RegDeleteValue, RegSetValueEx
+from clusckpt_spec.formats.events import RegDeleteValue, RegSetValueEx, TraceOnly
 from clusckpt_spec.formats.trace import Observation, ObservedTree, Trace, TraceLine
 from clusckpt_spec.formats.values import WrittenValue
 from clusckpt_spec.formats.vectors import NearMiss, Start, VectorFile
@@ -149,6 +149,9 @@ def regression_vector(found: Slice, rules: Rulebook, name: str) -> VectorFile:
     Raises:
         NoVector: if the last event is impossible, or there are too many possible states.
     """
+    if any(isinstance(line.event, TraceOnly) for line in found.trace.lines):
+        message = "no vector: an adapter is never sent Observe or Died; use the slice as the test"
+        raise NoVector(message)
     header = found.trace.header
     start = Start(header.cluster, watched(found.trace), header.registry, header.containers)
     steps = _first_path(found.trace.lines, Explorer(Model(rules, is_noted=True), start))

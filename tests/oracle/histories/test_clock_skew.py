@@ -1,9 +1,9 @@
 """Lines from skewed clocks are checked in exactly the orders that their timestamps allow."""
 
-import pytest
-
 from clusckpt.core.rules import MSCS_PAGE_RULES
-from clusckpt.oracle import Report, VerdictKind, clock_skew, replay
+from clusckpt.oracle import Report, VerdictKind, replay
+from clusckpt.oracle.budget import work_budget
+from clusckpt.oracle.histories.expansion import history_of
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -77,9 +77,8 @@ def test_trace_that_fits_no_order_violates() -> None:
     assert report.kind is VerdictKind.VIOLATES
 
 
-@pytest.mark.parametrize("limit", ["MAX_ORDER_STEPS", "MAX_CANDIDATES"])
-def test_a_search_that_is_cut_short_is_undecided(monkeypatch, limit):
-    """Past a limit, a later line is no violation: an order that was not tried may explain it."""
+def test_a_search_that_is_cut_short_is_undecided():
+    """With any budget the verdict is right or undecided: an order that was not tried may fit."""
     header = Header(TRACE_FORMAT, CLUSTER, skew=2.0)
     lines = [
         TraceLine(2, OnlineClusterResource("A"), 0, None, 0.0, "N1"),
@@ -89,12 +88,12 @@ def test_a_search_that_is_cut_short_is_undecided(monkeypatch, limit):
     ]
     assert replay(header, lines, MSCS_PAGE_RULES).kind is VerdictKind.CONFORMS
 
-    monkeypatch.setattr(clock_skew, limit, 0)
-    monkeypatch.setattr(clock_skew, "SAMPLE_PREFIXES", 1)
-    report = replay(header, lines, MSCS_PAGE_RULES)
+    kinds = set()
+    for units in range(0, 40_000, 500):
+        with work_budget(units):
+            kinds.add(replay(header, lines, MSCS_PAGE_RULES).kind)
 
-    assert report.kind is VerdictKind.UNDECIDED
-    assert "reduce the skew in the header" in report.decisive
+    assert kinds == {VerdictKind.UNDECIDED, VerdictKind.CONFORMS}
 
 
 def test_logs_may_be_concatenated():
@@ -130,4 +129,4 @@ def test_line_without_a_timestamp_is_not_reordered() -> None:
         TraceLine(4, MOVE, 0, None, 10.0, "N2"),
     ]
 
-    assert [len(window) for window in clock_skew.skew_windows(lines, 60.0)] == [1, 1, 1]
+    assert not history_of(Header(TRACE_FORMAT, CLUSTER, skew=60.0), lines).has_choices

@@ -1,0 +1,226 @@
+"""Turn the lines of a trace into the steps of a history."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from itertools import pairwise
+from math import inf
+from typing import Final
+
+from msgspec.structs import replace
+
+from clusckpt.core.names import Folded, fold
+from clusckpt.files.trace_line import is_extended
+from clusckpt.oracle.histories.application import ApplicationView, is_in_progress
+from clusckpt.oracle.histories.intervals import Call, margin_of, timed_calls
+from clusckpt.oracle.histories.steps import SETTLED, Run, Step, precedes
+from clusckpt.oracle.histories.whole_keys import with_whole_keys
+from clusckpt_spec.api.states import ResourceState, state_label
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, TraceLine
+
+_OBSERVE: Final = events.Observe()
+
+_Process = events.MoveClusterGroup | events.OnlineClusterResource | events.OfflineClusterResource
+"""The requests that pass through states which another line can see."""
+
+
+@dataclass(frozen=True)
+class History:
+    """The steps of a trace, in the most likely order.
+
+    `variants` has, by rank, the ways to take a step that has more than one. The first is in
+    `steps`.
+    """
+
+    steps: Sequence[Step]
+    variants: dict[int, tuple[Step, ...]] = field(default_factory=dict)
+
+    def __iter__(self) -> Iterator[TraceLine]:
+        """Yield the steps in the most likely order."""
+        return iter(self.steps)
+
+    @cached_property
+    def has_choices(self) -> bool:
+        """Whether there is another order, or another way to take a step."""
+        return bool(self.variants) or not all(precedes(*pair) for pair in pairwise(self.steps))
+
+
+def history_of(header: Header, lines: Iterable[TraceLine]) -> History | None:
+    """Return the history of a trace, or None if its lines can be followed as they are.
+
+    Lines that are not in memory are read only if the header has `skew`.
+    """
+    if isinstance(lines, History | Run):
+        return lines if isinstance(lines, History) else None
+    if header.skew is None and not (isinstance(lines, Sequence) and any(map(is_extended, lines))):
+        return None
+    given = list(lines)
+    if steps := [line for line in given if isinstance(line, Step)]:
+        return History(steps)
+    return _Builder(header, with_whole_keys(header, given)).history()
+
+
+class _Builder:
+    """Makes the steps of each call, and a time at which each is first tried."""
+
+    def __init__(self, header: Header, lines: Sequence[TraceLine]) -> None:
+        self._calls, self._margin = timed_calls(header, lines), margin_of(header)
+        self._view = ApplicationView(header, self._calls)
+        self._groups = {fold(entry.name): fold(entry.group) for entry in header.cluster.resources}
+        self._steps: list[tuple[float, str, int, Step]] = []
+        self._variants: dict[int, tuple[Step, ...]] = {}
+        self._seen = {
+            (name, value)
+            for line in lines
+            if line.observed
+            for tree in line.observed.registry.values()
+            for values in tree.values()
+            for name, value in (values or {}).items()
+        }
+
+    def history(self) -> History:
+        implied, deaths = self._view.implied, self._view.deaths
+        for call in self._calls:
+            line = call.line
+            if call.index in implied:
+                for part in implied[call.index]:
+                    self._add(call, part, call.begin)
+            elif (
+                call.begin == call.end
+                or line.done is None
+                or (line.observed is None and line.event.traits.is_write)
+            ):
+                self._add(call, line, self._likely_time(call))
+            else:
+                self._add_lasting(call)
+            for start, lines in deaths.get(call.index, ()):
+                self._add_death(call, start, lines)
+        self._steps.sort()
+        return History([entry[3] for entry in self._steps], self._variants)
+
+    def _likely_time(self, call: Call) -> float:
+        """Of two overlapping writes, the one that somebody saw was probably the later one."""
+        event = call.line.event
+        if call.line.done is None:
+            return call.begin
+        if isinstance(event, events.RegSetValueEx):
+            return call.end if (event.name, event.value) in self._seen else call.begin
+        return (call.begin + call.end) / 2
+
+    def _add(self, call: Call, line: TraceLine, time: float) -> Step:
+        source, rank, is_unknown = call.line, len(self._steps), line.returned == UNKNOWN
+        step = Step(
+            line.number,
+            line.event,
+            None if is_unknown else line.returned,
+            line.observed,
+            source.at,
+            call.clock,
+            source.extra,
+            source.done,
+            call.begin,
+            call.end,
+            call.end + self._margin,
+            rank,
+            call.thread,
+            source,
+        )
+        if is_unknown and line.observed:
+            # The observation was made when the call gave up, which can be before its effect.
+            seen = TraceLine(line.number, _OBSERVE, None, line.observed)
+            self._add(call, replace(line, observed=None), time)
+            if call.is_open:
+                call = self._instant(source, call.clock, call.begin)
+            return self._add(call, seen, time)
+        self._steps.append((time, call.clock, rank, step))
+        if is_unknown:
+            self._variants[rank] = step, replace(step, event=_OBSERVE, variant=1)
+        return step
+
+    def _add_death(self, last: Call, start: Call, lines: Sequence[TraceLine]) -> None:
+        time = last.begin if last.is_open else last.end
+        at = last.line.at if last.line.done is None else last.line.done
+        death = self._instant(replace(start.line, at=at, done=None), last.clock, time)
+        for line in lines:
+            self._add(death, line, time)
+
+    def _instant(self, source: TraceLine, clock: str, time: float) -> Call:
+        """Return a call without a duration, in a thread that no line has."""
+        number = len(self._calls) + len(self._steps)
+        return Call(source, number, number, clock, time, time)
+
+    def _add_lasting(self, call: Call) -> None:
+        """Add a call that has an interval. Other calls can come between it and its observation."""
+        line, time = call.line, self._likely_time(call)
+        if isinstance(line.event, events.Observe) or call.index not in self._overlapping:
+            self._add(call, line, time)
+            return
+        own, later = _split(line.observed)
+        step = self._add(call, replace(line, observed=own), time)
+        event = line.event
+        if isinstance(event, events.CreateClusterResource):
+            self._groups[fold(event.resource)] = fold(event.group)
+        if isinstance(event, _Process) and (group := self._group(event)):
+            self._add_process(call, step, group, time)
+        if later:
+            self._add(call, TraceLine(line.number, _OBSERVE, None, later), time)
+
+    def _group(self, event: _Process) -> Folded | None:
+        if isinstance(event, events.MoveClusterGroup):
+            return fold(event.group)
+        return self._groups.get(fold(event.resource))
+
+    def _add_process(self, call: Call, step: Step, group: Folded, time: float) -> None:
+        """Let a request also be in progress for a while, instead of taking effect at once."""
+        result = _result(call.line)
+        if result is None or not isinstance(step.event, _Process):
+            return
+        variants = self._variants.get(step.rank, (step,))
+        begun = replace(step, returned=Status.ERROR_IO_PENDING.value, opens=group)
+        self._variants[step.rank] = *variants, replace(begun, variant=len(variants))
+        end = self._add(call, TraceLine(step.number, _OBSERVE, None, result), time)
+        self._steps[-1] = time, call.clock, end.rank, replace(end, closes=True)
+
+    @cached_property
+    def _overlapping(self) -> set[int]:
+        """The indexes of the calls that may overlap another one."""
+        calls = sorted(self._calls, key=lambda call: call.begin)
+        found, late = set(), -inf
+        for call, following in zip(calls, [*calls[1:], None], strict=True):
+            if call.begin <= late or (following and following.begin <= call.end + self._margin):
+                found.add(call.index)
+            late = max(late, call.end + self._margin)
+        return found
+
+
+def _split(seen: Observation | None) -> tuple[Observation | None, Observation | None]:
+    """Separate the results of a call from what was read after it."""
+    if seen is None:
+        return None, None
+    own = Observation(
+        checkpoints=seen.checkpoints,
+        output=seen.output,
+        bytes_returned=seen.bytes_returned,
+        logged=seen.logged,
+    )
+    later = replace(seen, checkpoints={}, output=None, bytes_returned=None, logged=None)
+    return None if own == Observation() else own, None if later == Observation() else later
+
+
+def _result(line: TraceLine) -> Observation | None:
+    """Return what a request's status shows once it has ended; None if it was refused."""
+    event = line.event
+    if line.returned in {None, UNKNOWN} or is_in_progress(line):
+        return Observation()
+    has_succeeded = line.returned in {Status.ERROR_SUCCESS.value, Status.ERROR_SUCCESS.name}
+    match event:
+        case events.MoveClusterGroup(group, node) if has_succeeded:
+            return Observation(owners={group: node} if node else {}, groups={group: SETTLED})
+        case events.OfflineClusterResource(name) if has_succeeded:
+            return Observation({name: state_label(ResourceState.OFFLINE)})
+        case events.OnlineClusterResource(name):
+            state = ResourceState.ONLINE if has_succeeded else ResourceState.FAILED
+            return Observation({name: state_label(state)})
+    return None

@@ -1,0 +1,120 @@
+"""Give every line an interval on one time axis, whether it has a time or not."""
+
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import accumulate, groupby, pairwise
+from math import inf
+from typing import Final
+
+from clusckpt.core.names import fold
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
+
+_ROUNDING: Final = 1e-6
+"""A margin in seconds, so that two times exactly `skew` apart stay unordered as floats."""
+
+
+@dataclass(slots=True)
+class Call:
+    """A line with its interval. Calls of one `thread` happen in file order."""
+
+    line: TraceLine
+    index: int
+    thread: int
+    clock: str
+    begin: float = 0
+    end: float = 0
+
+    @property
+    def is_open(self) -> bool:
+        """Whether the call never returned, so that it can take effect at any later time."""
+        return self.line.returned == UNKNOWN and self.line.done is None
+
+
+def margin_of(header: Header) -> float:
+    """Return how much later than a call's end another clock's call must begin to follow it."""
+    return (header.skew or 0) + _ROUNDING
+
+
+def timed_calls(header: Header, lines: Sequence[TraceLine]) -> list[Call]:
+    """Return a call for each line, in file order.
+
+    In a trace with `done`, `Started` or `Stopped`, the times alone give the order. In any other,
+    they order only lines of different clocks, and only if the header has `skew`. No line passes
+    one whose time does not count.
+    """
+    by_time = any(
+        line.done is not None or isinstance(line.event, events.RunEvent) for line in lines
+    )
+    has_clocks = header.skew is not None
+
+    def is_timed(line: TraceLine) -> bool:
+        return line.at is not None and (by_time or (has_clocks and line.clock is not None))
+
+    calls = [
+        Call(line, index, index, line.clock or _node(line)) for index, line in enumerate(lines)
+    ]
+    start, gap = 0.0, 1 + 2 * margin_of(header)
+    for has_times, group in groupby(calls, lambda call: is_timed(call.line)):
+        section = list(group)
+        if has_times:
+            _set_times(section, start)
+            if not by_time:
+                _keep_file_order(section)
+        else:
+            for position, call in enumerate(section):
+                call.begin = call.end = start + position * gap
+        start = max(call.end for call in section) + gap
+    for before, call in pairwise(calls):
+        # A failure that an observation implies is a part of its line.
+        if call.line.number == before.line.number and _is_failure(call):
+            call.thread, call.clock = before.thread, before.clock
+    _leave_open([call for call in calls if call.line.returned == UNKNOWN and call.is_open], calls)
+    return calls
+
+
+def _is_failure(call: Call) -> bool:
+    return isinstance(call.line.event, events.FailClusterResource) and call.line.at is not None
+
+
+def _node(line: TraceLine) -> str:
+    """Return the clock of a line that names none: that of the node on which it happened."""
+    if line.event.traits.origin != "application":
+        return ""
+    seen = line.observed.registry if line.observed else {}
+    return getattr(line.event, "node", None) or min(seen, default="")
+
+
+def _set_times(section: Sequence[Call], start: float) -> None:
+    first = min(call.line.at or 0 for call in section)
+    for call in section:
+        at, done = call.line.at or 0, call.line.done
+        call.begin = at - first + start
+        call.end = call.begin if done is None else done - first + start
+
+
+def _keep_file_order(section: Sequence[Call]) -> None:
+    """Make a thread of each clock. Where a clock steps back, widen the intervals around it."""
+    clocks = defaultdict(list)
+    for call in section:
+        clocks[call.clock].append(call)
+    for calls in clocks.values():
+        times = [call.begin for call in calls]
+        begins = [*accumulate(reversed(times), min)][::-1]
+        for call, begin, end in zip(calls, begins, accumulate(times, max), strict=True):
+            call.begin, call.end = begin, end
+            if not call.is_open:
+                call.thread = -1 - calls[0].index
+
+
+def _leave_open(unfinished: Sequence[Call], calls: Sequence[Call]) -> None:
+    """Let calls take effect at any later time. An application's call ends with its node."""
+    crashes = defaultdict(list)
+    for call in calls if unfinished else ():
+        if isinstance(call.line.event, events.NodeCrash) and call.line.returned != UNKNOWN:
+            crashes[fold(call.line.event.node)].append(call.end)
+    for call in unfinished:
+        event = call.line.event
+        node = getattr(event, "node", "") if event.traits.origin == "application" else ""
+        call.end = min((end for end in crashes[fold(node)] if end >= call.begin), default=inf)

@@ -1,0 +1,152 @@
+"""The steps of a history, and the orders that their intervals allow."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from itertools import accumulate, chain
+from math import inf
+from typing import Final
+
+from clusckpt.core.names import Folded
+from clusckpt.oracle.budget import spend
+from clusckpt_spec.formats.trace import TraceLine
+
+SETTLED: Final = "not pending"
+"""A group state that only a step can observe: the group has finished moving and starting."""
+
+
+class Step(TraceLine, frozen=True, gc=False):
+    """One event of the model, with the number and the times of the line that it comes from.
+
+    Attributes:
+        begin, end: the interval in which it takes effect. Lines without a time have one too.
+        late: the end as another clock can show it.
+        rank: identifies the step, and orders equal times of one clock.
+        thread: steps of one thread happen in the order of their ranks.
+        source: the line that it comes from.
+        variant: which of the ways to take the step this is.
+        opens: the group of a call that is in progress from this step on.
+        closes: whether this step ends the call that its thread opened, if it opened one.
+    """
+
+    begin: float = 0
+    end: float = 0
+    late: float = 0
+    rank: int = 0
+    thread: int = 0
+    source: TraceLine | None = None
+    variant: int = 0
+    opens: Folded | None = None
+    closes: bool = False
+
+
+class Run(tuple[TraceLine, ...]):
+    """Lines or steps whose order is fixed, whatever their times say."""
+
+    __slots__ = ()
+
+
+def precedes(first: Step, second: Step) -> bool:
+    """Return whether one step is before another in every order."""
+    if first.thread == second.thread:
+        return first.rank < second.rank
+    if first.clock == second.clock:
+        return (first.end, first.rank) < (second.begin, second.rank)
+    return first.late < second.begin
+
+
+Prefix = tuple[tuple[int, tuple[int, ...]], ...]
+"""The steps that have happened: for each clock, the first so many, except those listed."""
+
+
+class Ordering:
+    """The partial order of some steps, which are named by their index."""
+
+    def __init__(self, lines: Sequence[TraceLine]) -> None:
+        """Take steps in a possible order. Plain lines have only the order that they are in."""
+        self._steps = steps = [
+            line if isinstance(line, Step) else Step(line.number, line.event, rank=index)
+            for index, line in enumerate(lines)
+        ]
+        clocks: dict[str | None, list[int]] = defaultdict(list)
+        for index in sorted(range(len(steps)), key=lambda i: (steps[i].begin, steps[i].rank)):
+            clocks[steps[index].clock].append(index)
+        self._chains = list(clocks.values())
+        self.start: Prefix = ((0, ()),) * len(clocks)
+
+    def next_lines(self, prefix: Prefix) -> dict[int, Prefix]:
+        """Return the indexes of the steps that can come next, ascending, with the new prefixes."""
+        heads = [self._heads(clock, *done) for clock, done in enumerate(prefix)]
+        deadline = min((late for _, late in heads), default=inf)
+        found = {}
+        for clock, (places, _) in enumerate(heads):
+            count, left_out = prefix[clock]
+            for place in places:
+                index = self._chains[clock][place]
+                if self._steps[index].begin <= deadline:
+                    waiting = [other for other in left_out if other != place]
+                    done = max(count, place + 1), (*waiting, *range(count, place))
+                    found[index] = (*prefix[:clock], done, *prefix[clock + 1 :])
+        spend(5 + len(prefix) + len(prefix) * len(found) // 50)
+        return dict(sorted(found.items()))
+
+    def _heads(self, clock: int, count: int, left_out: Sequence[int]) -> tuple[list[int], float]:
+        """Return the steps that nothing on their own clock precedes, and the clock's first end."""
+        indexes = self._chains[clock]
+        first_end: tuple[float, float] = inf, inf
+        late, heads = inf, dict[int, int]()
+        for place in chain(left_out, range(count, len(indexes))):
+            step = self._steps[indexes[place]]
+            if (step.begin, step.rank) > first_end:
+                break
+            first_end, late = min(first_end, (step.end, step.rank)), min(late, step.late)
+            heads.setdefault(step.thread, place)
+        return list(heads.values()), late
+
+    def remaining(self, prefix: Prefix) -> list[int]:
+        """Return the steps after a prefix, in the order in which they were given."""
+        return sorted(
+            indexes[place]
+            for indexes, (count, left_out) in zip(self._chains, prefix, strict=True)
+            for place in chain(left_out, range(count, len(indexes)))
+        )
+
+
+def windows(steps: Sequence[Step]) -> Iterator[tuple[Step, ...]]:
+    """Split a possible order wherever every step before precedes every step after."""
+    if not steps:
+        return
+    # On each side of a cut, only the extreme steps of two clocks need to be compared.
+    ends = accumulate(([step] for step in steps), _latest_ends)
+    begins = [*accumulate(([step] for step in reversed(steps)), _earliest_begins)]
+    start = 0
+    for stop, (before, after) in enumerate(zip(ends, [*begins[-2::-1], []], strict=True), 1):
+        if all(precedes(first, second) for first in before for second in after):
+            yield tuple(steps[start:stop])
+            start = stop
+
+
+def _latest_ends(known: list[Step], new: list[Step]) -> list[Step]:
+    return _two_clocks(sorted(known + new, key=lambda step: (-step.end, -step.rank)))
+
+
+def _earliest_begins(known: list[Step], new: list[Step]) -> list[Step]:
+    return _two_clocks(sorted(known + new, key=lambda step: (step.begin, step.rank)))
+
+
+def _two_clocks(steps: list[Step]) -> list[Step]:
+    return [steps[0], *[step for step in steps if step.clock != steps[0].clock][:1]]
+
+
+def reordered_runs(numbers: Sequence[int]) -> Iterator[tuple[int, ...]]:
+    """Yield each shortest run of line numbers that departs from file order.
+
+    >>> list(reordered_runs([2, 5, 3, 4, 6, 8, 7]))
+    [(5, 3, 4), (8, 7)]
+    """
+    distinct, start = list(dict.fromkeys(numbers)), 0
+    pairs = zip(accumulate(distinct, max), sorted(distinct), strict=True)
+    for end, (highest, in_file) in enumerate(pairs, 1):
+        if highest == in_file:
+            if end - start > 1:
+                yield tuple(distinct[start:end])
+            start = end
