@@ -36,4 +36,4 @@ def test_settings_follow_the_resource(checkpoint_cluster, checkpoint_oracle):
     oracle.saw(CaptureDelayPasses())
     tool.move(second)
     seen = {second: {KEY: tool.registry[second]}}
-    oracle.saw(MoveClusterGroup("G", second), states={"SQL": "Online"}, registry=seen)
+    oracle.saw(MoveClusterGroup("G", second), states={"SQL": "Online"}, registry=seen, exact=True)
