@@ -39,6 +39,7 @@ with suppress(ImportError, AttributeError):
 
 collect_ignore = [
     "data/queries",  # they are query files, and some import their neighbours
+    "data/released/0.5.0",  # a query file and an adapter, which reads its input when imported
     "data/other_project",  # tests/releases/test_other_project.py runs its tests
     "hives/hivex_program.py",  # it runs under Debian's own Python, which has hivex
 ]

@@ -62,6 +62,7 @@ Request = (
 Stop = (
     events.OfflineClusterResource
     | events.FailClusterResource
+    | events.Died
     | events.DllTerminate
     | events.DllOffline
 )
@@ -70,6 +71,7 @@ stops: st.SearchStrategy[tuple[type[Stop], ...]] = st.sampled_from(
     [
         (events.OfflineClusterResource,),
         (events.FailClusterResource,),
+        (events.Died,),
         (events.FailClusterResource, events.OfflineClusterResource),
         (events.OfflineClusterResource, events.DllTerminate),
         (events.OfflineClusterResource, events.DllOffline),
@@ -153,8 +155,9 @@ class ModelMachine(RuleBasedStateMachine):
 
     @rule()
     def wait(self) -> None:
-        """Let time pass until every change is captured."""
+        """Let time pass until every change is captured, and look."""
         self.perform(events.CaptureDelayPasses())
+        self.perform(events.Observe())
 
     @rule(node=picks)
     def join(self, node: int) -> None:

@@ -17,7 +17,7 @@ from clusckpt.importers.hives import reg_text
 from clusckpt.importers.logs import collector
 from clusckpt.importers.powershell import clixml, values, variables
 from clusckpt.importers.powershell.syntax import MAX_DEPTH
-from clusckpt.oracle import candidates, clock_skew
+from clusckpt.oracle import candidates
 from clusckpt.oracle.missing import backtracking, exhaustive
 from clusckpt.oracle.replay import MAX_VIOLATIONS
 from clusckpt.testkit.systems import rpc
@@ -46,7 +46,6 @@ LIMITS = {
     "Levels in a key path (Windows allows 512)": names.MAX_LEVELS,
     "Bytes in one adapter message": rpc.MAX_LINE_BYTES,
     "Possible states": candidates.MAX_CANDIDATES,
-    "Steps in the search of all orders within the clock skew": clock_skew.MAX_ORDER_STEPS,
     "Steps in one search for missing events": backtracking.MAX_BACKTRACKING_STEPS,
     "Steps in one exhaustive search for missing events": exhaustive.MAX_EXHAUSTIVE_STEPS,
     "Violations in one trace": MAX_VIOLATIONS,

@@ -40,7 +40,7 @@ def test_violation_is_reported_with_rule_and_program(
         return replace(MSCS_PAGE_RULES, comparison=case_sensitive)
 
     monkeypatch.setattr(campaign, "rulebook", faulty)
-    status = campaign.main([*SMALL, "--agreement", "0"])
+    status = campaign.main([*SMALL, "--runs", "200", "--agreement", "0"])
     told = capsys.readouterr().out
 
     assert status == 1

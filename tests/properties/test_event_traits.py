@@ -170,7 +170,11 @@ def steps():
                 outcomes = sorted(step(state, event, rules), key=canonical_text)
                 found[type(event)].append((state, event, outcomes))
                 state = random.choice(outcomes).state if outcomes else state
+            # Left to chance, a key that is open is hardly ever closed.
+            opened = [event for event in batch if isinstance(event, events.RegOpenKeyEx)]
             batch = random_events(random, state, rules, values)
+            if seed % 2:
+                batch = [*batch, *(events.RegCloseKey(one.node, one.key) for one in opened)]
     return found
 
 

@@ -76,7 +76,7 @@ def test_check_keeps_its_verdicts_and_fields():
     report = clusckpt.check(*paths)
     (now,), (then,) = documents(Path("now.json")), documents(FILES / "check.json")
     # Corrected in 0.6.0: an order within the skew is ordinary. The field `order` still has it.
-    assert then["traces"][0]["assumptions"].pop()["kind"] == "order"
+    assert [one["kind"] for one in then["traces"][0].pop("assumptions")] == ["order"]
 
     assert (status, report.status) == (2, 2)
     assert has_all(without_prose(now), without_prose(then))

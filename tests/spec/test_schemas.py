@@ -17,13 +17,13 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import load_pseudonyms
 from clusckpt.files.reading_file import load_reading
 from clusckpt.files.trace_file import load_trace
+from clusckpt.files.trace_line import LINE_CALLS
 from clusckpt.files.yaml_text import parse_yaml
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats import schemas
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.reading import ProductTable, ReadingFile
 from clusckpt_spec.formats.schemas import (
-    EVENTS,
     SCHEMA_FOLDER,
     committed_schema,
     generated_schemas,
@@ -32,6 +32,7 @@ from clusckpt_spec.formats.schemas import (
 from clusckpt_spec.formats.trace import Header, Observation
 from tests import documents
 
+EVENTS = tuple(LINE_CALLS.values())
 README = documents.page("reference/formats.md")
 EXAMPLES = re.findall(r"```(yaml|jsonl|json|toml)\n(.*?)```", README, re.DOTALL)
 EVENTS_PAGE = documents.page("reference/events.md")
@@ -403,7 +404,7 @@ def test_schema_and_reader_reject_malformed_trace_line(tmp_path: Path, line: obj
         SET_VALUE | {"node": "N3"},
         SET_VALUE | {"key": "Software\\"},
         SET_VALUE | {"value": {"type": "REG_SZ", "hex": "0"}},
-        SET_VALUE | {"observed": {"states": {"R": "ONLINE"}}},
+        SET_VALUE | {"observed": {"states": {"R": "Running"}}},
         SET_VALUE | {"observed": {"output": "0"}},
         CONTROL | {"input": "Software", "input_bytes": "4100"},
         CONTROL | {"input_bytes": "410"},

@@ -12,6 +12,7 @@ from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.states import LineApplier
 from clusckpt.oracle.ordinary import OrdinaryRun
+from clusckpt.oracle.passes import ordinary_report
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import TraceLine
 from tests.oracle.factored.groups import NODES, GroupRun
@@ -75,9 +76,9 @@ def test_the_full_search_loses_no_state(seed):
 @pytest.mark.parametrize("seed", SEEDS)
 def test_postponed_steps_change_no_verdict_of_the_ordinary_run(seed):
     header, *traces = slow_trace(seed)
-    reports = [OrdinaryRun(header, lines, RULES).report() for lines in traces]
+    reports = [ordinary_report(OrdinaryRun(header, lines, RULES)) for lines in traces]
     with patch.object(LineApplier, "_used_cells", return_value=None):
-        expected = [OrdinaryRun(header, lines, RULES).report() for lines in traces]
+        expected = [ordinary_report(OrdinaryRun(header, lines, RULES)) for lines in traces]
 
     assert [(one.kind, one.explained) for one in reports] == [
         (one.kind, one.explained) for one in expected

@@ -29,6 +29,7 @@ from clusckpt_spec.formats.events import (
     RegOpenKeyEx,
     RegSetKeySecurity,
     RegSetValueEx,
+    TraceOnly,
 )
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.formats.values import RawValue
@@ -195,10 +196,11 @@ def test_each_call_is_printed_as_one_quoted_command(event: AnyEvent, line: str) 
 
 
 def test_every_manual_call_has_a_command_line() -> None:
-    """Only internal steps of the Cluster service have none."""
+    """Only internal steps of the Cluster service, and the lines that only traces have, do not."""
     events = {event.__name__ for event in get_args(AnyEvent)}
+    others = {event.__name__ for event in get_args(InternalEvent | TraceOnly)}
 
-    assert set(MANUAL_CALLS) == events - {event.__name__ for event in get_args(InternalEvent)}
+    assert set(MANUAL_CALLS) == events - others
 
 
 def test_answers_become_an_observation() -> None:

@@ -18,7 +18,7 @@ from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events as e
 from clusckpt_spec.formats.adapter import Observable, ObserveParams, ResetParams
-from clusckpt_spec.formats.events import AnyEvent, InternalEvent
+from clusckpt_spec.formats.events import AnyEvent, InternalEvent, TraceOnly
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from tests import documents
 
@@ -28,7 +28,11 @@ ROWS = [
     for line in PAGE.splitlines()
     if line.startswith("| `")
 ]
-CALLABLE = {one.__name__: one for one in get_args(AnyEvent) if one not in get_args(InternalEvent)}
+CALLABLE = {
+    one.__name__: one
+    for one in get_args(AnyEvent)
+    if one not in get_args(InternalEvent | TraceOnly)
+}
 READINGS = (MSCS_PAGE, KB174070, WINDOWS_OBSERVED)
 FAILS = Status.UNSPECIFIED_FAILURE.value
 

@@ -21,7 +21,7 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
     Resource,
 )
-from clusckpt_spec.formats.events import AnyEvent, OnlineClusterResource
+from clusckpt_spec.formats.events import AnyEvent, OnlineClusterResource, TraceOnly
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
 from clusckpt_spec.formats.vectors import Start
 from tests.drive import ADD, DELETE
@@ -71,7 +71,7 @@ WRONG: dict[str, tuple[object, ...]] = {
     "containers": (None, "other"),
     "backup_files": ([], ["other"]),
 }
-EVENT_TYPES = get_args(AnyEvent)
+EVENT_TYPES = [kind for kind in get_args(AnyEvent) if kind not in get_args(TraceOnly)]
 
 
 @cache

@@ -171,5 +171,9 @@ def _in_current_control_set(path: Path, current_set: int) -> Path:
 
 @lru_cache(maxsize=1 << 14)
 def key_path(key: str, view: View = "native", platform: Platform = "x64") -> FoldedPath:
-    """Return the canonical, folded path of a key."""
+    r"""Return the canonical, folded path of a key.
+
+    >>> key_path("Software\\Acme", "32") == key_path("SOFTWARE\\Wow6432Node\\ACME")
+    True
+    """
     return fold_path(canonical(parse_path(key), view, platform=platform))
