@@ -10,6 +10,8 @@ import pytest
 import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import dump_trace, parse_trace
+from clusckpt.oracle.histories.expansion import history_of
+from clusckpt.pages.diagram_builder import build_diagram
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt_spec.formats import events
 from clusckpt_spec.readings import WINDOWS_OBSERVED
@@ -181,6 +183,16 @@ def test_timeline_draws_the_duration_of_each_call(tmp_path):
     assert html.count('<path class="call"') == 2
     assert "<dd>took 3 s</dd>" in html
     assert "<dd>took 0.5 s</dd>" in html
+
+
+def test_timeline_keeps_a_short_call_short_during_a_long_one():
+    writes = write(2, at=2, done=2.1), write(3, at=3, done=3.1)
+    trace = trace_of(ONLINE, move(at=1, done=9), *writes)
+    lines = history_of(trace.header, trace.lines).steps
+    steps = build_diagram(trace.header, lines, clusckpt.WINDOWS_OBSERVED_RULES).steps
+
+    # The move spans both writes, and the row of its own result.
+    assert [step.overlaps for step in steps if step.duration] == [(0, 0), (0, 0), (2, 1)]
 
 
 TWO = [resource("R", KEY), resource("S", OTHER)]
