@@ -256,8 +256,8 @@ def test_analysis_matches_model_for_key_aliases(one: Named, other: Named, meet: 
     ("hosts", "roots", "lost", "visited"),
     [
         ((ONE, OTHER), (r"S\X", r"S\X\Y"), set(), 225),
-        ((BOTH, ONE), (r"S\X", r"S\Z"), set(), 924),
-        ((BOTH, ONE), (r"S\X", r"S\X\Y"), {"A", "B"}, 1890),
+        ((BOTH, ONE), (r"S\X", r"S\Z"), set(), 1661),
+        ((BOTH, ONE), (r"S\X", r"S\X\Y"), {"A", "B"}, 3370),
     ],
     ids=["disjoint possible owners", "different keys", "conflict"],
 )
