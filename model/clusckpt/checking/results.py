@@ -9,7 +9,6 @@ from clusckpt.checking.options import CheckOptions
 from clusckpt.core.rules import Rulebook
 from clusckpt.explain.diagnosis import Incident
 from clusckpt.oracle import Evidence, Judgement
-from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.ordinary import OrdinaryFollower
 from clusckpt.oracle.rule_coverage import VerdictBasis
@@ -80,14 +79,6 @@ class CheckedTrace:
     def follower(self) -> FollowerFactory:
         """What replays the lines, or a slice of them, with the same result."""
         return OrdinaryFollower if self.options.strict else follower_for
-
-    @property
-    def run(self) -> Iterable[TraceLine]:
-        """The lines in the order that the deciding report accepted, with its assumed events."""
-        report = self.judgement.deciding_report
-        if not report.assumed:
-            return report.run or self.lines
-        return tuple(accepted_lines(self.lines, report))
 
     def numbered_slice(self) -> list[TraceLine]:
         """Return the lines of the slice, with their numbers in the whole trace."""

@@ -52,7 +52,10 @@ LINE_CALLS: dict[str, type[AnyEvent]] = {
 CALLS = {
     name: event for name, event in LINE_CALLS.items() if not issubclass(event, TraceOnly | RunEvent)
 }
-"""Those that an adapter can be sent."""
+"""The same, without the events that only a trace can have."""
+
+SUCCESS_OR_OMITTED: Final = frozenset({None, 0, "ERROR_SUCCESS"})
+"""The values of `returned` for a call that counts as successful."""
 
 NO_MOMENT = Moment()
 """The time of a line that has neither `at` nor `clock`."""
@@ -88,19 +91,23 @@ def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNam
     event = event_of(fields, _event_type(fields, source), source, names)
     names.learn(event)
     observed = _parse_observation(seen, source, names)
-    if isinstance(event, TraceOnly | RunEvent) and returned not in {None, 0, "ERROR_SUCCESS"}:
+    if isinstance(event, TraceOnly | RunEvent) and returned not in SUCCESS_OR_OMITTED:
         problem = f"a status in a line of {type(event).__name__}, which is not a call"
         raise source.refusal(("returned",), Fault(problem, "no status", 'remove "returned"'))
     at, done = times_of(moment, source)
     return TraceLine(number, event, returned, observed, at, moment.clock, moment.extra, done)
 
 
+def orders_by_time(line: TraceLine) -> bool:
+    """Return whether a line makes the times alone decide the order of its trace."""
+    return line.done is not None or isinstance(line.event, RunEvent)
+
+
 def is_extended(line: TraceLine) -> bool:
     """Return whether a line uses a notation of histories; see `oracle.histories`."""
     return (
-        line.done is not None
+        orders_by_time(line)
         or line.returned == UNKNOWN
-        or isinstance(line.event, RunEvent)
         or (line.observed is not None and line.observed.exact)
     )
 
@@ -142,6 +149,11 @@ def status_number(returned: int | str) -> int:
         return Status[returned].value
     number = returned % (MOST_STATUS + 1)
     return Status.UNSPECIFIED_FAILURE.value if number == MOST_STATUS else number
+
+
+def has_status(line: TraceLine, status: Status) -> bool:
+    """Return whether a line has a status, by number or by name. `returned` may be "unknown"."""
+    return line.returned in {status.value, status.name}
 
 
 def _event_type(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:

@@ -24,7 +24,7 @@ from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import closest, invalid
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import header_of
-from clusckpt.files.trace_line import LINE_CALLS, event_of, is_extended, line_of
+from clusckpt.files.trace_line import LINE_CALLS, event_of, is_extended, line_of, orders_by_time
 from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.factored import replay as unchecked_replay
 from clusckpt.oracle.histories.expansion import history_of
@@ -125,9 +125,7 @@ def replay(
         names = _cluster_names(header.cluster.nodes)
         checked: Iterator[TraceLine] = (_checked_line(line, names) for line in lines)
         is_history = isinstance(lines, Sequence) and any(
-            isinstance(line, TraceLine)
-            and (line.done is not None or isinstance(line.event, RunEvent))
-            for line in lines
+            isinstance(line, TraceLine) and orders_by_time(line) for line in lines
         )
         if header.capture_delay is None and header.skew is None and not is_history:
             # Read only as far as needed, unless the trace turns out to be a history.

@@ -22,7 +22,7 @@ from clusckpt.core.registry import (
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState, Container
 from clusckpt.core.steps.elementary import enter_state
-from clusckpt.files.trace_line import status_number
+from clusckpt.files.trace_line import has_status, status_number
 from clusckpt.oracle.candidates import Candidate, apply_event, closure
 from clusckpt.oracle.observation import ObservationComparer
 from clusckpt.oracle.partial_order import observed_online
@@ -219,11 +219,8 @@ def call_failed(line: TraceLine) -> bool:
 
 def is_pending_move(line: TraceLine) -> bool:
     """Return whether a line is a move that returned 997. Only such a move can outlast its line."""
-    return (
-        isinstance(line.event, events.MoveClusterGroup)
-        and line.returned is not None
-        and status_number(line.returned) == Status.ERROR_IO_PENDING
-    )
+    is_move = isinstance(line.event, events.MoveClusterGroup)
+    return is_move and has_status(line, Status.ERROR_IO_PENDING)
 
 
 def is_settled(header: Header) -> bool:

@@ -13,10 +13,15 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import Checkpoint, ClusterState, Resource
 from clusckpt.core.steps import internal_events
 from clusckpt_spec.api.states import ResourceState, state_label
-from clusckpt_spec.formats.events import InternalEvent
+from clusckpt_spec.formats.events import Event, InternalEvent
 from clusckpt_spec.formats.trace import TraceLine
 
 ONLINE = state_label(ResourceState.ONLINE)
+
+
+def resource_of(event: Event) -> Folded:
+    """Return the resource that an event names, or an empty name."""
+    return fold(getattr(event, "resource", ""))
 
 
 def observed_online(line: TraceLine) -> frozenset[Folded]:

@@ -77,7 +77,7 @@ class Progress(Generic[States]):
     calls: Mapping[int, Folded] = field(default_factory=dict)
 
     def fork(self) -> Self:
-        """Return a copy that shares nothing that changes. A log with missing events has none."""
+        """Return an independent copy. It shares `log`, which only a trace with `missing` uses."""
         return copy(self)
 
 

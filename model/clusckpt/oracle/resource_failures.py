@@ -12,6 +12,7 @@ from itertools import islice
 import msgspec
 
 from clusckpt.core.rules import Part
+from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.blame import is_online_trigger
 from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_spec.api.states import ResourceState, state_label
@@ -91,7 +92,7 @@ def _observed_failures(line: TraceLine) -> list[str]:
         return []
     if isinstance(line.event, FailClusterResource):
         return []
-    if line.returned in {Status.ERROR_SUCCESS.value, Status.ERROR_SUCCESS.name}:
+    if has_status(line, Status.ERROR_SUCCESS):
         return []
     return [name for name, state in line.observed.states.items() if state == _FAILED]
 

@@ -135,7 +135,7 @@ def describe_step(line: TraceLine) -> str:
 
 
 def describe_duration(line: TraceLine) -> str:
-    """Say how long the call of a step took, or return "" if the trace does not show that."""
+    """Return how long the call of a step took, or "" if the trace does not show that."""
     source = line.source if isinstance(line, Step) else None
     if source is None or line.event is not source.event or source.at is None:
         return ""

@@ -22,6 +22,7 @@ from clusckpt.core.registry import (
 )
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
+from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
 from clusckpt.oracle.factored.cell import place_of, valid_value
 from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.layout import Cell
@@ -93,7 +94,7 @@ class Bursts:
         path, tree = burst.paths[name], None
         if not isinstance(event, events.RegSetValueEx):
             tree = _after_other_write(burst, event, path, line.returned)
-        elif line.returned in _SUCCESS and (value := valid_value(event)):
+        elif line.returned in SUCCESS_OR_OMITTED and (value := valid_value(event)):
             tree = with_value(burst.trees[-1], path, value)
         if tree is None or (
             seen is not None and not _agrees(seen, event, find(tree, path), burst.control)
@@ -151,7 +152,6 @@ class Bursts:
         return states
 
 
-_SUCCESS: Final = frozenset({None, 0, "ERROR_SUCCESS"})
 _NOT_FOUND: Final = frozenset({None, Status.ERROR_FILE_NOT_FOUND.value, "ERROR_FILE_NOT_FOUND"})
 
 
@@ -166,14 +166,18 @@ def _after_other_write(
     key = find(tree, path)
     if isinstance(event, events.RegCreateKeyEx):
         whole = canonical(parse_path(event.key), event.view, platform=burst.control.platform)
-        if returned not in _SUCCESS or not key_fits(whole) or len(path) > MAX_LEVELS_PER_CALL:
+        if (
+            returned not in SUCCESS_OR_OMITTED
+            or not key_fits(whole)
+            or len(path) > MAX_LEVELS_PER_CALL
+        ):
             return None
         return put_key(tree, path, EMPTY_KEY) if key is None else tree
     if key is None or (
         isinstance(event, events.RegDeleteValue) and fold(event.name) not in key.values
     ):
         return tree if returned in _NOT_FOUND else None
-    if returned not in _SUCCESS:
+    if returned not in SUCCESS_OR_OMITTED:
         return None
     if isinstance(event, events.RegDeleteValue):
         return put_key(tree, path, key.without_value(event.name))

@@ -11,7 +11,6 @@ cause the capture. A value alone is enough to show most violations, however many
 
 from collections.abc import Sequence
 from contextlib import suppress
-from operator import attrgetter
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace
@@ -26,7 +25,7 @@ from clusckpt.oracle.budget import spend
 from clusckpt.oracle.capture_delay import is_query
 from clusckpt.oracle.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFine, checkpoint_id
 from clusckpt.oracle.factored.states import FactoredStates
-from clusckpt.oracle.histories.reduction import Choice
+from clusckpt.oracle.histories.reduction import Choice, with_effect
 from clusckpt.oracle.histories.search import Focus
 from clusckpt.oracle.histories.steps import Step, precedes
 from clusckpt.oracle.line import call_failed
@@ -88,6 +87,7 @@ def values_of(
         or find(start.nodes[start.owner_of(resource)].registry, path) is None
     ):
         return []
+    # Any value is sound to try. Those that the message mentions are the likely ones.
     names = [name for name in step.observed.registry[node][key] or () if name in mismatch.got]
     return [Value(path, fold(name)) for name in names[:_MAX_VALUES]]
 
@@ -118,7 +118,7 @@ def restricted(
     found: list[Choice] = []
     places: dict[events.Event, Cell | int | None] = {}
     for choice in choices:
-        step = min(choice, key=attrgetter("variant"))
+        step = with_effect(choice)
         is_shared = isinstance(step.event, _OF_THE_CLUSTER)
         if (event := step.event) not in places:
             places[event] = None if is_shared else _place_of_event(states, step)
@@ -143,7 +143,7 @@ def _of_one_value(
     found: list[Choice] = []
     first: dict[Folded, Step] = {}
     for choice in choices:
-        step = min(choice, key=attrgetter("variant"))
+        step = with_effect(choice)
         event, seen = step.event, step.observed and _one_value_of(step.observed, value)
         is_other = False
         if isinstance(event, events.RegSetValueEx | events.RegDeleteValue):

@@ -8,6 +8,7 @@ from collections.abc import Collection, Sequence
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import ClusterState
+from clusckpt.oracle.partial_order import resource_of
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import InternalEvent
@@ -48,7 +49,7 @@ class MoveOrders:
             return possible
         for group in self._groups:
             members = state.members(group)
-            steps = [event for event in possible if fold(getattr(event, "resource", "")) in members]
+            steps = [event for event in possible if resource_of(event) in members]
             needed: Sequence[InternalEvent]
             if state.groups[group].target is None:
                 needed = self._needed_starts(state, group, steps)

@@ -10,6 +10,7 @@ from graphlib import TopologicalSorter
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.files.trace_line import status_number
+from clusckpt.oracle.partial_order import resource_of
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -68,7 +69,7 @@ class Outline:
     def add_event(self, line: TraceLine) -> None:
         """Record the event of a line."""
         event = line.event
-        name = fold(getattr(event, "resource", ""))
+        name = resource_of(event)
         match event:
             case events.OnlineClusterResource() | events.OfflineClusterResource():
                 wanted = isinstance(event, events.OnlineClusterResource)

@@ -26,9 +26,9 @@ from clusckpt.oracle.factored.component import (
     shared_weight,
 )
 from clusckpt.oracle.factored.layout import Cell
-from clusckpt.oracle.factored.postponing import cells_with_changes, enabling_steps, resource_of
+from clusckpt.oracle.factored.postponing import cells_with_changes, enabling_steps
 from clusckpt.oracle.factored.transitions import Precision
-from clusckpt.oracle.partial_order import ONLINE, shares_data
+from clusckpt.oracle.partial_order import ONLINE, resource_of, shares_data
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import InternalEvent

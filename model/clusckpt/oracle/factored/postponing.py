@@ -8,16 +8,12 @@ during a later line, so the state before that step stands for the states after i
 from collections.abc import Collection, Iterable, Iterator
 from collections.abc import Set as AbstractSet
 
-from clusckpt.core.names import Folded, fold
+from clusckpt.core.names import Folded
 from clusckpt.core.state import STOPPED, ClusterState
 from clusckpt.oracle.factored.component import Product
 from clusckpt.oracle.factored.layout import Cell
+from clusckpt.oracle.partial_order import resource_of
 from clusckpt_spec.formats.events import InternalEvent
-
-
-def resource_of(event: InternalEvent) -> Folded:
-    """Return the resource that takes a step, or an empty name for a step of a group."""
-    return fold(getattr(event, "resource", ""))
 
 
 def cells_with_changes(product: Product) -> Iterator[Cell]:

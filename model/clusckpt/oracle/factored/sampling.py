@@ -15,7 +15,7 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import ClusterState
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.factored.component import Component, Product, insert_product
-from clusckpt.oracle.factored.postponing import resource_of
+from clusckpt.oracle.partial_order import resource_of
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import InternalEvent

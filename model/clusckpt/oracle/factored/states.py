@@ -36,7 +36,7 @@ from clusckpt.oracle.factored.shapes import Place
 from clusckpt.oracle.factored.transitions import Precision, transitions_for
 from clusckpt.oracle.line import call_failed, force_event, is_pending_move
 from clusckpt.oracle.observation import ObservationComparer
-from clusckpt.oracle.partial_order import observed_online
+from clusckpt.oracle.partial_order import observed_online, resource_of
 from clusckpt.oracle.verdict import Violation, impossible_event, wrong_status
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
@@ -276,7 +276,7 @@ class LineApplier:
             return layout.cells
         if event.traits.can_change("states", "resources"):
             return None
-        own = layout.cells_of(fold(getattr(event, "resource", "")))
+        own = layout.cells_of(resource_of(event))
         return [*own, route.cell] if route.cell else own
 
     def result(

@@ -25,8 +25,10 @@ from clusckpt.core.initial import initial_state
 from clusckpt.core.names import Folded, fold, overlap
 from clusckpt.core.registry import key_path
 from clusckpt.core.steps.dependencies import resources_to_start
+from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, has_status
 from clusckpt.oracle.histories.intervals import Call, margin_of
 from clusckpt_spec.api.states import ResourceState, state_label
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
@@ -147,8 +149,8 @@ class ApplicationView:
     def _read_request(self, call: Call, group: str) -> None:
         """Note a request to move or to stop, and whether it can last beyond its line."""
         self._operated.add(fold(group))
-        is_accepted = call.line.returned in {None, 0, "ERROR_SUCCESS"} and call.line.done is None
-        if is_accepted or is_in_progress(call.line):
+        is_accepted = call.line.returned in SUCCESS_OR_OMITTED and call.line.done is None
+        if is_accepted or has_status(call.line, Status.ERROR_IO_PENDING):
             self._requests.append(call)
 
     def _start(self, call: Call, event: events.Started) -> None:
@@ -244,11 +246,6 @@ class ApplicationView:
             )
         ]
         return found or (sorted(self._logged) if is_open else [])
-
-
-def is_in_progress(line: TraceLine) -> bool:
-    """Return whether a request returned before the cluster had carried it out."""
-    return line.returned in {997, "ERROR_IO_PENDING"}
 
 
 def _with_own_state(

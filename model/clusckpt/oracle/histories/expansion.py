@@ -10,8 +10,8 @@ from typing import Final
 from msgspec.structs import replace
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.files.trace_line import is_extended
-from clusckpt.oracle.histories.application import ApplicationView, is_in_progress
+from clusckpt.files.trace_line import has_status, is_extended
+from clusckpt.oracle.histories.application import ApplicationView
 from clusckpt.oracle.histories.intervals import Call, margin_of, timed_calls
 from clusckpt.oracle.histories.steps import SETTLED, Run, Step, precedes
 from clusckpt.oracle.histories.whole_keys import with_whole_keys
@@ -212,9 +212,9 @@ def _split(seen: Observation | None) -> tuple[Observation | None, Observation | 
 def _result(line: TraceLine) -> Observation | None:
     """Return what a request's status shows once it has ended; None if it was refused."""
     event = line.event
-    if line.returned in {None, UNKNOWN} or is_in_progress(line):
+    if line.returned in {None, UNKNOWN} or has_status(line, Status.ERROR_IO_PENDING):
         return Observation()
-    has_succeeded = line.returned in {Status.ERROR_SUCCESS.value, Status.ERROR_SUCCESS.name}
+    has_succeeded = has_status(line, Status.ERROR_SUCCESS)
     match event:
         case events.MoveClusterGroup(group, node) if has_succeeded:
             return Observation(owners={group: node} if node else {}, groups={group: SETTLED})

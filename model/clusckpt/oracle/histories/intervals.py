@@ -8,6 +8,7 @@ from math import inf
 from typing import Final
 
 from clusckpt.core.names import fold
+from clusckpt.files.trace_line import orders_by_time
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
 
@@ -44,9 +45,7 @@ def timed_calls(header: Header, lines: Sequence[TraceLine]) -> list[Call]:
     they order only lines of different clocks, and only if the header has `skew`. No line passes
     one whose time does not count.
     """
-    by_time = any(
-        line.done is not None or isinstance(line.event, events.RunEvent) for line in lines
-    )
+    by_time = any(map(orders_by_time, lines))
     has_clocks = header.skew is not None
 
     def is_timed(line: TraceLine) -> bool:
@@ -70,7 +69,7 @@ def timed_calls(header: Header, lines: Sequence[TraceLine]) -> list[Call]:
         # A failure that an observation implies is a part of its line.
         if call.line.number == before.line.number and _is_failure(call):
             call.thread, call.clock = before.thread, before.clock
-    _leave_open([call for call in calls if call.line.returned == UNKNOWN and call.is_open], calls)
+    _leave_open([call for call in calls if call.is_open], calls)
     return calls
 
 

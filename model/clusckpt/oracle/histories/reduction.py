@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from clusckpt.core.names import Folded, FoldedPath, fold
 from clusckpt.core.registry import key_path, value_of
+from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.histories.steps import Step, precedes
 from clusckpt_spec.formats import events
@@ -30,6 +31,11 @@ _Slot = tuple[Folded, FoldedPath, Folded]
 """A node, a key and the name of a value."""
 
 
+def with_effect(choice: Choice) -> Step:
+    """Return the way to take a step in which its call takes effect at once."""
+    return min(choice, key=attrgetter("variant"))
+
+
 def without_unseen_writes(header: Header, choices: Sequence[Choice], kept: Step) -> list[Choice]:
     """Return fewer steps that have an accepted order if the given ones do. `kept` is unchanged."""
     spend(5 * len(choices))
@@ -37,7 +43,7 @@ def without_unseen_writes(header: Header, choices: Sequence[Choice], kept: Step)
     unseen: dict[_Slot, list[Choice]] = defaultdict(list)
     others: dict[_Slot | None, list[Step]] = defaultdict(list)
     for choice in choices:
-        step = min(choice, key=attrgetter("variant"))
+        step = with_effect(choice)
         event, slot = step.event, None
         if isinstance(event, events.RegSetValueEx | events.RegDeleteValue) and not step.observed:
             path = key_path(event.key, event.view, header.cluster.platform)
@@ -45,7 +51,7 @@ def without_unseen_writes(header: Header, choices: Sequence[Choice], kept: Step)
         if (
             slot
             and isinstance(event, events.RegSetValueEx)
-            and step.returned in {None, 0, "ERROR_SUCCESS"}
+            and step.returned in SUCCESS_OR_OMITTED
             and step.rank != kept.rank
             and _data(event.name, event.value) not in seen
         ):

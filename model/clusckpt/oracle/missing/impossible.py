@@ -21,6 +21,7 @@ from clusckpt.core.rules.capture import SAVE_FAILED
 from clusckpt.core.state import Checkpoint
 from clusckpt.core.steps.elementary import can_host
 from clusckpt.core.steps.restore import failure_log_entry
+from clusckpt.oracle.partial_order import resource_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, LoggedEvent, Observation, ObservedTree, TraceLine
 from clusckpt_spec.formats.values import WrittenValue
@@ -128,7 +129,7 @@ class TraceFacts:
             for call in self._calls
         ):
             return set()
-        requested = {fold(getattr(event, "resource", "")) for event in starts}
+        requested = {resource_of(event) for event in starts}
         edges = [
             (fold(resource.name), fold(other))
             for resource in self._header.cluster.resources

@@ -13,8 +13,8 @@ The rules allow much more, such as a resource that takes a day to start. A trace
 run explains conforms under an assumption. In strict mode it violates a rule.
 
 `run` follows a trace under this definition, with the steps of `factored.pace` and what
-`unfinished` finds in later lines. `oracle.passes` has the passes that do so.
- `causes` names what another trace needs.
+`unfinished` finds in later lines. `oracle.passes` has the passes that do so. `causes` names what
+another trace needs.
 """
 
 from clusckpt.oracle.ordinary.run import OrdinaryFollower, OrdinaryRun

@@ -130,7 +130,7 @@ class OrdinaryFollower(ProductFollower):
         return is_new
 
     def _set_pace(self, line: TraceLine) -> None:
-        """Say what is unfinished after a line: what later lines show, and the calls in progress."""
+        """Set the unfinished work: what later lines show, and the calls in progress."""
         now, pace = self._now, self._now.pace
         if self._unfinished:
             now.shown = self._unfinished.get(position_of(now.index, line), now.shown)

@@ -16,6 +16,7 @@ from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.factored.outline import Outline
 from clusckpt.oracle.factored.pace import GROUP_PENDING, PENDING, Unfinished
 from clusckpt.oracle.line import call_failed, is_pending_move
+from clusckpt.oracle.partial_order import resource_of
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -139,7 +140,7 @@ class _Reader:
         for group, node in owners.items():
             if found.get(group, node) is not None:
                 found[group] = node
-        name = fold(getattr(event, "resource", ""))
+        name = resource_of(event)
         own = fold(getattr(event, "group", "")) or self._groups.get(name, name)
         if isinstance(event, _MoveStep) and own in before:
             # After a failure, a failover to another node is no part of the move.
@@ -162,7 +163,7 @@ class _Reader:
     def before_event(self, work: Unfinished, line: TraceLine) -> Unfinished:
         """Drop the work that an event started, and add what the event shows."""
         event = line.event
-        name = fold(getattr(event, "resource", ""))
+        name = resource_of(event)
         group = fold(getattr(event, "group", "")) or self._groups.get(name, name)
         if call_failed(line):
             is_busy = status_number(line.returned or 0) == Status.ERROR_INVALID_STATE
