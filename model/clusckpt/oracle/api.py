@@ -111,7 +111,8 @@ def replay(
 
     Args:
         header: the cluster at the start.
-        lines: the events with their statuses and observations, read one at a time.
+        lines: the events with their statuses and observations, read one at a time. Pass a history
+            as a sequence, because a later line can belong before a rejected one.
         rules: the rulebook of the reading to apply.
         extent: ignored; accepted for compatibility with earlier releases.
 
