@@ -9,6 +9,7 @@ import pytest
 import clusckpt
 from clusckpt.checking import CheckOptions, check_trace
 from clusckpt.checking.api import check
+from clusckpt.checking.diagnosis import with_diagnoses
 from clusckpt.checking.html import draw_trace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import TraceFile, load_trace, parse_trace
@@ -171,8 +172,8 @@ def test_the_plugin_assumes_failures_only_on_request():
         _record(CheckpointOracle([WINDOWS_OBSERVED]), trace)
 
 
-def test_advice_and_coverage_share_one_replay(monkeypatch):
-    """Each line is followed once for the verdict, and once for all watchers."""
+def test_only_a_diagnosis_costs_a_third_replay(monkeypatch):
+    """Each line is followed once for the verdict, and once for the tested rules."""
     followed, follow = [], ProductFollower.follow
 
     def counted(follower, line):
@@ -180,11 +181,14 @@ def test_advice_and_coverage_share_one_replay(monkeypatch):
         follow(follower, line)
 
     monkeypatch.setattr(ProductFollower, "follow", counted)
-    report = _report(_trace(STARTED, OFFLINE | {"returned": 0}, WRITE, STARTED, _moved(1)))
+    trace = _trace(STARTED, OFFLINE | {"returned": 0}, WRITE, STARTED, _moved(1))
+    file = TraceFile("trace", trace.header, trace.lines)
+    checked = check_trace(file, CheckOptions(other_readings=False))
 
-    assert report.recovery
-    assert report.rests_on is not None
+    assert checked.basis is not None
     assert followed == [2, 3, 4, 5, 6] * 2
+    assert with_diagnoses([checked])[0].recovery
+    assert followed == [2, 3, 4, 5, 6] * 3
 
 
 def test_an_unreadable_file_is_listed():

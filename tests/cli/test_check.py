@@ -243,7 +243,8 @@ def test_failed_state_is_treated_as_an_unrelated_failure(tmp_path: Path) -> None
 
 def test_lost_setting_prints_recovery_steps_or_a_hint() -> None:
     """A single trace gets the full steps; with several, the explain command is printed."""
-    alone, beside = _run(EDITED_OFFLINE).stdout, _run(MOVED, EDITED_OFFLINE).stdout
+    alone = _run(EDITED_OFFLINE, "--diagnose").stdout
+    beside = _run(MOVED, EDITED_OFFLINE, "--diagnose").stdout
 
     assert "\nWhat to do now\n" in alone
     assert "What to do now" not in beside

@@ -93,7 +93,7 @@ def test_the_verdict_survives_a_full_disk(command, status, verdict):
     ("command", "target", "verdict"),
     [
         (CHECK, "oracle.minimization.minimize_trace", "violates"),
-        (CHECK, "explain.answer.explain", "violates"),
+        ((*CHECK, "--diagnose"), "explain.answer.explain", "violates"),
         (CHECK, "checking.additions.with_other_readings", "violates"),
         ((*CHECK, "--evidence"), "checking.additions.collect_evidence", "violates"),
         (SLICE, "testkit.regression_files.regression_vector", "violates"),

@@ -9,6 +9,8 @@ import pytest
 DATA = files("clusckpt") / "data"
 VIOLATING_TRACE = str(DATA / "incidents" / "rc11-login-mode-flips.jsonl")
 DESIGN = str(DATA / "clusters" / "page-example.yaml")
+LOST_BY_THE_RULES = str(DATA / "incidents" / "rc03-optimizer-edits-lost.jsonl")
+DIAGNOSIS = ("clusckpt.explain", "clusckpt.design")
 HEAVY = ("clusckpt.testkit", "clusckpt_proofs", "hypothesis")
 
 LIST_MODULES = (
@@ -21,7 +23,8 @@ LIST_MODULES = (
     ("arguments", "status", "unwanted"),
     [
         (["--help"], 0, ("clusckpt.core", "clusckpt.design", "clusckpt.oracle")),
-        (["check", VIOLATING_TRACE], 1, ("clusckpt.checking.html",)),
+        (["check", VIOLATING_TRACE], 1, ("clusckpt.checking.html", *DIAGNOSIS)),
+        (["check", LOST_BY_THE_RULES], 0, DIAGNOSIS),
         (["review", DESIGN], 1, ("clusckpt.cli.review_fleet",)),
         (["conform", "--help"], 0, ("clusckpt.cli.conform_runner",)),
     ],

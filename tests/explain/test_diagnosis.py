@@ -161,7 +161,7 @@ def test_a_violation_is_no_evidence_for_a_cause(path):
 )
 def test_check_explains_only_a_lost_setting(path):
     """A damaged tree is a bug in the implementation, not a modelled incident."""
-    output = CliRunner().invoke(app, ["check", str(path)]).stdout
+    output = CliRunner().invoke(app, ["check", str(path), "--diagnose"]).stdout
 
     assert output.startswith(("conforms", "violates"))
     assert "What happened" not in output
@@ -170,7 +170,7 @@ def test_check_explains_only_a_lost_setting(path):
 def test_check_describes_the_accepted_run():
     """The write came while the online was pending."""
     path = DATA / "explain" / "write-while-pending.jsonl"
-    output = " ".join(CliRunner().invoke(app, ["check", str(path)]).stdout.split())
+    output = " ".join(CliRunner().invoke(app, ["check", str(path), "--diagnose"]).stdout.split())
 
     assert "Line 3: Mode is set on N1, while R is assumed to be OnlinePending" in output
     assert "was stopped" not in output

@@ -3,8 +3,7 @@
 import pytest
 
 from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
-from clusckpt.oracle import line as line_module
-from clusckpt.oracle.candidates import TooManyCandidates
+from clusckpt.oracle.budget import work_budget
 from clusckpt.oracle.rule_coverage import UnreadTree, VerdictBasis, rules_tested, verdict_basis
 from clusckpt.testkit.predictions import bundled_trace
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
@@ -105,13 +104,17 @@ def test_trivial_observations_test_no_rule(event: AnyEvent, seen: Observation) -
     assert found.rules == ()
 
 
-def test_verdict_basis_is_none_past_the_state_limit(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Coverage is not reported if too many states are possible."""
-    monkeypatch.setattr(line_module, "closure", _too_many)
+def test_no_rule_counts_as_tested_past_the_work_budget() -> None:
+    """A line that was not followed adds nothing."""
+    seen = Observation(registry={"N2": {KEY: {"v": 1}}})
+    with work_budget(0):
+        found = _grounds((ONLINE, None), (MOVE, seen))
+
+    assert found == VerdictBasis((), (), 0, is_whole=False)
+
+
+def test_a_violation_has_no_basis() -> None:
+    """No node ever had the observed value."""
     seen = Observation(registry={"N2": {KEY: {"v": 3}}})
 
     assert _grounds((ONLINE, None), (MOVE, seen)) is None
-
-
-def _too_many(*_: object, **__: object) -> None:
-    raise TooManyCandidates

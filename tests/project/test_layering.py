@@ -259,6 +259,22 @@ def test_no_modules_import_each_other() -> None:
     assert len(tuple(TopologicalSorter(uses).static_order())) >= len(uses)
 
 
+def test_a_verdict_does_not_depend_on_the_diagnosis() -> None:
+    """In `checking`, one module imports `explain`, and only the public function imports that."""
+    modules = [module for module in modules_of("clusckpt") if module.layer == "checking"]
+
+    def importers(prefix: str) -> set[str]:
+        return {
+            module.name
+            for module in modules
+            if any(found.name.startswith(prefix) for found in imports_of(module))
+        }
+
+    assert importers("clusckpt.explain") == {"clusckpt.checking.diagnosis"}
+    assert importers("clusckpt.checking.diagnosis") == {"clusckpt.checking.api"}
+    assert importers("clusckpt.checking.api") == set()
+
+
 @pytest.mark.parametrize("package", PACKAGES)
 def test_packages_are_found(package: str) -> None:
     """The other checks are not vacuous: each package has its `__init__` and more modules."""

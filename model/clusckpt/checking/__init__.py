@@ -2,7 +2,8 @@
 
 `check_trace` is the one function that decides a verdict, under the policy in `CheckOptions`.
 `document_of` converts its results to a `CheckReport`, from which `text`, `junit` and `html` render
-every output. `api` has the public `clusckpt.check`. Start with `verdict`.
+every output. `diagnosis` adds a lost setting afterwards, for the outputs that show it. `api` has
+the public `clusckpt.check`. Start with `verdict`.
 """
 
 from clusckpt.checking.document import document_of

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
+from clusckpt.checking.diagnosis import with_diagnoses
 from clusckpt.checking.document import document_of
 from clusckpt.checking.inputs import read_trace
 from clusckpt.checking.options import ALL, CheckOptions, checked_budget
@@ -76,4 +77,4 @@ def check(
             checked.append(check_trace(read_trace(Path(source)), options))
         except UnusableInput as error:
             unreadable.append(error)
-    return document_of(checked, unreadable)
+    return document_of(with_diagnoses(checked), unreadable)

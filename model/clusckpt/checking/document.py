@@ -9,7 +9,6 @@ from msgspec import UNSET
 from clusckpt.checking.additions import SLICEABLE
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.oracle import JudgementKind, Report, VerdictKind, Violation
 from clusckpt.oracle.rule_coverage import VerdictBasis
 from clusckpt.oracle.verdict import Slice
@@ -35,10 +34,10 @@ _READING_VERDICTS: Final[dict[VerdictKind, doc.ReadingVerdict]] = {
 def document_of(
     checked: Sequence[CheckedTrace], unreadable: Sequence[UnusableInput] = ()
 ) -> doc.CheckReport:
-    """Return the report. It has recovery steps only if it is about a single trace."""
+    """Return the report on some traces."""
     return doc.CheckReport(
         doc.CHECK_FORMAT,
-        tuple(_trace_report(result, with_recovery=len(checked) == 1) for result in checked),
+        tuple(map(_trace_report, checked)),
         _together(checked),
         tuple(
             doc.UnreadableTrace(
@@ -65,14 +64,12 @@ def _together(checked: Sequence[CheckedTrace]) -> doc.TogetherReport | None:
     return doc.TogetherReport(tuple(name for name in names if name not in refuted), tuple(against))
 
 
-def _trace_report(checked: CheckedTrace, *, with_recovery: bool) -> doc.TraceReport:
-    judgement, incident = checked.judgement, checked.incident
+def _trace_report(checked: CheckedTrace) -> doc.TraceReport:
+    judgement = checked.judgement
     silences = tuple(
         doc.SilenceRecord(item.reading, item.ambiguity.value, item.choice)
         for item in judgement.open_choices
     )
-    with failed_outputs() as errors:
-        recovery = _recovery(checked) if with_recovery else ()
     report = doc.TraceReport(
         trace=checked.path,
         verdict=_VERDICTS[judgement.kind],
@@ -82,12 +79,12 @@ def _trace_report(checked: CheckedTrace, *, with_recovery: bool) -> doc.TraceRep
         all_choices_tried=judgement.all_tried,
         rests_on=_rests_on(checked.basis),
         advice=checked.advice,
-        lost_setting=incident.observed.steps if incident and incident.observed else (),
-        recovery=recovery,
+        lost_setting=checked.lost_setting,
+        recovery=checked.recovery,
         slice=_slice(checked.slice),
         evidence=_evidence(checked.evidence),
         strict=checked.options.strict,
-        errors=(*checked.errors, *errors),
+        errors=checked.errors,
     )
     if len(judgement.reports) == 1:
         fields = msgspec.structs.asdict(_reading_report(judgement.deciding_report))
@@ -141,18 +138,6 @@ def _rests_on(basis: VerdictBasis | None) -> doc.RestsOn | None:
         tuple(doc.TreeNotRead(tree.line, tree.root, tree.node) for tree in basis.unread),
         None if basis.is_whole else basis.lines,
     )
-
-
-def _recovery(checked: CheckedTrace) -> tuple[str, ...]:
-    if checked.incident is None:
-        return ()
-    from clusckpt.explain.answer import explain  # noqa: PLC0415 - for a lost setting only
-    from clusckpt.explain.output import format_answer  # noqa: PLC0415 - as above
-
-    steps = ""
-    with secondary_output(f"build recovery steps for {checked.path}", requested=False):
-        steps = format_answer(explain(checked.incident))
-    return tuple(steps.splitlines())
 
 
 def _slice(minimized: Slice | None) -> doc.SliceRecord | None:

@@ -7,10 +7,10 @@ from msgspec.structs import replace
 
 from clusckpt.checking.options import CheckOptions
 from clusckpt.core.rules import Rulebook
-from clusckpt.explain.diagnosis import Incident
 from clusckpt.oracle import Evidence, Judgement
 from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.ordinary import OrdinaryFollower
+from clusckpt.oracle.passes import Findings
 from clusckpt.oracle.rule_coverage import VerdictBasis
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import Slice
@@ -46,7 +46,9 @@ class CheckedTrace:
         advice: data that was lost although no rule was violated, and how to prevent that.
         basis: the rules that a conforming trace tested, if known.
         assumptions: what a passing trace needs but does not show.
-        incident: the last setting that the trace loses, if any.
+        findings: what the passes found under the reading of the deciding report.
+        lost_setting: where the last lost setting was written and lost, if it was looked for.
+        recovery: the diagnosis of that loss, and the steps that recover the setting.
         errors: the parts of the report that are missing because of an internal error.
     """
 
@@ -60,7 +62,9 @@ class CheckedTrace:
     advice: tuple[str, ...] = ()
     basis: VerdictBasis | None = None
     assumptions: tuple[AssumptionRecord, ...] = ()
-    incident: Incident | None = None
+    findings: Findings | None = None
+    lost_setting: tuple[str, ...] = ()
+    recovery: tuple[str, ...] = ()
     errors: tuple[str, ...] = ()
 
     @property

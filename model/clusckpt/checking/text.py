@@ -1,5 +1,7 @@
 """Render a `CheckReport` as terminal text."""
 
+from typing import Final
+
 from rich.console import Console
 from rich.markup import escape
 
@@ -27,13 +29,20 @@ from clusckpt_spec.formats.check import (
     TraceReport,
     ViolationRecord,
 )
-from clusckpt_spec.register import rule
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+from clusckpt_spec.register import RuleID, rule
+
+_DATA_RULES: Final = (
+    RuleID.CAPTURE_ONLINE,
+    RuleID.KB_SAVE_AT_OFFLINE,
+    RuleID.RESTORE_BEFORE_ONLINE,
+)
 
 
 def show_report(console: Console, report: CheckReport, *, diagnose: bool = False) -> None:
     """Print each trace's verdict and, with several readings, which readings allow all traces.
 
-    The recovery steps after a violation are printed only with `diagnose`.
+    The diagnosis of a lost setting is printed only with `diagnose`.
     """
     by_several = any(len(trace.deciding) > 1 for trace in report.traces)
     for trace in report.traces:
@@ -46,7 +55,10 @@ def show_report(console: Console, report: CheckReport, *, diagnose: bool = False
             _print_readings(console, trace)
         if trace.evidence is not None:
             _print_evidence(console, trace.evidence)
-        _print_recovery_steps(console, trace, diagnose=diagnose)
+        if diagnose:
+            _print_recovery_steps(console, trace)
+        elif _may_have_diagnosis(trace):
+            console.print("  to look for a lost setting and its recovery steps, add --diagnose")
     if by_several and report.together is not None:
         _print_together(console, report, report.together)
     for entry in report.unreadable:
@@ -66,11 +78,17 @@ def _print_together(console: Console, report: CheckReport, together: TogetherRep
         console.print(escape(f"{rejection}, {against.trace}"))
 
 
-def _print_recovery_steps(console: Console, trace: TraceReport, *, diagnose: bool) -> None:
+def _may_have_diagnosis(trace: TraceReport) -> bool:
+    """Return whether a trace violates a rule that moves data, under the reading of a diagnosis."""
+    deciding = [report.reading for report in deciding_reports(trace)]
+    return (trace.verdict, deciding) == ("violates", [WINDOWS_OBSERVED.name]) and any(
+        violation.rule in _DATA_RULES for violation in trace.violations
+    )
+
+
+def _print_recovery_steps(console: Console, trace: TraceReport) -> None:
     """Print how to recover a lost setting, or only the command that prints those steps."""
-    if trace.recovery and trace.violations and not diagnose:
-        console.print("  a setting was lost; for its diagnosis and recovery steps, add --diagnose")
-    elif trace.recovery:
+    if trace.recovery:
         console.print()
         console.out("\n".join(trace.recovery), highlight=False)
     elif trace.lost_setting:

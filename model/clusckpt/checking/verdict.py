@@ -5,34 +5,25 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import Final
 
-from msgspec import structs
-
 from clusckpt.checking import additions
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.search import BudgetedLines, Decision, decide
-from clusckpt.explain.diagnosis import Incident
-from clusckpt.explain.traces import LossWatcher, incident_in_run
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import JudgementKind, Violation, with_open_choices
 from clusckpt.oracle.budget import OutOfWork, Progress
-from clusckpt.oracle.followers import follow_watched
 from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.initial_values import header_hint
-from clusckpt.oracle.passes import Findings
 from clusckpt.oracle.resource_failures import is_failure
-from clusckpt.oracle.rule_coverage import BasisWatcher
+from clusckpt.oracle.rule_coverage import verdict_basis
 from clusckpt.oracle.saved_by_conform import tolerance_notes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-
-MAX_SEARCHED_LINES: Final = 100
-"""If a trace has no slice, only this many lines are searched for a lost setting."""
 
 ADDITION_SHARE: Final = 0.25
 """The budget of each part of the report other than the verdict, relative to the full search."""
@@ -94,14 +85,16 @@ class _Additions:
             done.judgement,
             options,
             assumptions=done.assumptions,
+            findings=done.deciding,
         )
         if options.evidence:
             with self._part("collect the evidence", requested=True):
                 checked = replace(checked, evidence=additions.collect_evidence(checked))
-        losses = None
         if checked.judgement.kind is JudgementKind.CONFORMS:
             with self._part("list the tested rules"):
-                checked, losses = _with_basis(checked, done.deciding)
+                found = done.deciding
+                basis = verdict_basis(trace.header, found.lines, checked.rules, found.follower)
+                checked = replace(checked, basis=basis)
         checked = replace(checked, advice=tuple(self._advice(checked)))
         with self._part("build the slice", requested=options.writes_slice):
             checked = additions.with_slice(checked, progress)
@@ -110,10 +103,6 @@ class _Additions:
         if len(checked.judgement.reports) == 1 and options.reading is None and not options.strict:
             with self._part("check under other readings"):
                 checked = additions.with_other_readings(checked)
-        if options.deciding == (WINDOWS_OBSERVED,):
-            with self._part("look for a lost setting"):
-                incident = losses.incident() if losses else _lost_setting(checked, done.deciding)
-                checked = replace(checked, incident=incident)
         return checked
 
     def _replayed_lines(self) -> Iterable[TraceLine]:
@@ -163,20 +152,6 @@ def _unknown_outcome(trace: TraceFile, violation: Violation) -> list[str]:
     return [f'{problem}; log that as "returned": "{UNKNOWN}"']
 
 
-def _with_basis(checked: CheckedTrace, found: Findings) -> tuple[CheckedTrace, LossWatcher | None]:
-    """Add the tested rules. The same replay looks for a lost setting, if all events are logged."""
-    header, basis, losses = structs.replace(checked.header, missing=()), BasisWatcher(), None
-    if checked.options.deciding == (WINDOWS_OBSERVED,) and not checked.header.missing:
-        losses = LossWatcher(header, checked.rules, MAX_SEARCHED_LINES)
-    lines = found.lines
-    report = follow_watched(
-        found.follower(header, checked.rules), lines, [basis, losses] if losses else [basis]
-    )
-    if report.violation:
-        return checked, None
-    return replace(checked, basis=basis.basis(lines)), losses
-
-
 def _with_open_choices(checked: CheckedTrace) -> CheckedTrace:
     options, header = checked.options, checked.header
     if options.reading is not None or options.strict or header.conform is not None:
@@ -191,17 +166,3 @@ def _with_open_choices(checked: CheckedTrace) -> CheckedTrace:
         checked.judgement, header, checked.lines, options.deciding, settled, minimized
     )
     return replace(checked, judgement=judgement)
-
-
-def _lost_setting(checked: CheckedTrace, found: Findings) -> Incident | None:
-    """Return the last lost setting of the run that the verdict is about."""
-    if checked.judgement.kind not in {JudgementKind.CONFORMS, JudgementKind.VIOLATES}:
-        return None
-    report = checked.judgement.deciding_report
-    if checked.slice is not None and report.explained > MAX_SEARCHED_LINES:
-        lines = checked.numbered_slice()
-        return incident_in_run(checked.header, lines, checked.rules, report, MAX_SEARCHED_LINES)
-    run = checked.lines if found.full else found.run.lines
-    return incident_in_run(
-        checked.header, run, checked.rules, report, MAX_SEARCHED_LINES, found.follower
-    )

@@ -95,9 +95,7 @@ BudgetFactor = Annotated[
 ]
 Diagnose = Annotated[
     bool,
-    typer.Option(
-        "--diagnose", help="After a violation, print why a setting was lost and how to recover it."
-    ),
+    typer.Option("--diagnose", help="If a setting was lost, print why and how to recover it."),
 ]
 SliceFolder = Annotated[
     Path | None,
@@ -137,8 +135,8 @@ def check(  # noqa: PLR0913 - each parameter is an option
 
     Each violation shows the observed result (got), the valid results (allowed), and the rule with
     its source (because). For a conforming trace, the report lists what had to be assumed and
-    the rules that were tested. If a setting was lost, it adds recovery steps, although the rules
-    allow the loss.
+    the rules that were tested. The rules allow some losses, such as that of an offline change, so
+    --diagnose can find a lost setting in a conforming trace too.
 
     Exit status: 0 conforms, 1 violation, 2 unreadable trace (the others are still checked),
     3 undecided or unspecified.
@@ -170,7 +168,7 @@ def check(  # noqa: PLR0913 - each parameter is an option
                 raise
             unreadable.append(error)
     save_pseudonyms(pseudonyms, stand_ins)
-    report = document_of(checked, unreadable)
+    report = _document(checked, unreadable, diagnose=diagnose or form is CheckFormat.JSON)
     if checked or form not in {CheckFormat.TEXT, CheckFormat.HTML}:
         _write_report(output, form, report, checked, diagnose=diagnose)
     if output is not None or form is not CheckFormat.TEXT or not checked:
@@ -199,6 +197,16 @@ def _check_with_progress(trace: TraceFile, options: CheckOptions) -> CheckedTrac
             lambda trial, left: status().update(f"minimizing: {left} lines, run {trial}"),
             searching,
         )
+
+
+def _document(
+    checked: Sequence[CheckedTrace], unreadable: Sequence[UnusableInput], *, diagnose: bool
+) -> CheckReport:
+    if diagnose:
+        from clusckpt.checking.diagnosis import with_diagnoses  # noqa: PLC0415 - slow to import
+
+        checked = with_diagnoses(checked)
+    return document_of(checked, unreadable)
 
 
 def _write_report(

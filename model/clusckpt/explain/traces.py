@@ -20,7 +20,7 @@ from clusckpt.core.names import (
     overlap,
     parse_path,
 )
-from clusckpt.core.registry import canonical, find, observed_matches, value_of
+from clusckpt.core.registry import RegistryKey, canonical, find, observed_matches, value_of
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import STOPPED, ClusterState
 from clusckpt.design.plans import physical_key
@@ -128,7 +128,7 @@ def incident_in_run(
         if report
         else set()
     )
-    watcher = LossWatcher(header, rules, limit, assumed)
+    watcher = _LossWatcher(header, rules, limit, assumed)
     found = follow_watched(create(header, rules, keep_going=True), run, [watcher]).violation
     if report is not None and found is not None:
         reported = {(violation.line, violation.rule) for violation in report.violations}
@@ -137,7 +137,7 @@ def incident_in_run(
     return watcher.incident()
 
 
-class LossWatcher:
+class _LossWatcher:
     """Looks for a lost setting in the first lines of a trace."""
 
     def __init__(
@@ -349,7 +349,9 @@ class _Losses:
                 resources = [state.resources.get(write.resource) for state in possible]
                 if all(found and found.state is ResourceState.FAILED for found in resources):
                     self.failed.add(write.resource)
-                if not _is_kept(possible, write):
+                # A stored copy does not keep a value that the application itself has deleted.
+                is_deleted = is_write and _has(before, write)
+                if not _is_kept(possible, write, or_stored=not is_deleted):
                     del writes[place]
                     if not is_write:
                         self._report(write, before, _likeliest(possible, write), line)
@@ -433,9 +435,24 @@ def _is_safe(sample: ClusterState, write: _Write) -> bool:
     return resource is None or (resource.state in _STABLE and _has(sample, write))
 
 
-def _is_kept(possible: Iterable[ClusterState], write: _Write) -> bool:
-    """Return whether the resource's current owner may still have the written value."""
-    return any(_has(state, write) for state in possible)
+def _is_kept(possible: Iterable[ClusterState], write: _Write, *, or_stored: bool) -> bool:
+    """Return whether the current owner may have the value, or may get it at the next start."""
+    return any(
+        _has(state, write) or (or_stored and _awaits_restore(state, write)) for state in possible
+    )
+
+
+def _awaits_restore(state: ClusterState, write: _Write) -> bool:
+    """Return whether a resource is not online, and a stored copy of it has the written value."""
+    resource, path = state.resources[write.resource], _path(state, write.event)
+    if write.is_elsewhere or resource.state is ResourceState.ONLINE:
+        return False
+    return any(
+        isinstance(copy := state.copies.get((write.resource, name)), RegistryKey)
+        and lies_under(checkpoint.folded_root, path)
+        and _has_value(find(copy, path[len(checkpoint.root) :]), write.event)
+        for name, checkpoint in resource.checkpoints.items()
+    )
 
 
 def _likeliest(possible: Sequence[ClusterState], write: _Write) -> ClusterState:
@@ -474,7 +491,10 @@ def _has(state: ClusterState, write: _Write) -> bool:
         return True  # nothing is restored any more
     node = fold(write.event.node) if write.is_elsewhere else state.owner_of(write.resource)
     path = canonical(parse_path(write.event.key), write.event.view, platform=state.platform)
-    key = find(state.nodes[node].registry, path)
-    wanted = value_of(write.event.name, write.event.value)
-    found = None if key is None else key.values.get(fold(write.event.name))
+    return _has_value(find(state.nodes[node].registry, path), write.event)
+
+
+def _has_value(key: RegistryKey | None, event: RegSetValueEx) -> bool:
+    wanted = value_of(event.name, event.value)
+    found = None if key is None else key.values.get(fold(event.name))
     return found is not None and (found.type, found.content) == (wanted.type, wanted.content)

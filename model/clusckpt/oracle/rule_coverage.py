@@ -12,6 +12,8 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Final
 
+from msgspec import structs
+
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, FoldedPath, fold, fold_path, parse_path
 from clusckpt.core.registry import canonical, find, key_path
@@ -21,9 +23,8 @@ from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState
 from clusckpt.oracle.blame import Mismatch, can_affect, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored.follower import ProductFollower
-from clusckpt.oracle.followers import Position, follow_watched, follower_for
+from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched, follower_for
 from clusckpt.oracle.observation import RULES_BY_EVENT_ID
-from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
@@ -135,18 +136,23 @@ class VerdictBasis:
 
 
 def verdict_basis(
-    header: Header, lines: Iterable[TraceLine], rules: Rulebook
+    header: Header,
+    lines: Iterable[TraceLine],
+    rules: Rulebook,
+    create: FollowerFactory = follower_for,
 ) -> VerdictBasis | None:
-    """Return what a conforming trace tested, within a cost limit, or None if it does not conform.
+    """Return what a conforming trace tested, within a cost limit, or None if it violates a rule.
 
     Args:
         header: the cluster at the start.
-        lines: the events with their statuses and observations, in the order that they happened.
+        lines: the events with their statuses and observations, in the order that they happened,
+            including any that were assumed to be missing from the log.
         rules: the rulebook of a reading that explains them.
+        create: creates the follower that accepted them.
     """
-    watcher = BasisWatcher()
-    report = follow_watched(follower_for(header, rules), lines, [watcher])
-    return watcher.basis(lines) if report.kind is VerdictKind.CONFORMS else None
+    watcher = _BasisWatcher()
+    report = follow_watched(create(structs.replace(header, missing=()), rules), lines, [watcher])
+    return None if report.violation else watcher.basis(lines)
 
 
 def _extend_empty_basis(basis: VerdictBasis, lines: Iterable[TraceLine]) -> VerdictBasis:
@@ -164,7 +170,7 @@ def has_service_status(line: TraceLine) -> bool:
     return line.returned is not None and line.event.traits.origin != "application"
 
 
-class BasisWatcher:
+class _BasisWatcher:
     """Collects the basis of a verdict from the first lines of a trace."""
 
     def __init__(self) -> None:

@@ -1,0 +1,68 @@
+"""Add the diagnosis of a lost setting to checked traces.
+
+This is the only module of the package that imports `explain`. It runs after the verdict, and only
+for the outputs that show a diagnosis.
+"""
+
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import Final
+
+from clusckpt.checking.results import CheckedTrace
+from clusckpt.checking.verdict import ADDITION_SHARE
+from clusckpt.explain.diagnosis import Incident
+from clusckpt.explain.traces import incident_in_run
+from clusckpt.files.secondary_output import failed_outputs, secondary_output
+from clusckpt.oracle import JudgementKind
+from clusckpt.oracle.budget import OutOfWork, default_budget, work_budget
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+
+MAX_SEARCHED_LINES: Final = 100
+"""If a trace has no slice, only this many lines are searched for a lost setting."""
+
+
+def with_diagnoses(checked: Sequence[CheckedTrace]) -> list[CheckedTrace]:
+    """Add each trace's last lost setting. A single trace also gets the recovery steps."""
+    return [_diagnosed(trace, with_recovery=len(checked) == 1) for trace in checked]
+
+
+def _diagnosed(checked: CheckedTrace, *, with_recovery: bool) -> CheckedTrace:
+    incident, recovery = None, ""
+    with failed_outputs() as errors:
+        with (
+            secondary_output(f"look for a lost setting for {checked.path}", requested=False),
+            suppress(OutOfWork),
+            work_budget(
+                default_budget(MAX_SEARCHED_LINES, ADDITION_SHARE * checked.options.budget)
+            ),
+        ):
+            incident = _lost_setting(checked)
+        if incident and with_recovery:
+            from clusckpt.explain.answer import explain  # noqa: PLC0415 - for a lost setting only
+            from clusckpt.explain.output import format_answer  # noqa: PLC0415 - as above
+
+            with secondary_output(f"build recovery steps for {checked.path}", requested=False):
+                recovery = format_answer(explain(incident))
+    return replace(
+        checked,
+        lost_setting=incident.observed.steps if incident and incident.observed else (),
+        recovery=tuple(recovery.splitlines()),
+        errors=(*checked.errors, *errors),
+    )
+
+
+def _lost_setting(checked: CheckedTrace) -> Incident | None:
+    """Return the last lost setting of the run that the verdict is about."""
+    found, report = checked.findings, checked.judgement.deciding_report
+    if found is None or checked.options.deciding != (WINDOWS_OBSERVED,):
+        return None
+    if checked.judgement.kind not in {JudgementKind.CONFORMS, JudgementKind.VIOLATES}:
+        return None
+    if checked.slice is not None and report.explained > MAX_SEARCHED_LINES:
+        lines = checked.numbered_slice()
+        return incident_in_run(checked.header, lines, checked.rules, report, MAX_SEARCHED_LINES)
+    run = checked.lines if found.full else found.run.lines
+    return incident_in_run(
+        checked.header, run, checked.rules, report, MAX_SEARCHED_LINES, found.follower
+    )
