@@ -9,6 +9,7 @@ from clusckpt.testkit.rule_table import Cell, Column, properties, table, why_not
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.readings import LIVE_PAIR, MSCS_PAGE, READINGS, Reading
 from clusckpt_spec.register import RuleID
+from clusckpt_spec.register.record import PREMISES
 
 
 def test_no_cell_is_empty_without_a_reason() -> None:
@@ -31,7 +32,7 @@ def test_every_rule_is_checked_in_runs() -> None:
     """Each rule is checked by a monitor or the agreement check, and every listed check exists."""
     checked = {rule for _, rules in properties() for rule in rules}
 
-    assert checked == set(RuleID)
+    assert checked == set(RuleID) - PREMISES
     assert all(callable(resolve_name(name)) for name, _ in properties())
 
 

@@ -10,6 +10,7 @@ from clusckpt_proofs.agreement import FiniteScope, compare
 from clusckpt_proofs.agreement.scope import COPIES, CREATION, DATABASE, ENDS, HANDLES, NODES
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
+from clusckpt_spec.register.record import PREMISES
 from tests.machines import RuleBroken, bounded, check_model
 from tests.monitors.run import shrink_run, start_run
 
@@ -105,5 +106,5 @@ def test_monitor_detects_each_remaining_bug(bug: PlantedBug) -> None:
 
 def test_every_rule_has_a_planted_bug() -> None:
     """No two bugs have the same name."""
-    assert {bug.rule for bug in GALLERY} == set(RuleID)
+    assert {bug.rule for bug in GALLERY} == set(RuleID) - PREMISES
     assert len({bug.name for bug in GALLERY}) == len(GALLERY)

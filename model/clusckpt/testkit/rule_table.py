@@ -23,7 +23,7 @@ from clusckpt.testkit.vectors.bundled import committed_manifest
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.readings import READINGS, Reading
 from clusckpt_spec.register import RuleID
-from clusckpt_spec.register.record import PENDING, REQUIRED, LinkKind
+from clusckpt_spec.register.record import PENDING, PREMISES, REQUIRED, LinkKind
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import ActionTheorem, Invariant, StepTheorem
@@ -106,6 +106,8 @@ def why_not_applicable(rule: RuleID, reading: Reading) -> str | None:
     >>> why_not_applicable(RuleID.KB_SAVE_AT_OFFLINE, KB174070) is None
     True
     """
+    if rule in PREMISES:
+        return "the rule is a premise of the model"
     if rule is RuleID.KB_SAVE_AT_OFFLINE and not reading.saves_at_offline:
         return "the reading has no save at offline (A2)"
     if rule is RuleID.KB_CAPTURE_AT_ADD and not reading.captures_at_add:
@@ -203,7 +205,7 @@ def link_errors() -> Iterator[LinkError]:
             pending = (rule, kind) in PENDING
             if pending and targets[kind]:
                 yield LinkError(rule, kind, "it is listed as pending, but the link exists")
-            if kind in REQUIRED and not targets[kind] and not pending:
+            if kind in REQUIRED and not (targets[kind] or pending or rule in PREMISES):
                 yield LinkError(rule, kind, "the link is missing, and it is not listed as pending")
 
 

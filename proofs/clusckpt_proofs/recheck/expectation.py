@@ -15,7 +15,7 @@ import z3
 from clusckpt_proofs.recheck.extra_obligations import RequiredObligation, extra_obligations
 from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run
 from clusckpt_spec.readings import READINGS
-from clusckpt_spec.register.record import PENDING, LinkKind, RuleID
+from clusckpt_spec.register.record import PENDING, PREMISES, LinkKind, RuleID
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
@@ -76,7 +76,7 @@ def required_rules(readings: Iterable[str]) -> set[RuleID]:
     """Return the rules that need a certificate: not pending, nor cited only by other readings."""
     other_readings_only = _cited_rules(READINGS) - _cited_rules(readings)
     pending = {rule for rule, kind in PENDING if kind is LinkKind.PROOF}
-    return set(RuleID) - pending - other_readings_only
+    return set(RuleID) - PREMISES - pending - other_readings_only
 
 
 def _cited_rules(readings: Iterable[str]) -> set[RuleID]:

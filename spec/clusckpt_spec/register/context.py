@@ -322,5 +322,29 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         ),
         ambiguities=(AmbiguityID.A36, AmbiguityID.A43),
     ),
+    Rule(
+        id=RuleID.LOCAL_REGISTRY,
+        origin=Origin.CONTEXT,
+        title="The registry returns what was written",
+        sentence=(
+            "Applications store data in the keys of the registry; that it reads back as written "
+            "is inferred. If it does not, and no restore changed it, then the registry itself is "
+            "wrong, not a checkpoint, or the trace lacks a write."
+        ),
+        source='Win32 SysInfo "Structure of the Registry"',
+        grade=Grade.INFERRED,
+        meaning=(
+            "Only writes and restores change the registry of a node. This is a premise of the "
+            "other rules, so it has no clause or proof."
+        ),
+        example=WorkedExample(
+            steps=(
+                r'"SQL Server (A)" with root Software\Acme is offline on node N1.',
+                "A tool on N1 sets Port to 1500.",
+                "The tool reads Port.",
+            ),
+            ending="Port is 1500: nothing came online, so no stored copy has replaced it.",
+        ),
+    ),
 )
 """The rules, in the order of `RuleID`."""

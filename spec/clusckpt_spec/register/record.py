@@ -89,6 +89,16 @@ class RuleID(StrEnum):
     """When the hosting node becomes inactive, its groups go to another possible owner."""
     RESTORE_DATABASE = "CKPT-RESTORE-DATABASE"
     """Restoring the cluster database brings back the checkpoints of the backup."""
+    LOCAL_REGISTRY = "CKPT-LOCAL-REGISTRY"
+    """Apart from restores, the registry of a node returns what was written to it."""
+
+
+PREMISES = frozenset({RuleID.LOCAL_REGISTRY})
+"""The rules about the platform, which the model takes for granted.
+
+A trace can violate one. They say nothing about checkpoints, so they have no clause, proof, planted
+bug or vector, and a conformance run does not try to test them.
+"""
 
 
 class Grade(StrEnum):
@@ -171,7 +181,7 @@ class LinkKind(StrEnum):
 
 
 REQUIRED = frozenset(LinkKind) - {LinkKind.INCIDENT, LinkKind.PROPERTY}
-"""The links that every rule must have.
+"""The links that every rule other than a premise must have.
 
 Incidents do not cover every rule, and properties are run by marked tests.
 """

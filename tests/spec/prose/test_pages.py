@@ -28,6 +28,7 @@ from clusckpt_spec.prose.pages import (
 )
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES, Grade, Origin, Rule
+from clusckpt_spec.register.record import PREMISES
 from clusckpt_spec.system.symbols import declarations
 
 SPECIFICATION = Path(__file__).resolve().parents[3] / "spec"
@@ -192,8 +193,8 @@ def test_rule_is_complete(rule: Rule) -> None:
 
 
 def test_every_rule_has_a_clause() -> None:
-    """No rule is outside the transition systems."""
-    assert [rule for rule in RULES if not clauses_for(rule)] == []
+    """Only the premises are outside the transition systems."""
+    assert {rule for rule in RULES if not clauses_for(rule)} == PREMISES
 
 
 def test_clauses_are_printed_once() -> None:

@@ -16,6 +16,7 @@ from clusckpt.testkit.conformance.programs import (
 )
 from clusckpt_spec.formats.events import NodeCrash, OnlineClusterResource, RegSetValueEx
 from clusckpt_spec.register import RuleID
+from clusckpt_spec.register.record import PREMISES
 
 MAX_CLOSING = 10
 """A write on each node, the delay, and two moves of each group."""
@@ -80,7 +81,7 @@ def test_shrinking_keeps_only_the_relevant_call(program: Program) -> None:
 
 
 def test_every_rule_has_a_scenario() -> None:
-    assert frozenset().union(*(one.rules for one in CATALOGUE)) == frozenset(RuleID)
+    assert frozenset().union(*(one.rules for one in CATALOGUE)) == frozenset(RuleID) - PREMISES
 
 
 def test_scenarios_need_their_calls() -> None:

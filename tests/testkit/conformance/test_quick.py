@@ -56,7 +56,7 @@ def test_black_box_adapter_passes_with_capture_untested():
     assert document.verdict == "conforms"
     assert tested >= {RuleID.OFFLINE_OVERWRITTEN, RuleID.RESTORE_BEFORE_ONLINE, RuleID.INSTANCES}
     assert RuleID.CAPTURE_ONLINE not in tested
-    assert f"{len(tested)} of 32 rules tested" in next(iter(text(document)))
+    assert f"{len(tested)} of 33 rules tested" in next(iter(text(document)))
 
 
 def test_resumed_suite_skips_finished_cases(only, tmp_path):

@@ -216,8 +216,8 @@ def test_a_slow_run_has_counts_and_says_where_the_rules_are_listed() -> None:
 
     assert "  2 programs, 3 executions in 60.0 s; budget 8 programs, seed 0" in text(slow)
     assert text(slow)[-1] == (
-        f'conforms: 2 programs in 60.0 s, {tested} of 32 rules tested ("clusckpt rules" lists '
-        "all 32); --coverage lists what was tested"
+        f'conforms: 2 programs in 60.0 s, {tested} of 33 rules tested ("clusckpt rules" lists '
+        "all 33); --coverage lists what was tested"
     )
 
 

@@ -18,6 +18,7 @@ from clusckpt.testkit.gallery.model_cases import ALSO_BROKEN, MODEL_BUGS, OVER_M
 from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.register import RuleID
+from clusckpt_spec.register.record import PREMISES
 
 FOLDER = Path(str(files("clusckpt") / "data" / "examples" / "small_cluster"))
 
@@ -56,7 +57,9 @@ def test_gallery_has_enough_bugs_and_valid_variants() -> None:
 
 def test_every_rule_has_a_bug() -> None:
     """Each rule is violated by a planted bug, and by no valid variant."""
-    assert {one.rule for one in GALLERY_CASES.values() if one.kind is Kind.BUG} == set(RuleID)
+    assert {one.rule for one in GALLERY_CASES.values() if one.kind is Kind.BUG} == set(
+        RuleID
+    ) - PREMISES
     assert [one.right_rules for one in GALLERY_CASES.values() if one.kind is Kind.ODD] == [
         frozenset() for one in GALLERY_CASES.values() if one.kind is Kind.ODD
     ]

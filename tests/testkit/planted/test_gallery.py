@@ -12,6 +12,7 @@ from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS, PlantedBug, ValidV
 from clusckpt.testkit.planted.clauses import merged
 from clusckpt.testkit.planted.valid_variants import written_into
 from clusckpt_spec.register import RuleID
+from clusckpt_spec.register.record import PREMISES
 
 
 def departures(exhibit: PlantedBug | ValidVariant) -> int:
@@ -46,7 +47,7 @@ def test_valid_variant_changes_at_most_one_thing(odd: ValidVariant) -> None:
 def test_every_rule_has_a_bug_and_names_are_unique() -> None:
     names = [bug.name for bug in GALLERY] + [odd.name for odd in VALID_VARIANTS]
 
-    assert {bug.rule for bug in GALLERY} == set(RuleID)
+    assert {bug.rule for bug in GALLERY} == set(RuleID) - PREMISES
     assert len(names) == len(set(names))
 
 

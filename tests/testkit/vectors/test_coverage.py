@@ -9,6 +9,7 @@ from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RuleID
+from clusckpt_spec.register.record import PREMISES
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 
 COVERED = committed_manifest().coverage
@@ -44,7 +45,7 @@ def test_manifest_counts_match_at_least_2000_cases() -> None:
 
 
 def test_every_rule_has_cases() -> None:
-    assert set(COVERED.rules) == set(RuleID)
+    assert set(COVERED.rules) == set(RuleID) - PREMISES
 
 
 def test_every_transition_is_taken() -> None:

@@ -39,6 +39,7 @@ from clusckpt_spec.formats.conformance import (
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RULES, RuleID
+from clusckpt_spec.register.record import PREMISES
 
 RuleVerdict = Literal["conforms", "violates", "not exercised"]
 
@@ -58,6 +59,8 @@ def rule_results(result: Result) -> Iterator[tuple[RuleID, RuleVerdict, int, str
 
 def why_not_tested(rule: RuleID, result: Result) -> str:
     """Return the reason why no execution tested a rule."""
+    if rule in PREMISES:
+        return "a premise of the other rules, which is reported only if it is violated"
     if reason := _missing_calls(rule, result) or _missing_results(rule, result):
         return reason
     if not any(_rule_applies(reading, rule) for reading in result.plan.readings):
