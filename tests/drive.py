@@ -65,10 +65,14 @@ class Driver:
     def do(self, event: AnyEvent, status: Status = Status.ERROR_SUCCESS) -> Outcome:
         """Apply an event, which must have exactly one outcome with the given status.
 
-        A move changes the owner; see `begin_move` for its other outcome.
+        A move changes the owner; see `begin_move` for its other outcome. Every restore that can
+        fail does.
         """
-        fitting = [one for one in step(self.state, event, self.rules) if one.status is status]
-        (outcome,) = (one for one in fitting if not one.begins_move)
+        fitting = [
+            one for one in self.outcomes(event) if one.status is status and not one.begins_move
+        ]
+        most_failures = max(len(one.logged) for one in fitting)
+        (outcome,) = (one for one in fitting if len(one.logged) == most_failures)
         self.state = outcome.state
         return outcome
 

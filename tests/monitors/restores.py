@@ -26,8 +26,9 @@ _CRYPTO_FAILED: Final = 1121
 def failed_restore_is_logged(
     reading: Reading, before: ClusterState, _event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """Check that an event is logged if an online continues after a blocked restore (A25)."""
+    """Check that a blocked restore either succeeds or is logged (A25)."""
     after = outcome.state
+    succeeded = {move.arguments for move in outcome.moves if move.action == "restore"}
     for name, entry in _restored(before, after):
         # A product that restores nothing at an online marks a root when it first captures it.
         tried = (name, entry.name) in before.copies and reading.product.restore_when != "continuous"
@@ -37,6 +38,7 @@ def failed_restore_is_logged(
             tried
             and _is_blocked(reading, throughout, name, entry)
             and _is_blocked(reading, after, name, entry)
+            and (name, entry.name) not in succeeded
             and _failure(name, entry) not in outcome.logged
         ):
             yield violation(

@@ -1,8 +1,11 @@
-"""Blocked keys, which prevent a restore of any tree that contains them.
+"""Blocked keys, which can make the restore of any tree that contains them fail.
 
 win32 RegRestoreKey: "If any subkeys of hKey are open, RegRestoreKey fails". Event 1024 mentions
 "open handles to registry keys in this registry subtree", which includes the root. A key that the
-Cluster service has no permission to write also blocks a restore (KB192493).
+Cluster service has no permission to write can also block a restore (KB192493).
+
+The restore need not fail: REG_FORCE_RESTORE overrides open handles, and the restore privilege
+overrides permissions. A restore that succeeds leaves the keys blocked.
 """
 
 from dataclasses import replace

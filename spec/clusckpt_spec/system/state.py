@@ -57,7 +57,7 @@ class State(Symbols):
     blocked: Symbol = symbol(
         Role.PROPER,
         "node key -> bool",
-        "blocked(n, k): an open handle or permissions prevent replacing key k on node n",
+        "blocked(n, k): an open handle or permissions can prevent replacing key k on node n",
     )
     status: Symbol = symbol(Role.PROPER, "resource -> status", "status(r): the state of r")
     owner: Symbol = symbol(Role.PROPER, "resource -> node", "owner(r): the node that hosts r")

@@ -109,16 +109,16 @@ def test_dependent_already_going_offline_finishes_first(cluster: Driver) -> None
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-ONLINE-STATES")
 def test_dependent_stays_pending_if_dependency_fails(cluster: Driver) -> None:
-    """The restore of the dependency fails."""
+    """The restore of the dependency is blocked, and may fail."""
     cluster.write("N1", KEY, "first")
     cluster.control("Disk", ADD, KEY)
     cluster.do(RegOpenKeyEx("N1", KEY))
     outcomes = cluster.outcomes(OnlineClusterResource("App"))
     ends = {tuple(one.state.resources[name].state for name in (DISK, APP)) for one in outcomes}
 
-    pending = ResourceState.ONLINE_PENDING
-    assert ends == {(pending, pending), (ResourceState.FAILED, pending)}
-    assert {one.status for one in outcomes} == {Status.ERROR_IO_PENDING}
+    pending, online = ResourceState.ONLINE_PENDING, ResourceState.ONLINE
+    assert ends == {(pending, pending), (ResourceState.FAILED, pending), (online, online)}
+    assert {one.status for one in outcomes if one.logged} == {Status.ERROR_IO_PENDING}
 
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")

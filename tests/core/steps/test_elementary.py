@@ -66,7 +66,7 @@ def test_dll_online_waits_for_every_restore(cluster: Driver) -> None:
     assert not may_complete_online(PAGE, cluster.state, A)
     for entry in sorted_checkpoints(cluster.state.resources[A]):
         assert not may_complete_online(PAGE, transition.state, A)
-        transition = try_restore(PAGE, transition, A, entry)
+        (transition,) = try_restore(PAGE, transition, A, entry)
 
     assert may_complete_online(PAGE, transition.state, A)
     transition = complete_online(PAGE, transition, A)
@@ -93,7 +93,7 @@ def test_dll_online_waits_for_dependencies() -> None:
 def test_stopping_a_resource_clears_its_restore_progress(cluster: Driver) -> None:
     transition = begin_online(Transition(cluster.state), A)
     (_, root) = sorted_checkpoints(cluster.state.resources[A])
-    transition = try_restore(PAGE, transition, A, root)
+    (transition,) = try_restore(PAGE, transition, A, root)
     for end in (fail(transition, A), terminate(transition, A), crash(transition, N1)):
         resource = end.state.resources[A]
 

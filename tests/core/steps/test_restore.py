@@ -291,10 +291,56 @@ def test_rulebook_without_waits_restores_after_online() -> None:
     assert there(cluster) == ("local", "local", "local")
     cluster.do(RestoreCheckpoint("A", KEY))
     assert cluster.value("N1", KEY) == "stored"
-    transition = try_restore(
+    (transition,) = try_restore(
         cluster.rules,
         Transition(cluster.state),
         A,
         unrestored(cluster.rules, cluster.state, A)[0],
     )
     assert transition.state.resources[A].state not in STOPPED
+
+
+@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
+@pytest.mark.parametrize("choice", ["fatal", "logged-and-survived"])
+@pytest.mark.parametrize("hindrance", [OPEN, DENIED, LOCKED])
+def test_a_blocked_restore_may_succeed(hindrance: AnyEvent, choice: str) -> None:
+    """The outcome without a log entry has restored everything."""
+    cluster = edited(A25=choice)
+    cluster.do(hindrance)
+    (restored,) = (
+        one
+        for one in cluster.outcomes(ONLINE_A)
+        if one.status is Status.ERROR_SUCCESS and not one.logged
+    )
+    cluster.state = restored.state
+
+    assert there(cluster) == ("stored", "stored", "stored")
+    assert cluster.resource_state("A") is ONLINE
+
+
+@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
+def test_blocked_restores_fail_independently_and_exactly_those_are_logged() -> None:
+    cluster = edited(A25="logged-and-survived")
+    cluster.do(OPEN)
+    cluster.do(LOCKED)
+    results = set()
+    for outcome in cluster.outcomes(ONLINE_A):
+        if outcome.status is Status.ERROR_SUCCESS:
+            cluster.state = outcome.state
+            results.add((there(cluster), frozenset(entry.about for entry in outcome.logged)))
+
+    assert results == {
+        (("stored", "stored", "stored"), frozenset()),
+        (("local", "stored", "stored"), frozenset({KEY})),
+        (("stored", "stored", "local"), frozenset({BOX})),
+        (("local", "stored", "local"), frozenset({KEY, BOX})),
+    }
+
+
+def test_a_failure_is_an_outcome_of_its_own_if_the_tree_equals_its_copy() -> None:
+    cluster = edited(A25="logged-and-survived")
+    cluster.write("N1", KEY, "stored")
+    cluster.do(OPEN)
+    ended = [one for one in cluster.outcomes(ONLINE_A) if one.status is Status.ERROR_SUCCESS]
+
+    assert sorted(len(one.logged) for one in ended) == [0, 1]

@@ -138,7 +138,7 @@ def write_stored_copy(
 def find_blocker(
     state: ClusterState, resource: Folded, node: Folded, checkpoint: Checkpoint
 ) -> tuple[MoveArgument, ...] | None:
-    """Return what blocks a restore: `(key,)`, `()` for a locked container, or None if nothing.
+    """Return what can block a restore: `(key,)`, `()` for a locked container, or else None.
 
     Event 1024: "Make sure that no other processes have open handles to registry keys in this
     registry subtree."

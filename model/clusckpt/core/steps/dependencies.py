@@ -17,7 +17,7 @@ from clusckpt.core.steps.elementary import (
     save,
     unsaved,
 )
-from clusckpt.core.steps.restore import finish_online
+from clusckpt.core.steps.restore import distinct, finish_online
 from clusckpt_spec.api.states import ResourceState
 
 _STARTED = (ResourceState.ONLINE, ResourceState.ONLINE_PENDING)
@@ -114,11 +114,8 @@ def all_online(
     """Return every way in which the pending resources among `names` can come online or fail."""
     ends = frozenset({transition})
     for name in names:
-        reached: dict[ClusterState, Transition] = {}
-        for previous in ends:
-            for end in finish_online(rules, previous, name):
-                reached.setdefault(end.state, end)
-        ends = frozenset(reached.values())
+        reached = (end for previous in ends for end in finish_online(rules, previous, name))
+        ends = distinct(reached, name)
     return ends
 
 

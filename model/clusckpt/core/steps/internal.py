@@ -64,9 +64,10 @@ def restore_checkpoint(
     if name not in state.resources:
         return _NO_OUTCOMES
     return frozenset(
-        outcome(Status.ERROR_SUCCESS, try_restore(rules, Transition(state), name, checkpoint), rule)
+        outcome(Status.ERROR_SUCCESS, result, rule)
         for checkpoint in restorable(rules, state, name)
         if rules.names(event.checkpoint, checkpoint)
+        for result in try_restore(rules, Transition(state), name, checkpoint)
     )
 
 

@@ -3,9 +3,9 @@
 A call names its key in a view, and the model stores the key under its canonical path. A call that
 exceeds the registry's size limits fails with an undocumented status and changes nothing.
 
-Opening a key or denying the Cluster service write access changes no contents, but blocks restores.
-Deleting a key discards its handles and permissions, because a key that is later created at the same
-path is a different key.
+Opening a key or denying the Cluster service write access changes no contents, but can block a
+restore. Deleting a key discards its handles and permissions, because a key that is later created at
+the same path is a different key.
 """
 
 from collections.abc import Callable

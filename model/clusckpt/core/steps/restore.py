@@ -1,14 +1,15 @@
 """The restores that happen while a resource comes online: their order, failures and results.
 
-A restore fails if the tree or container is blocked (A25) or the stored copy is missing (A27). The
-reading decides whether the resource then fails or still comes online.
+A restore may fail if the tree or container is blocked (A25), and fails if the stored copy is
+missing (A27). The reading decides whether the resource then fails or still comes online. Each
+blocked restore that fails logs an event, so `Transition.logged` tells the two results apart.
 
 Restores commute if their roots are disjoint or their stored copies agree on the overlap, so the
 model tries only one order for them. If copies disagree, it explores every order, because the
 documents do not specify one (A22).
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from clusckpt.core.blocking import blocked_keys
@@ -64,28 +65,35 @@ def restorable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
 
 def try_restore(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint
-) -> Transition:
-    """Try to restore a checkpoint, or all remaining ones if restores are all-or-nothing (A26)."""
+) -> list[Transition]:
+    """Return the results of restoring a checkpoint: success first, then any possible failures.
+
+    If restores are all-or-nothing, the remaining ones are tried with it (A26). Such a batch fails
+    on any one of its blocked checkpoints, or on all of them.
+    """
     batch = [checkpoint]
     if rules.reading.restores_all_or_nothing:
         others = unrestored(rules, transition.state, name)
         batch += [other for other in others if other.name != checkpoint.name]
     missing = [entry.name for entry in batch if (name, entry.name) not in transition.state.copies]
     if missing:
-        return _fail_resource(transition, name, Move("miss_copy", (name, missing[0])))
+        return [_fail_resource(transition, name, Move("miss_copy", (name, missing[0])))]
     node = rules.target(transition.state, name)
-    causes = [
-        (entry, restore_blocker(rules, transition.state, name, node, entry)) for entry in batch
+    blocked = [
+        (entry, Move("fail_restore", (name, entry.name, *cause)))
+        for entry in batch
+        if (cause := restore_blocker(rules, transition.state, name, node, entry)) is not None
     ]
-    blocked = [(entry, cause) for entry, cause in causes if cause is not None]
-    if not blocked:
-        for entry in batch:
-            transition = rules.restore(transition, name, entry)
-        return _clear_failures(transition, name, batch)
-    for entry, cause in blocked:
-        move = Move("fail_restore", (name, entry.name, *(cause or ())))
-        transition = _restore_failed(rules, transition, name, entry, move)
-    return _skip_batch(rules, transition, name, batch)
+    restored = transition
+    for entry in batch:
+        restored = rules.restore(restored, name, entry)
+    results = [_clear_failures(restored, name, batch)]
+    for failing in [[failure] for failure in blocked] + ([blocked] if len(blocked) > 1 else []):
+        failed = transition
+        for entry, move in failing:
+            failed = _restore_failed(rules, failed, name, entry, move)
+        results.append(_skip_batch(rules, failed, name, batch))
+    return results
 
 
 @clause(RuleID.RESTORE_BEFORE_ONLINE)
@@ -139,9 +147,9 @@ def _clear_failures(transition: Transition, name: Folded, batch: list[Checkpoint
 def restore_blocker(
     rules: Rulebook, state: ClusterState, name: Folded, node: Folded, checkpoint: Checkpoint
 ) -> tuple[MoveArgument, ...] | None:
-    """Return what makes a restore on a node fail, in the format of `find_blocker`.
+    """Return what can make a restore on a node fail, in the format of `find_blocker`.
 
-    A product that forces restores can delete open keys, but not keys without write access.
+    Open keys never block a product that forces its restores, but keys without write access can.
     """
     cause = find_blocker(state, name, node, checkpoint)
     if not cause or not rules.reading.product.restore_force:
@@ -159,11 +167,26 @@ def failure_log_entry(name: Folded, checkpoint: Checkpoint) -> LogEntry:
 
 
 MAX_ORDERS = 4096
-"""The maximum number of distinct states to explore when the order of restores matters."""
+"""The most distinct results to explore when restores can fail or their order matters."""
 
 
 class TooManyOrders(Exception):
-    """The possible orders of restores lead to more than `MAX_ORDERS` different states."""
+    """The possible orders and failures of restores have more than `MAX_ORDERS` results."""
+
+
+def distinct(transitions: Iterable[Transition], name: Folded) -> frozenset[Transition]:
+    """Keep the first transition for each state and event log that bringing `name` online reaches.
+
+    Raises:
+        TooManyOrders: if more than `MAX_ORDERS` remain.
+    """
+    reached: dict[tuple[ClusterState, frozenset[LogEntry]], Transition] = {}
+    for transition in transitions:
+        reached.setdefault((transition.state, transition.logged), transition)
+        if len(reached) > MAX_ORDERS:
+            message = f"more than {MAX_ORDERS} outcomes are possible when {name} comes online"
+            raise TooManyOrders(message)
+    return frozenset(reached.values())
 
 
 def finish_online(rules: Rulebook, transition: Transition, name: Folded) -> frozenset[Transition]:
@@ -191,31 +214,25 @@ def _restore_in_every_order(
         reached = frozenset({transition})
         for overlapping in _order_dependent_sets(transition.state, name, missing):
             for _ in overlapping:
-                reached = _restore_next(rules, reached, name, overlapping)
+                reached = distinct(_restore_next(rules, reached, name, overlapping), name)
         ends |= reached
     return frozenset(ends)
 
 
 def _restore_next(
     rules: Rulebook, transitions: frozenset[Transition], name: Folded, overlapping: list[Checkpoint]
-) -> frozenset[Transition]:
-    """Extend each transition by each possible next restore, keeping one transition per state.
+) -> Iterator[Transition]:
+    """Extend each transition by each result of each possible next restore.
 
     A transition with nothing left to restore, for example after a fatal failure, is kept as it is.
     """
-    reached: dict[ClusterState, Transition] = {}
     for transition in transitions:
         waiting = {entry.name for entry in unrestored(rules, transition.state, name)}
         left = [entry for entry in overlapping if entry.name in waiting]
         if not left:
-            reached.setdefault(transition.state, transition)
+            yield transition
         for checkpoint in left:
-            further = try_restore(rules, transition, name, checkpoint)
-            reached.setdefault(further.state, further)
-        if len(reached) > MAX_ORDERS:
-            message = f"more than {MAX_ORDERS} outcomes are possible when {name} comes online"
-            raise TooManyOrders(message)
-    return frozenset(reached.values())
+            yield from try_restore(rules, transition, name, checkpoint)
 
 
 def _order_dependent_sets(

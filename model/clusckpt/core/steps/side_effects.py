@@ -12,30 +12,25 @@ from dataclasses import replace
 from clusckpt.core.names import Folded
 from clusckpt.core.rules import Move, Rulebook, Transition
 from clusckpt.core.rules.restore import write_stored_copy
-from clusckpt.core.state import STOPPED, CheckpointName, ClusterState
+from clusckpt.core.state import STOPPED, Checkpoint, CheckpointName, ClusterState
 from clusckpt.core.steps.elementary import RUNNING, sorted_checkpoints
 from clusckpt.core.steps.outcome import Outcome
-from clusckpt.core.steps.restore import failure_log_entry, restore_blocker
+from clusckpt.core.steps.restore import distinct, failure_log_entry, restore_blocker
 from clusckpt_spec.register.record import RuleID
 
 
-def with_side_effects(rules: Rulebook, before: ClusterState, outcome: Outcome) -> Outcome:
-    """Return the outcome with the side effects of the reading applied."""
+def with_side_effects(rules: Rulebook, before: ClusterState, outcome: Outcome) -> Iterator[Outcome]:
+    """Yield the outcome with the side effects of the reading, once for each of their results."""
     transition = Transition(outcome.state, outcome.moves, outcome.changes, outcome.logged)
     if outcome.rule is not RuleID.RESTORE_DATABASE:
         transition = replicate_captures(rules, before, transition)
-    if rules.restores_at_move:
-        for name in _moved_resources(before, outcome.state):
-            transition = _restore_at_move(rules, transition, name)
-    if rules.remembers_node:
-        transition = transition.to(_record_last_node(before, transition.state))
-    return replace(
-        outcome,
-        state=transition.state,
-        moves=transition.moves,
-        changes=transition.changes,
-        logged=transition.logged,
-    )
+    ends = frozenset({transition})
+    for name in _moved_resources(before, outcome.state) if rules.restores_at_move else ():
+        for entry in sorted_checkpoints(outcome.state.resources[name]):
+            ends = distinct(_restore_at_move(rules, ends, name, entry), name)
+    for end in ends:
+        state = _record_last_node(before, end.state) if rules.remembers_node else end.state
+        yield replace(outcome, state=state, moves=end.moves, changes=end.changes, logged=end.logged)
 
 
 def replicate_captures(rules: Rulebook, before: ClusterState, transition: Transition) -> Transition:
@@ -85,18 +80,18 @@ def _replicate_to_nodes(
     return transition
 
 
-def _restore_at_move(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
-    """Restore every checkpoint on the new owner. Log and skip those that are blocked (A30)."""
-    node = transition.state.owner_of(name)
-    for entry in sorted_checkpoints(transition.state.resources[name]):
-        if (name, entry.name) not in transition.state.copies:
+def _restore_at_move(
+    rules: Rulebook, transitions: frozenset[Transition], name: Folded, entry: Checkpoint
+) -> Iterator[Transition]:
+    """Restore a checkpoint on the new owner. A blocked one may be logged and skipped (A30)."""
+    for transition in transitions:
+        state, node = transition.state, transition.state.owner_of(name)
+        if (name, entry.name) not in state.copies:
+            yield transition
             continue
-        if restore_blocker(rules, transition.state, name, node, entry) is not None:
-            transition = transition.log(failure_log_entry(name, entry))
-        else:
-            replacement = rules.replacing(transition.state, name, entry)
-            transition = write_stored_copy(transition, node, name, entry, replacement)
-    return transition
+        yield write_stored_copy(transition, node, name, entry, rules.replacing(state, name, entry))
+        if restore_blocker(rules, state, name, node, entry) is not None:
+            yield transition.log(failure_log_entry(name, entry))
 
 
 def _moved_resources(before: ClusterState, after: ClusterState) -> list[Folded]:

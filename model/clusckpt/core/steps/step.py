@@ -76,7 +76,7 @@ def step(
         InvalidPath: if a registry event has a malformed path, such as `\Software`. The file
             readers and `oracle.api` validate paths before they call this function.
         KeyError: if the event names a node or a group that the cluster does not have.
-        TooManyOrders: if the possible orders of restores give too many different results.
+        TooManyOrders: if the orders and failures of restores give too many different results.
         UnknownControlCode: if a control code is not a checkpoint control code.
         ValueError: if `input_bytes` is not hexadecimal, or a value does not fit its type.
 
@@ -87,5 +87,7 @@ def step(
     """
     outcomes = _HANDLERS[type(event)](rules, state, event)
     if rules.has_side_effects:
-        outcomes = frozenset(with_side_effects(rules, state, outcome) for outcome in outcomes)
+        outcomes = frozenset(
+            end for outcome in outcomes for end in with_side_effects(rules, state, outcome)
+        )
     return outcomes

@@ -73,7 +73,7 @@ def delete_tree(s: State, node: Term, key: Term) -> Transition:
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, node="node", key="key")
 def block(s: State, node: Term, key: Term) -> Transition:
-    """A process opens a key, or its permissions are removed, so it cannot be replaced."""
+    """A process opens a key, or its permissions are removed, so a restore can fail on it."""
     after = s.updated(blocked=lambda n, k: Or(s.blocked(n, k), And(n == node, k == key)))
     guard = And(exists(s, node, key), Not(s.blocked(node, key)))
     return Transition(guard=guard, after=with_history(s, after))
@@ -81,7 +81,7 @@ def block(s: State, node: Term, key: Term) -> Transition:
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, node="node", key="key")
 def unblock(s: State, node: Term, key: Term) -> Transition:
-    """A blocked key on a node becomes replaceable again."""
+    """A blocked key on a node can no longer make a restore fail."""
     after = s.updated(blocked=lambda n, k: And(s.blocked(n, k), Not(And(n == node, k == key))))
     return Transition(guard=s.blocked(node, key), after=with_history(s, after))
 
@@ -93,9 +93,13 @@ def _with_registry_change(
 
     A deleted key has no handles or permissions, so it is not blocked.
     """
+
+    def deleted(n: Term, k: Term) -> Term:
+        return And(n == node, touched(k), registry(n, k) == s.absent())
+
     after = s.updated(
         registry=registry,
-        blocked=lambda n, k: And(s.blocked(n, k), registry(n, k) != s.absent()),
+        blocked=lambda n, k: And(s.blocked(n, k), Not(deleted(n, k))),
         origin=lambda n, k, x: And(s.origin(n, k, x), Not(And(n == node, touched(k)))),
     )
     after = with_captures(s, with_pending_state_change(s, after, node, changed), node, changed)

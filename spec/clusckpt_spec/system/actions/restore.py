@@ -38,9 +38,8 @@ def restore(s: State, resource: Term, root: Term) -> Transition:
 
     Missing ancestors of the root are created empty. If the copies of nested roots of one resource
     differ, the last restore wins (A22). Ambiguity A24 decides whether the restore counts as a
-    change for other resources on that node.
+    change for other resources on that node. A blocked key need not prevent the restore.
     """
-    (k,) = bound(s, "key", "k")
     node = s.owner(resource)
 
     def tree(n: Term, k: Term) -> Term:
@@ -62,10 +61,7 @@ def restore(s: State, resource: Term, root: Term) -> Transition:
     after = with_restore_side_effects(
         s, with_pending_state_change(s, after, node, changed), node, changed
     )
-    free = ForAll([k], Implies(s.under(root, k), Not(s.blocked(node, k))))
-    return Transition(
-        guard=And(_awaits_restore(s, resource, root), free), after=with_history(s, after)
-    )
+    return Transition(guard=_awaits_restore(s, resource, root), after=with_history(s, after))
 
 
 def with_copy(s: State, resource: Term, root: Term, node: Term, k: Term) -> Term:
