@@ -213,16 +213,16 @@ def test_check_exits_3_for_an_unspecified_trace(tmp_path: Path) -> None:
         "call": "ClusterResourceControl",
         "resource": resource,
         "code": "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT",
-        "input": "\\SYSTEM",
+        "input": "Software\\Missing",
         "returned": 0,
     }
-    trace = tmp_path / "stripped.jsonl"
+    trace = tmp_path / "missing-key.jsonl"
     trace.write_text(f"{header}\n{json.dumps(add)}\n", encoding="utf-8")
     result = _run("check", trace)
 
     assert result.exit_code == 3
     assert result.stdout.startswith("unspecified ")
-    assert "  A7  How is a path with a leading backslash handled?" in result.stdout
+    assert "  A6  What does adding a checkpoint return if the registry key" in result.stdout
     assert _run("check", "--reading", "mscs-page", trace).exit_code == 1
 
 

@@ -11,6 +11,7 @@ import pytest
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
 from clusckpt.explain.traces import incident_in_trace
+from clusckpt.oracle import judge, with_open_choices
 from clusckpt.oracle.budget import (
     BASE_LINES,
     BASE_UNITS,
@@ -27,7 +28,6 @@ from clusckpt.oracle.evidence import evidence
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.minimization import minimize_trace
 from clusckpt.oracle.replay import Follower
-from clusckpt.oracle.underspecified import OpenChoices, open_choices
 from clusckpt_spec.formats.events import BackupClusterDatabase
 from clusckpt_spec.formats.trace import Trace, TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
@@ -202,12 +202,13 @@ def test_minimization_returns_the_best_slice_so_far(generated):
 def test_the_search_for_open_choices_is_marked_incomplete(generated):
     """Without work, no choice was tried."""
     trace = generated(SMALL)
-    work = partial(open_choices, trace.header, trace.lines, [WINDOWS_OBSERVED])
+    readings = [WINDOWS_OBSERVED]
+    judgement = judge(trace.header, trace.lines, readings)
+    work = partial(with_open_choices, judgement, trace.header, trace.lines, readings)
     full, results = cut_short(work, 3)
 
-    assert full.is_complete
-    assert results[0] == OpenChoices(is_complete=False)
-    assert not any(result.is_complete for result in results)
+    assert full.all_tried
+    assert not any(result.all_tried or result.open_choices for result in results)
 
 
 def test_an_undecided_trial_refutes_no_choice(generated):

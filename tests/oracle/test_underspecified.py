@@ -1,14 +1,17 @@
 """A trace that the documents leave open is unspecified, and the report names the ambiguity."""
 
-import pytest
+from collections.abc import Container
 
-from clusckpt.oracle import JudgementKind, judge, underspecified, with_open_choices
+import pytest
+from msgspec.structs import replace
+
+from clusckpt.core.rules import MSCS_PAGE_RULES
+from clusckpt.oracle import Judgement, JudgementKind, judge, underspecified, with_open_choices
 from clusckpt.oracle.judgement import WINDOWS_READINGS
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import ClusterResourceControl, OnlineClusterResource
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
-from clusckpt_spec.readings import MSCS_PAGE
 from tests.drive import ADD
 
 HEADER = Header(
@@ -22,8 +25,11 @@ def _trace(*lines: TraceLine) -> Trace:
     return Trace(HEADER, lines)
 
 
+MISSING_KEY = _trace(TraceLine(2, ClusterResourceControl("A", ADD, input="Software\\Gone"), 0))
+"""An add of a key that does not exist succeeds: no document says what it returns (A6)."""
+
 STRIPPED = _trace(TraceLine(2, ClusterResourceControl("A", ADD, input="\\Software\\Acme"), 0))
-"""An add with a leading backslash that succeeds: the documents say that it fails, one way (A7)."""
+"""An add with a leading backslash succeeds, although the documents say that it fails (A7)."""
 
 IMPOSSIBLE = _trace(
     TraceLine(2, OnlineClusterResource("A"), 0, Observation(states={"A": "Failed"}))
@@ -31,18 +37,29 @@ IMPOSSIBLE = _trace(
 """An online that succeeds, and the resource has failed: no choice allows that."""
 
 
-def _judged(trace: Trace) -> JudgementKind:
+def _judgement(trace: Trace, settled: Container[str] = ()) -> Judgement:
     judgement = judge(trace.header, trace.lines, WINDOWS_READINGS)
-    return with_open_choices(judgement, trace.header, trace.lines, WINDOWS_READINGS).kind
+    return with_open_choices(judgement, trace.header, iter(trace.lines), WINDOWS_READINGS, settled)
+
+
+def _judged(trace: Trace) -> JudgementKind:
+    return _judgement(trace).kind
 
 
 def test_trace_allowed_only_by_an_open_choice_is_unspecified() -> None:
     """The result names the ambiguity and the choice."""
-    assert judge(STRIPPED.header, STRIPPED.lines, WINDOWS_READINGS).kind is JudgementKind.VIOLATES
-    assert _judged(STRIPPED) is JudgementKind.UNSPECIFIED
+    plain = judge(MISSING_KEY.header, MISSING_KEY.lines, WINDOWS_READINGS)
+    judgement = _judgement(MISSING_KEY)
 
-    (found,) = underspecified.open_choices(STRIPPED.header, STRIPPED.lines, WINDOWS_READINGS).found
-    assert (found.ambiguity, found.choice) == (AmbiguityID.A7, "stripped")
+    assert (plain.kind, judgement.kind) == (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
+    assert [(found.ambiguity, found.choice) for found in judgement.open_choices] == [
+        (AmbiguityID.A6, "succeeds-empty")
+    ]
+
+
+def test_choice_that_a_source_forbids_is_not_open() -> None:
+    """A7 has a choice that explains the trace, but the reference pages rule it out."""
+    assert _judged(STRIPPED) is JudgementKind.VIOLATES
 
 
 def test_trace_that_no_choice_allows_violates() -> None:
@@ -56,39 +73,29 @@ def test_conforming_trace_is_unaffected_by_open_choices() -> None:
 
 def test_search_past_the_line_limit_is_marked_incomplete(monkeypatch: pytest.MonkeyPatch) -> None:
     """A long trace is not replayed for every choice."""
-    monkeypatch.setattr(underspecified, "MAX_SEARCH_LINES", 1)
-    found = underspecified.open_choices(IMPOSSIBLE.header, IMPOSSIBLE.lines, WINDOWS_READINGS)
+    monkeypatch.setattr(underspecified, "MAX_SEARCH_LINES", 0)
+    judgement = _judgement(MISSING_KEY)
 
-    assert found == underspecified.OpenChoices((), is_complete=False)
+    assert (judgement.kind, judgement.all_tried) == (JudgementKind.VIOLATES, False)
 
 
 def test_irrelevant_choice_is_not_tried() -> None:
-    """A7 is not consulted if no path has a leading backslash."""
-    assert AmbiguityID.A7 in _asked(STRIPPED)
-    assert AmbiguityID.A7 not in _asked(IMPOSSIBLE)
+    """A6 cannot show in a trace without a control code."""
+    assert AmbiguityID.A6 in _tried(ClusterResourceControl)
+    assert AmbiguityID.A6 not in _tried(OnlineClusterResource)
 
 
-def _asked(trace: Trace) -> set[AmbiguityID]:
-    return {
-        one.ambiguity
-        for one in underspecified.alternative_choices(MSCS_PAGE, trace.header, trace.lines)
-    }
+def _tried(kind: type) -> set[AmbiguityID]:
+    return {found.ambiguity for found, _ in underspecified.variants(MSCS_PAGE_RULES, [kind])}
 
 
-def test_violation_past_the_search_limit_still_violates(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    """A choice that allows only the searched prefix does not make the trace unspecified."""
-    monkeypatch.setattr(underspecified, "MAX_SEARCH_LINES", 3)
-    before = [TraceLine(at, OnlineClusterResource("A"), 0) for at in range(2, 6)]
+def test_choice_must_explain_the_whole_trace() -> None:
+    """A choice that allows only the first violation does not make the trace unspecified."""
     (broken,) = IMPOSSIBLE.lines
 
-    assert _judged(_trace(*before, broken)) is JudgementKind.VIOLATES
+    assert _judged(_trace(*MISSING_KEY.lines, replace(broken, number=3))) is JudgementKind.VIOLATES
 
 
 def test_settled_ambiguity_is_not_an_open_choice() -> None:
     """An ambiguity resolved by observation cannot make a trace unspecified."""
-    lines, settled = STRIPPED.lines, {AmbiguityID.A7}
-
-    assert underspecified.open_choices(HEADER, lines, [MSCS_PAGE]).found != ()
-    assert underspecified.open_choices(HEADER, lines, [MSCS_PAGE], settled).found == ()
+    assert _judgement(MISSING_KEY, {AmbiguityID.A6}).kind is JudgementKind.VIOLATES

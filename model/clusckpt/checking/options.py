@@ -83,6 +83,14 @@ class CheckOptions:
             return self.assume_failures
         return not self.strict and header.conform is None and self.deciding == (WINDOWS_OBSERVED,)
 
+    def tries_open_choices(self, header: Header) -> bool:
+        """Return whether a violation is `unspecified` if a choice that no source forbids avoids it.
+
+        A named reading is applied as it is. So is strict mode, and so is a trace that `conform`
+        saved, whose header has the implementation's choices.
+        """
+        return self.reading is None and not self.strict and header.conform is None
+
     def named(self, name: str) -> Reading:
         """Return the reading that a report names."""
         return self.reading or READINGS[name]

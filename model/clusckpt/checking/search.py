@@ -4,10 +4,11 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
+from typing import Final
 
 from clusckpt.checking.options import CheckOptions
 from clusckpt.files.trace_line import is_extended
-from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
+from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind, with_open_choices
 from clusckpt.oracle.budget import (
     BASE_LINES,
     Budget,
@@ -24,7 +25,10 @@ from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
 from clusckpt.pages.descriptions import log_assumptions
 from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.trace import Header, TraceLine
-from clusckpt_spec.readings import Reading
+from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
+
+OPEN_CHOICES_SHARE: Final = 0.25
+"""The budget for trying the open choices on a violation, relative to that of the full pass."""
 
 
 class BudgetedLines:
@@ -114,7 +118,7 @@ def decide(header: Header, lines: BudgetedLines, options: CheckOptions) -> Decis
             # Only a resource's first failure is described, and a later one may be the assumed one.
             done = replace(done, assumptions=tuple(failures) or plain.needed())
     if not done.has_passed:
-        return done
+        return search.with_open_choices(done) if options.tries_open_choices(header) else done
     found = (*done.assumptions, *_assumptions(done))
     return replace(done, assumptions=tuple(sorted(found, key=lambda record: record.line)))
 
@@ -171,6 +175,16 @@ class _Search:
         return Decision(
             given if given is not lines else with_stated_delay(header, lines), judgement, findings
         )
+
+    def with_open_choices(self, done: Decision) -> Decision:
+        """Make a violation unspecified if an open choice explains the trace."""
+        # Choices that field reports have settled stay, even if the documents leave them open.
+        settled = () if self.options.by_all else WINDOWS_OBSERVED.reasons
+        with self.source.budget(OPEN_CHOICES_SHARE):
+            judgement = with_open_choices(
+                done.judgement, self.header, done.deciding.run.lines, self.options.deciding, settled
+            )
+        return replace(done, judgement=judgement)
 
     def _others(self, lines: Iterable[TraceLine], readings: Sequence[Reading]) -> dict[str, Report]:
         """Check the readings that do not decide. They share a pass over the lines, and a budget."""

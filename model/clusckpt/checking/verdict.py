@@ -13,7 +13,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle import JudgementKind, Violation, with_open_choices
+from clusckpt.oracle import JudgementKind, Violation
 from clusckpt.oracle.budget import OutOfWork, Progress
 from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.initial_values import header_hint
@@ -23,7 +23,6 @@ from clusckpt.oracle.saved_by_conform import tolerance_notes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
-from clusckpt_spec.readings import WINDOWS_OBSERVED
 
 ADDITION_SHARE: Final = 0.25
 """The budget of each part of the report other than the verdict, relative to the full search."""
@@ -98,8 +97,6 @@ class _Additions:
         checked = replace(checked, advice=tuple(self._advice(checked)))
         with self._part("build the slice", requested=options.writes_slice):
             checked = additions.with_slice(checked, progress)
-        with self._lines.budget(ADDITION_SHARE):
-            checked = _with_open_choices(checked)
         if len(checked.judgement.reports) == 1 and options.reading is None and not options.strict:
             with self._part("check under other readings"):
                 checked = additions.with_other_readings(checked)
@@ -132,7 +129,7 @@ class _Additions:
         """Return the violating line, if an assumed resource failure would explain it."""
         header, judgement = self._trace.header, self._done.judgement
         violation = judgement.deciding_report.violation
-        if judgement.kind is not JudgementKind.VIOLATES or violation is None:
+        if judgement.kind not in additions.SLICEABLE or violation is None:
             return None
         if self._options.assumes_failures(header) or header.conform or not is_failure(violation):
             return None
@@ -150,19 +147,3 @@ def _unknown_outcome(trace: TraceFile, violation: Violation) -> list[str]:
         return []
     problem = f"if the call of line {violation.line} timed out, it may still have taken effect"
     return [f'{problem}; log that as "returned": "{UNKNOWN}"']
-
-
-def _with_open_choices(checked: CheckedTrace) -> CheckedTrace:
-    options, header = checked.options, checked.header
-    if options.reading is not None or options.strict or header.conform is not None:
-        return checked
-    # Choices that field reports have settled are not varied, even if the documents leave them open.
-    settled = () if options.by_all else WINDOWS_OBSERVED.reasons
-    # Not the slice itself: it lacks events that matter only under another choice.
-    minimized = checked.slice.related if checked.slice else None
-    if checked.judgement.deciding_report.run:
-        minimized = None  # It has only one order of the calls.
-    judgement = with_open_choices(
-        checked.judgement, header, checked.lines, options.deciding, settled, minimized
-    )
-    return replace(checked, judgement=judgement)

@@ -34,11 +34,11 @@ from clusckpt.oracle.judgement import (
     WINDOWS_READINGS,
     Judgement,
     JudgementKind,
+    OpenChoice,
     for_products,
     judge,
-    with_open_choices,
 )
-from clusckpt.oracle.underspecified import OpenChoice
+from clusckpt.oracle.underspecified import with_open_choices
 from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
 
 __all__ = [

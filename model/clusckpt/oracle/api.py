@@ -27,8 +27,10 @@ from clusckpt.files.trace_file import header_of
 from clusckpt.files.trace_line import LINE_CALLS, event_of, is_extended, line_of, orders_by_time
 from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.factored import replay as unchecked_replay
+from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.passes import counted_report
+from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import Report
 from clusckpt_spec.formats.events import AnyEvent, RunEvent
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
@@ -131,14 +133,21 @@ def replay(
         if header.capture_delay is None and header.skew is None and not is_history:
             # Read only as far as needed, unless the trace turns out to be a history.
             checked, every = tee(checked)
-            report = unchecked_replay(header, takewhile(_is_plain, checked), rules)
+            report = _replay(header, rules, takewhile(_is_plain, checked))
             first = [*islice(every, report.explained + 1)]
             if all(map(_is_plain, first)):
                 return report
             checked = chain(first, every)
         every_line = tuple(checked)
         timed = with_stated_delay(header, history_of(header, every_line) or every_line)
-        return counted_report(partial(unchecked_replay, header, rules=rules), timed)
+        return counted_report(partial(_replay, header, rules), timed)
+
+
+def _replay(header: Header, rules: Rulebook, lines: Iterable[TraceLine]) -> Report:
+    """Apply the header's `conform` field, unless the rulebook has clauses of its own."""
+    if header.conform is None or rules != unchecked_rulebook(rules.reading):
+        return unchecked_replay(header, lines, rules)
+    return follower_for(header, rulebook_for(header, rules.reading)).follow_all(lines)
 
 
 def _is_plain(line: TraceLine) -> bool:

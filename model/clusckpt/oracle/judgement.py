@@ -1,20 +1,16 @@
 """Check a trace under several readings in one pass, and combine their verdicts."""
 
-from collections.abc import Container, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Final
 
-from clusckpt.core.rules import rulebook
-from clusckpt.oracle.underspecified import (
-    MAX_SEARCH_LINES,
-    OpenChoice,
-    open_choices,
-    reports_by_reading,
-)
+from clusckpt.core.rules import Rulebook, rulebook
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AmbiguityID
-from clusckpt_spec.formats.trace import Header, Trace, TraceLine
+from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 
 WINDOWS_READINGS: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED)
@@ -49,9 +45,18 @@ class JudgementKind(StrEnum):
     VIOLATES = "violates"
     """No deciding reading explains the trace."""
     UNSPECIFIED = "unspecified"
-    """No deciding reading explains the trace, but one would with a single different choice."""
+    """No deciding reading explains the trace, but one would with another, open choice."""
     UNDECIDED = "undecided"
     """No deciding reading is known to explain the trace, and at least one is undecided."""
+
+
+@dataclass(frozen=True, slots=True)
+class OpenChoice:
+    """A choice that the documents leave open and that makes a reading explain a trace."""
+
+    reading: str
+    ambiguity: AmbiguityID
+    choice: str
 
 
 @dataclass(frozen=True, slots=True, init=False)
@@ -140,35 +145,37 @@ def judge(
         deciding: the readings that determine the combined verdict.
         keep_going: whether to continue after the first violation.
     """
-    reports = reports_by_reading(header, lines, map(rulebook, readings), keep_going=keep_going)
+    reports = _reports_by_reading(header, lines, map(rulebook, readings), keep_going=keep_going)
     return Judgement(
         reports, tuple(reading.name for reading in deciding if reading.name in reports)
     )
 
 
-def with_open_choices(
-    judgement: Judgement,
+def _reports_by_reading(
     header: Header,
     lines: Iterable[TraceLine],
-    readings: Sequence[Reading],
-    settled: Container[str] = (),
-    minimized: Trace | None = None,
-) -> Judgement:
-    """Downgrade a violation to unspecified if a single different choice explains the trace.
+    rulebooks: Iterable[Rulebook],
+    *,
+    keep_going: bool = False,
+) -> dict[str, Report]:
+    """Return the report under each reading, by name. The lines are read once.
 
     Args:
-        judgement: the result of `judge` for the trace.
         header: the cluster at the start.
-        lines: the same lines again.
-        readings: the deciding readings. The one that explains the most lines is varied first.
-        settled: ambiguities not to vary, because the actual behaviour has been observed.
-        minimized: a short trace with the same violation, on which each choice is tried first.
+        lines: the events with their statuses and observations, read only as far as needed.
+        rulebooks: the rulebooks of the readings to check the trace under.
+        keep_going: whether to continue after the first violation.
     """
-    if judgement.kind is not JudgementKind.VIOLATES:
-        return judgement
-    explained = {name: report.explained for name, report in judgement.reports.items()}
-    if max(explained.get(reading.name, 0) for reading in readings) >= MAX_SEARCH_LINES:
-        return replace(judgement, all_tried=False)
-    likeliest = sorted(readings, key=lambda reading: -explained.get(reading.name, 0))
-    search = open_choices(header, lines, likeliest, settled, minimized)
-    return replace(judgement, open_choices=search.found, all_tried=search.is_complete)
+    followers = {
+        rules.reading.name: FactoredFollower(header, rules, keep_going=keep_going)
+        for rules in rulebooks
+    }
+    history = history_of(header, lines)
+    if history or len(followers) == 1:
+        return {name: follower.follow_all(history or lines) for name, follower in followers.items()}
+    for line in lines if followers else ():
+        for follower in followers.values():
+            follower.follow(line)
+        if all(follower.has_ended for follower in followers.values()):
+            break
+    return {name: follower.report() for name, follower in followers.items()}

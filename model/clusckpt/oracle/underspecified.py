@@ -1,62 +1,161 @@
-"""Detect traces that every built-in reading rejects but that the documents do not rule out.
+"""Detect traces that a reading rejects but that the sources do not rule out.
 
-A reading makes one choice wherever the documents disagree or are silent. If changing a single
-choice explains a trace, the trace contradicts no document, and its verdict is `unspecified`.
+A reading makes one choice wherever the sources disagree or are silent. `OPEN_CHOICES` lists the
+other choices that no source forbids. If one of them explains a rejected trace, the verdict is
+`unspecified`, and `conform` takes it as the implementation's own choice. A reading that the user
+names is applied as it is.
 """
 
 from collections.abc import Container, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from contextlib import nullcontext
+from dataclasses import replace
 from itertools import islice
+from types import UnionType
 from typing import Final
 
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.budget import is_out_of_work
-from clusckpt.oracle.evidence import record_ambiguities, with_choice
-from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.histories.expansion import history_of
-from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt.oracle.judgement import Judgement, JudgementKind, OpenChoice
+from clusckpt.oracle.ordinary.run import Exceptions, OrdinaryRun
+from clusckpt.oracle.passes import ordinary_report, take_passes
+from clusckpt.oracle.saved_by_conform import rulebook_for
+from clusckpt.oracle.verdict import RuleBroken, VerdictKind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
+from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import ClusterResourceControl
-from clusckpt_spec.formats.trace import Header, Trace, TraceLine
+from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.readings import Reading
+from clusckpt_spec.register import RuleID
 
+_CODE = ClusterResourceControl
+_BACKUP = events.BackupClusterDatabase | events.RestoreClusterDatabase
+_OWNER_CHANGE = (
+    events.MoveClusterGroup
+    | events.NodeCrash
+    | events.NodeJoin
+    | events.FailClusterResource
+    | events.FailoverClusterGroup
+    | events.FailbackClusterGroup
+)
 
-def reports_by_reading(
-    header: Header,
-    lines: Iterable[TraceLine],
-    rulebooks: Iterable[Rulebook],
-    *,
-    keep_going: bool = False,
-) -> dict[str, Report]:
-    """Return the report under each reading, by name. The lines are read once.
-
-    Args:
-        header: the cluster at the start.
-        lines: the events with their statuses and observations, read only as far as needed.
-        rulebooks: the rulebooks of the readings to check the trace under.
-        keep_going: whether to continue after the first violation.
-    """
-    followers = {
-        rules.reading.name: FactoredFollower(header, rules, keep_going=keep_going)
-        for rules in rulebooks
-    }
-    history = history_of(header, lines)
-    if history or len(followers) == 1:
-        return {name: follower.follow_all(history or lines) for name, follower in followers.items()}
-    for line in lines if followers else ():
-        for follower in followers.values():
-            follower.follow(line)
-        if all(follower.has_ended for follower in followers.values()):
-            break
-    return {name: follower.report() for name, follower in followers.items()}
-
+OPEN_CHOICES: Final[tuple[tuple[AmbiguityID, str, type | UnionType], ...]] = (
+    (AmbiguityID.A6, "succeeds-empty", _CODE),
+    (AmbiguityID.A8, "normalised", _CODE),
+    (AmbiguityID.A8, "stored-as-given", _CODE),
+    (AmbiguityID.A10, "native-first-only", _CODE),
+    (AmbiguityID.A11, "plain-kind-only", _CODE),
+    (AmbiguityID.A20, "same-checkpoint", _CODE),
+    (AmbiguityID.A21, "first-two-separators", _CODE),
+    (AmbiguityID.A22, "refused", _CODE),
+    (AmbiguityID.A33, "kept-until-offline", _CODE),
+    (AmbiguityID.A37, "all-may-be-waived", _CODE),
+    (AmbiguityID.A41, "listed-without-copy", _CODE),
+    (AmbiguityID.A43, "before-2008", _CODE),
+    (AmbiguityID.A25, "fatal", events.Hindrance),
+    (AmbiguityID.A25, "logged-and-survived", events.Hindrance),
+    (AmbiguityID.A26, "all-or-nothing", events.Hindrance),
+    (AmbiguityID.A28, "good-copy-kept", events.Hindrance),
+    (AmbiguityID.A27, "fatal", events.OnlineClusterResource),
+    (AmbiguityID.A30, "at-move", _OWNER_CHANGE),
+    (AmbiguityID.A31, "eager", events.RegistryWrite | _CODE),
+    (AmbiguityID.A35, "all-cpt", _BACKUP),
+    (AmbiguityID.A35, "all-cpr", _BACKUP),
+    (AmbiguityID.A39, "monitored", events.CryptGenKey),
+    (AmbiguityID.A42, "two-steps", events.DeleteClusterResource),
+    (AmbiguityID.A43, "since-2008", _BACKUP),
+)
+"""Choices that no source rules out, each with the event types without which it cannot show."""
 
 MAX_SEARCH_LINES: Final = 2_000
-"""The budget, in lines, for all trials. A trial uses the lines up to its first violation."""
+"""No choice is tried for a violation that comes after this many lines."""
 
 
-LINES_PER_ROOT: Final = 4
-"""The cost of a checkpoint in a trial, in lines."""
+class Unspecified(RuleBroken):
+    """The reading does not allow what the system under test did, but no source rules it out."""
+
+
+def failure_of(judgement: Judgement, broken: RuleID, text: str) -> RuleBroken:
+    """Return the exception that fails a test, given the description of the violation."""
+    if judgement.kind is not JudgementKind.UNSPECIFIED:
+        return RuleBroken(broken, text)
+    choices = (
+        f"  {found.ambiguity}  {AMBIGUITIES[found.ambiguity].question} Allowed by: {found.choice}"
+        for found in judgement.open_choices
+    )
+    head = "unspecified: the sources do not rule it out"
+    return Unspecified(broken, "\n".join((head, *choices, "Without that choice:", text)))
+
+
+def with_open_choices(
+    judgement: Judgement,
+    header: Header,
+    lines: Iterable[TraceLine],
+    readings: Sequence[Reading],
+    settled: Container[str] = (),
+    minimized: object = None,  # noqa: ARG001
+) -> Judgement:
+    """Downgrade a violation to unspecified if an open choice explains the trace.
+
+    Args:
+        judgement: the result of `judge` for the trace.
+        header: the cluster at the start.
+        lines: the same lines again.
+        readings: the deciding readings. The one that explains the most lines is varied first.
+        settled: ambiguities not to vary, because the actual behaviour has been observed.
+        minimized: ignored; accepted for compatibility with earlier releases.
+    """
+    if judgement.kind is not JudgementKind.VIOLATES:
+        return judgement
+    reports = judgement.reports
+    if judgement.deciding_report.explained >= MAX_SEARCH_LINES:
+        return replace(judgement, all_tried=False)
+    lines = tuple(lines) if isinstance(lines, Iterator) else lines
+    lines = history_of(header, lines) or lines
+    seen = {type(line.event) for line in islice(lines, MAX_SEARCH_LINES)}
+    found, all_tried = list[OpenChoice](), True
+    rejecting = [
+        (reading, violation.line)
+        for reading in readings
+        if reading.name in reports and (violation := reports[reading.name].violation)
+    ]
+    for reading, line in sorted(rejecting, key=lambda pair: -reports[pair[0].name].explained):
+        for choice, rules in variants(rulebook_for(header, reading), seen, settled):
+            kind = VerdictKind.UNDECIDED if is_out_of_work() else trial(header, lines, rules, line)
+            all_tried &= kind is not VerdictKind.UNDECIDED
+            if kind is VerdictKind.CONFORMS:
+                found.append(choice)
+        if found:
+            break
+    return replace(judgement, open_choices=tuple(found), all_tried=all_tried)
+
+
+def variants(
+    rules: Rulebook, seen: Iterable[type], settled: Container[str] = ()
+) -> Iterator[tuple[OpenChoice, Rulebook]]:
+    """Yield each open choice that events of some types can show, and the rulebook that makes it."""
+    name = rules.reading.name
+    for ambiguity, choice, kinds in OPEN_CHOICES:
+        is_open = ambiguity not in settled and rules.reading[ambiguity] != choice
+        if is_open and any(issubclass(kind, kinds) for kind in seen):
+            other = rulebook(replace(with_choice(rules.reading, ambiguity, choice), name=name))
+            yield OpenChoice(name, ambiguity, choice), replace(other, of_product=rules.of_product)
+
+
+def trial(header: Header, lines: Iterable[TraceLine], rules: Rulebook, line: int) -> VerdictKind:
+    """Return whether a variant explains a trace that its reading rejects at a line.
+
+    The choice itself has to explain that line. If the variant's ordinary run rejects it too, it
+    would also take a cluster that was slow or acted unseen, and together those can excuse a lost
+    write. A blocked restore is not unseen, because the trace has the event that blocks it.
+    """
+    run = OrdinaryRun(header, lines, rules, Exceptions(failed_restores=True))
+    ordinary = ordinary_report(run)
+    violation = ordinary.violation
+    if ordinary.kind is VerdictKind.CONFORMS or (violation and violation.line == line):
+        return ordinary.kind
+    return take_passes(run, lambda _: nullcontext()).report.kind
 
 
 def count_checkpoints(header: Header, lines: Iterable[TraceLine] = ()) -> int:
@@ -70,93 +169,3 @@ def count_checkpoints(header: Header, lines: Iterable[TraceLine] = ()) -> int:
         len(resource.registry_checkpoints) + len(resource.crypto_checkpoints)
         for resource in header.cluster.resources
     )
-
-
-@dataclass(frozen=True, slots=True)
-class OpenChoice:
-    """A choice that the documents leave open and that makes a reading explain a trace."""
-
-    reading: str
-    ambiguity: AmbiguityID
-    choice: str
-
-
-@dataclass(frozen=True, slots=True)
-class OpenChoices:
-    """The open choices that were found. `is_complete` is false if a limit cut the search short."""
-
-    found: tuple[OpenChoice, ...] = ()
-    is_complete: bool = True
-
-
-def open_choices(
-    header: Header,
-    lines: Iterable[TraceLine],
-    readings: Sequence[Reading],
-    settled: Container[str] = (),
-    minimized: Trace | None = None,
-) -> OpenChoices:
-    """Return the single choices that explain a trace, for the first reading that has any.
-
-    Args:
-        header: the cluster at the start.
-        lines: the trace, which none of the readings explains.
-        readings: the readings to vary, one choice at a time, the most likely first.
-        settled: ambiguities not to vary.
-        minimized: a short trace with the same violation, on which each choice is tried first.
-    """
-    trace = Trace(header, tuple(islice(lines, MAX_SEARCH_LINES)))
-    short, work, is_complete = minimized or trace, 0, True
-    for reading in readings:
-        choices: list[OpenChoice] = []
-        for open_choice in alternative_choices(reading, short.header, short.lines):
-            if open_choice.ambiguity in settled:
-                continue
-            other = with_choice(reading, open_choice.ambiguity, open_choice.choice)
-            for tried in (short, trace) if minimized else (trace,):
-                report = _trial(tried, other)
-                work += (
-                    report.explained
-                    + 1
-                    + count_checkpoints(tried.header, tried.lines) * LINES_PER_ROOT
-                )
-                is_complete &= report.kind is not VerdictKind.UNDECIDED
-                if report.kind is not VerdictKind.CONFORMS:
-                    break
-            else:
-                if len(trace.lines) < MAX_SEARCH_LINES:
-                    choices.append(open_choice)
-            if work >= MAX_SEARCH_LINES or is_out_of_work():
-                return OpenChoices(tuple(choices), is_complete=False)
-        if choices:
-            return OpenChoices(tuple(choices))
-    return OpenChoices(is_complete=is_complete and not is_out_of_work())
-
-
-MAX_TRIAL_STATES: Final = 20_000
-"""A trial ends undecided after this many states, summed over its lines."""
-
-
-def _trial(trace: Trace, reading: Reading) -> Report:
-    follower, states = FactoredFollower(trace.header, rulebook(reading)), 0
-    if history := history_of(trace.header, trace.lines):
-        return follower.follow_all(history)
-    for line in trace.lines:
-        follower.follow(line)
-        if follower.has_ended:
-            break
-        states += follower.breadth
-        if states > MAX_TRIAL_STATES:
-            return replace(follower.report(), kind=VerdictKind.UNDECIDED)
-    return follower.report()
-
-
-def alternative_choices(
-    reading: Reading, header: Header, trace: Sequence[TraceLine]
-) -> Iterator[OpenChoice]:
-    """Yield each other choice that could change the verdict, most recently consulted first."""
-    _, asked = record_ambiguities(lambda rules: reports_by_reading(header, trace, [rules]), reading)
-    for ambiguity in reversed(asked):
-        for choice in AMBIGUITIES[ambiguity].choices:
-            if choice.name != reading[ambiguity]:
-                yield OpenChoice(reading.name, ambiguity, choice.name)

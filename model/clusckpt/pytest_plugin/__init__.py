@@ -28,12 +28,13 @@ from weakref import WeakKeyDictionary
 import pytest
 
 if TYPE_CHECKING:
+    from clusckpt.oracle.underspecified import Unspecified
     from clusckpt.oracle.verdict import RuleBroken
     from clusckpt.pytest_plugin.clusters import SmallCluster
     from clusckpt.pytest_plugin.oracle import CheckpointOracle, UndecidedWarning
     from clusckpt_spec.readings import Reading
 
-__all__ = ["CheckpointOracle", "RuleBroken", "SmallCluster", "UndecidedWarning"]
+__all__ = ["CheckpointOracle", "RuleBroken", "SmallCluster", "UndecidedWarning", "Unspecified"]
 
 DEFAULT_READING: Final = "windows-observed"
 
@@ -66,8 +67,8 @@ def __getattr__(name: str) -> object:
     if name not in __all__:
         message = f"module {__name__!r} has no attribute {name!r}"
         raise AttributeError(message)
-    module = "clusters" if name == "SmallCluster" else "oracle"
-    return getattr(import_module(f"{__name__}.{module}"), name)
+    elsewhere = {"SmallCluster": ".clusters", "Unspecified": "..oracle.underspecified"}
+    return getattr(import_module(elsewhere.get(name, ".oracle"), __name__), name)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -109,10 +110,10 @@ def checkpoint_cluster(request: pytest.FixtureRequest) -> SmallCluster:
 @pytest.fixture
 def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
     """A test oracle. Call begin(cluster), then saw(...) per event; a violation fails the test."""
-    from clusckpt.pytest_plugin.oracle import CheckpointOracle
+    from clusckpt.pytest_plugin.oracle import DEFAULT_READINGS, CheckpointOracle
 
     oracle = CheckpointOracle(
-        _selected_readings(request.config),
+        _selected_readings(request.config) or DEFAULT_READINGS,
         assume_failures=_is_on(request.config, "clusckpt_assume_failures"),
         strict=_is_on(request.config, "clusckpt_strict"),
     )
@@ -190,14 +191,14 @@ def _selected_names(config: pytest.Config) -> Sequence[str]:
 
 
 def _selected_readings(config: pytest.Config) -> list[Reading]:
-    """Return the selected readings, or the default one.
+    """Return the readings that the user named.
 
     Raises:
         pytest.UsageError: if no built-in reading has a selected name.
     """
     from clusckpt_spec.readings import READINGS
 
-    names = _selected_names(config) or [DEFAULT_READING]
+    names = _selected_names(config)
     for name in names:
         if name not in READINGS:
             message = f"{_OPTION}: unknown reading {name!r}; expected one of {', '.join(READINGS)}"

@@ -3,7 +3,9 @@
 import warnings
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from os import PathLike, fspath
+from typing import Final
 
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.search import BudgetedLines, Decision, decide
@@ -16,13 +18,13 @@ from clusckpt.files.trace_line import is_extended, line_of
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.api import checked_header, require_iterable, rulebook
 from clusckpt.oracle.budget import OutOfWork, default_budget, work_budget
-from clusckpt.oracle.evidence import consistent_readings
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.histories.whole_keys import ValueNames
 from clusckpt.oracle.resource_failures import WithImpliedFailures
 from clusckpt.oracle.rule_coverage import rules_of_line, rules_tested
 from clusckpt.oracle.saved_by_conform import rulebook_for
+from clusckpt.oracle.underspecified import failure_of
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.pytest_plugin.arguments import line_fields
@@ -31,12 +33,15 @@ from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
-from clusckpt_spec.readings import Reading
+from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
 
 Verdict = tuple[JudgementKind, tuple[RuleID, ...]]
 """The verdict on one trace, and the rules that the trace exercised."""
 
+DEFAULT_READINGS: Final = (WINDOWS_OBSERVED,)
+
+_REJECTED: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
 _FIXTURE_NAME = "checkpoint_oracle"
 _NOTHING_TESTED = (
     "nothing was tested because no result was recorded; pass saw() a return value "
@@ -56,6 +61,7 @@ class CheckpointOracle:
 
     Args:
         readings: the readings to apply. A trace is a violation only if all of them reject it.
+            If they are omitted, a trace can also be unspecified, as in `clusckpt check`.
         assume_failures: whether a resource that is observed as Failed may have failed for a reason
             of its own, without a `FailClusterResource` event.
         strict: whether only the ordinary run may explain a trace. A later event can still show a
@@ -75,15 +81,21 @@ class CheckpointOracle:
     """
 
     def __init__(
-        self, readings: Sequence[Reading], *, assume_failures: bool = False, strict: bool = False
+        self,
+        readings: Sequence[Reading] = DEFAULT_READINGS,
+        *,
+        assume_failures: bool = False,
+        strict: bool = False,
     ) -> None:
         """Set the readings. Call `begin` before recording any event."""
         require_iterable(
             _FIXTURE_NAME, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]"
         )
         self._readings = [rulebook(reading).reading for reading in readings]
-        self._assumes_failures = assume_failures
-        self._is_strict = strict
+        self._are_named = readings is not DEFAULT_READINGS
+        self._options = CheckOptions(
+            assume_failures=assume_failures, other_readings=False, strict=strict
+        )
         self._has_failures = False
         self._spent = 0
         self._decisions: dict[str, Decision] = {}
@@ -168,9 +180,9 @@ class CheckpointOracle:
             return
         for step in WithImpliedFailures([line]) if self._has_failures else [line]:
             self._follow(step)
-        if self._assumes_failures and not self._has_failures and self._is_rejected:
+        if self._options.assume_failures and not self._has_failures and self._is_rejected:
             self._retry_with_failures()
-        if self._is_rejected:
+        if self._is_rejected and self._expected is None:
             self.check()
 
     def _retry_with_failures(self) -> None:
@@ -204,9 +216,7 @@ class CheckpointOracle:
     def _decision(self, header: Header, reading: Reading) -> Decision:
         """Check the whole trace as `clusckpt check` does."""
         if reading.name not in self._decisions:
-            options = CheckOptions(
-                reading, assume_failures=self._assumes_failures, strict=self._is_strict
-            )
+            options = replace(self._options, reading=reading if self._are_named else None)
             self._decisions[reading.name] = decide(header, BudgetedLines(self._lines), options)
         return self._decisions[reading.name]
 
@@ -214,13 +224,14 @@ class CheckpointOracle:
         """Assert that the events recorded so far violate no rule.
 
         Raises:
-            RuleBroken: if no reading explains the trace.
+            RuleBroken: if no reading explains the trace. It is an `Unspecified` if no reading was
+                named and no source rules the trace out.
         """
         __tracebackhide__ = True
         report = self.judgement.deciding_report if self.is_broken else None
         if report is None or report.violation is None or report.violation.rule is self._expected:
             return
-        raise RuleBroken(report.violation.rule, self._message(report))
+        raise failure_of(self.judgement, report.violation.rule, self._message(report))
 
     @contextmanager
     def breaks(self, broken: str) -> Iterator[None]:
@@ -251,20 +262,25 @@ class CheckpointOracle:
     def judgement(self) -> Judgement:
         """The verdict on the events recorded so far, with a report for each reading."""
         reports = {name: follower.report() for name, follower in self._followers.items()}
-        if (header := self._header) is not None and not self._is_rejected:
-            for reading in self._readings:
-                # The followers know neither the ordinary run nor the times of the lines.
-                is_open = self._is_history or reports[reading.name].kind is VerdictKind.UNDECIDED
-                if is_open or self._is_strict or header.capture_delay is not None:
-                    reports[reading.name] = self._decision(
-                        header, reading
-                    ).judgement.deciding_report
+        if (header := self._header) is None:
+            return Judgement(reports, tuple(reports))
+        # The followers only save work: they know neither the ordinary run nor the times of lines.
+        is_plain = not (self._is_history or self._options.strict) and header.capture_delay is None
+        for reading in self._readings:
+            if is_plain and reports[reading.name].kind is VerdictKind.CONFORMS:
+                continue
+            judgement = self._decision(header, reading).judgement
+            if judgement.kind is JudgementKind.UNDECIDED and self._is_rejected:
+                continue  # running out of work does not undo a violation that was found
+            if not self._are_named:
+                return judgement
+            reports[reading.name] = judgement.deciding_report
         return Judgement(reports, tuple(reports))
 
     @property
     def is_broken(self) -> bool:
         """Whether every reading rejects the events recorded so far."""
-        return bool(self._lines) and self.judgement.kind is JudgementKind.VIOLATES
+        return bool(self._lines) and self.judgement.kind in _REJECTED
 
     @property
     def assumptions(self) -> tuple[AssumptionRecord, ...]:
@@ -313,10 +329,10 @@ class CheckpointOracle:
     @property
     def consistent_readings(self) -> tuple[str, ...]:
         """The names of all built-in readings that explain the recorded trace."""
-        trace = self.trace
-        return (
-            () if trace is None else tuple(reading.name for reading in consistent_readings(trace))
-        )
+        if self._header is None:
+            return ()
+        options = replace(self._options, other_readings=True)
+        return decide(self._header, BudgetedLines(self._lines), options).judgement.consistent
 
     def verdicts(self) -> list[Verdict]:
         """Return each trace's verdict, and the rules that it exercised under the first reading."""
@@ -350,7 +366,7 @@ class CheckpointOracle:
         if self.trace is None or report.violation is None:
             return ""
         names = ", ".join(self._followers)
-        run = ", in the ordinary run" if self._is_strict and not self._is_rejected else ""
+        run = ", in the ordinary run" if self._options.strict and not self._is_rejected else ""
         head = f"{report.violation.rule} is violated under {names}{run}:"
         return "\n".join((head, *counterexample_lines(self.trace, report.violation)))
 

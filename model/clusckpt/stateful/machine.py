@@ -15,15 +15,16 @@ from hypothesis.errors import UnsatisfiedAssumption
 from hypothesis.stateful import initialize, invariant, precondition, rule
 
 from clusckpt.files.trace_checks import ClusterNames, event_faults
+from clusckpt.oracle import Judgement
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
-from clusckpt.oracle.verdict import RuleBroken
+from clusckpt.oracle.underspecified import failure_of, with_open_choices
 from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.stateful.coverage import Examples, current_examples, missing_for_capture
 from clusckpt.stateful.internals import PrintingMachine, has_one_rule, postpone_initializers
 from clusckpt.stateful.printing import announce_shrinking, cluster_notes, literal
 from clusckpt.stateful.strategies import registry_values, roots_of
-from clusckpt.testkit.conformance.checked_run import CheckedRun
-from clusckpt.testkit.conformance.execution import extend_run, is_black_box
+from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution
+from clusckpt.testkit.conformance.execution import extend_run, is_black_box, settled_header
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import Sandbox
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
@@ -174,7 +175,8 @@ class CheckpointMachine(PrintingMachine):
 
         Raises:
             RuleBroken: if the reading does not allow what is observed after it. While
-                Hypothesis drives the machine, `teardown` raises it instead.
+                Hypothesis drives the machine, `teardown` raises it instead. Under the default
+                reading it is an `Unspecified` if no source rules the behaviour out.
             ValueError: if it has an unknown name, or an adapter would leave the test keys.
         """
         __tracebackhide__ = True
@@ -199,12 +201,22 @@ class CheckpointMachine(PrintingMachine):
         execution = run.execution(None)
         if execution.violation and (broken := execution.violation.violation):
             lines = (f"{broken.rule} is violated", *counterexample_lines(execution.trace, broken))
-            error = RuleBroken(broken.rule, "\n".join((*lines, *cluster_notes(self.cluster))))
+            text = "\n".join((*lines, *cluster_notes(self.cluster)))
+            error = failure_of(self._judgement(execution), broken.rule, text)
             if self._examples is None:
                 raise error
             self._failure = error
         elif self._examples is None:
             hypothesis.reject()
+
+    def _judgement(self, execution: Execution) -> Judgement:
+        """Try the open choices as `clusckpt check` does, unless the user has named the reading."""
+        owners = (self, *type(self).__mro__)
+        if next(owner for owner in owners if "reading" in vars(owner)) is not CheckpointMachine:
+            return execution.judgement
+        header = settled_header(execution.trace.header, self._capabilities)
+        lines, settled = execution.trace.lines, WINDOWS_OBSERVED.reasons
+        return with_open_choices(execution.judgement, header, lines, [WINDOWS_OBSERVED], settled)
 
     def _count_check(self) -> bool:
         self._invariant_checks += 1

@@ -124,13 +124,13 @@ def test_copies_advance_with_one_snapshot_in_flight(copies, expected):
 
 @pytest.mark.parametrize("roots", [1, 9])
 def test_open_choices_see_events_that_the_slice_drops(tmp_path, roots):
-    """The new key matters only if the leading backslash is stripped (A7)."""
+    """The new key matters only if the trailing backslash is removed (A8)."""
     start = wide_trace(1, roots, "moves")[:2]
     add = {
         "call": "ClusterResourceControl",
         "resource": "R0",
         "code": "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT",
-        "input": "\\Software\\New",
+        "input": "Software\\New\\",
         "returned": 0,
     }
     create = {"call": "RegCreateKeyEx", "node": "N1", "key": "Software\\New"}

@@ -13,6 +13,7 @@ import pytest
 
 from clusckpt.files.trace_file import dump_trace, load_trace
 from clusckpt.oracle.evidence import with_choice
+from clusckpt.oracle.underspecified import OPEN_CHOICES
 from clusckpt.testkit.conformance import Plan, quick
 from clusckpt.testkit.conformance.artifacts import write_artifacts
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
@@ -21,7 +22,6 @@ from clusckpt.testkit.conformance.report import dump_report, report
 from clusckpt.testkit.conformance.result import Finding, result_of, session_for
 from clusckpt.testkit.conformance.saved_traces import saved_trace, session_header
 from clusckpt.testkit.conformance.text import junit, text
-from clusckpt.testkit.conformance.tolerances import OPEN_CHOICES
 from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -101,14 +101,14 @@ def test_a_choice_adopted_later_does_not_apply_to_an_earlier_finding():
     assert saved_trace(finding, later).header.conform.own_choices == {}
 
 
-def test_a_trace_can_record_exactly_the_open_choices(tmp_path):
+def test_a_trace_can_record_only_the_open_choices(tmp_path):
     """A header cannot excuse a choice that the documents rule out."""
     path = saved(load_trace(RECREATED_ROOT), session(), tmp_path / "saved.jsonl")
     edited = '"conform":{"own_choices":{"mscs-page":["A1 eventual"]}}'
     path.write_text(path.read_text().replace('"conform":{}', edited))
     done = run("check", path)
 
-    assert set(get_args(OwnChoice)) == {f"{name} {choice}" for name, choice, _ in OPEN_CHOICES}
+    assert set(get_args(OwnChoice)) <= {f"{name} {choice}" for name, choice, _ in OPEN_CHOICES}
     assert done.returncode == 2
     assert "A1 eventual" in done.stderr
 

@@ -20,7 +20,7 @@ from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Answer, Capabilities, ObserveParams, ResetParams
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import Observation, TraceLine
+from clusckpt_spec.formats.trace import ConformSettings, Header, Observation, TraceLine
 
 MoreCalls = Callable[[CheckedRun], Iterable[Sequence[AnyEvent]]]
 """Yields bursts of calls for a run. Each burst is made before the next one is requested."""
@@ -105,6 +105,12 @@ def extend_run(
 def is_black_box(capabilities: Capabilities) -> bool:
     """Return whether resource states are hidden, so only the protocol shows that a call ended."""
     return "states" not in capabilities.observes
+
+
+def settled_header(header: Header, capabilities: Capabilities) -> Header:
+    """Return the header with which the oracle treats a trace as a run of such a system does."""
+    settings = ConformSettings(settled=is_black_box(capabilities))
+    return msgspec.structs.replace(header, conform=settings)
 
 
 def set_up(system: SystemUnderTest, start: ResetParams, sandbox: Sandbox) -> Fault | None:

@@ -20,6 +20,7 @@ from clusckpt.files.trace_checks import ClusterNames, event_faults, header_fault
 from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
 from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.underspecified import trial
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution, is_undecided
 from clusckpt.testkit.conformance.execution import (
     MoreCalls,
@@ -27,6 +28,7 @@ from clusckpt.testkit.conformance.execution import (
     execute,
     is_black_box,
     set_up,
+    settled_header,
 )
 from clusckpt.testkit.conformance.feature_coverage import CoverageItem, covered_items
 from clusckpt.testkit.conformance.observations import observation_request
@@ -267,8 +269,9 @@ class Session:
         """Adopt an open choice that explains a trace, for the rest of the session."""
         base = next(reading for reading in self.readings if reading.name == rules.reading.name)
         is_open = self._may_choose and base.name not in self.refuted
+        header = settled_header(trace.header, self.capabilities)
         for other in alternatives(rules, base, trace.lines) if is_open else ():
-            if self.replay(trace, other).kind is VerdictKind.CONFORMS:
+            if trial(header, trace.lines, other, trace.lines[-1].number) is VerdictKind.CONFORMS:
                 self.rulebooks[base.name] = other
                 return other
         return None

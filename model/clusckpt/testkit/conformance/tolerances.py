@@ -1,61 +1,37 @@
 """Behavior that a conformance run must tolerate or not test, because no document specifies it."""
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
-from types import UnionType
-from typing import Final
+from typing import get_args
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState, Quorum
 from clusckpt.core.steps.elementary import RUNNING
-from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.saved_by_conform import tolerant_rulebook
-from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt.oracle.underspecified import variants
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.formats.trace import OwnChoice, TraceLine
 from clusckpt_spec.readings import Reading
 
-__all__ = ["OPEN_CHOICES", "alternatives", "is_unspecified", "tolerant_rulebook"]
+__all__ = ["alternatives", "is_unspecified", "tolerant_rulebook"]
 
 _CODE = events.ClusterResourceControl
 
-OPEN_CHOICES: Final[tuple[tuple[AmbiguityID, str, type | UnionType], ...]] = (
-    (AmbiguityID.A6, "succeeds-empty", _CODE),
-    (AmbiguityID.A8, "normalised", _CODE),
-    (AmbiguityID.A8, "stored-as-given", _CODE),
-    (AmbiguityID.A10, "native-first-only", _CODE),
-    (AmbiguityID.A11, "plain-kind-only", _CODE),
-    (AmbiguityID.A20, "same-checkpoint", _CODE),
-    (AmbiguityID.A21, "first-two-separators", _CODE),
-    (AmbiguityID.A22, "refused", _CODE),
-    (AmbiguityID.A33, "kept-until-offline", _CODE),
-    (AmbiguityID.A41, "listed-without-copy", _CODE),
-    (AmbiguityID.A25, "fatal", events.Hindrance),
-    (AmbiguityID.A25, "logged-and-survived", events.Hindrance),
-    (AmbiguityID.A26, "all-or-nothing", events.Hindrance),
-    (AmbiguityID.A28, "good-copy-kept", events.Hindrance),
-    (AmbiguityID.A27, "fatal", events.OnlineClusterResource),
-    (AmbiguityID.A30, "at-move", events.MoveClusterGroup | events.NodeCrash),
-    (AmbiguityID.A31, "eager", events.RegistryWrite | _CODE),
-    (AmbiguityID.A43, "since-2008", events.BackupClusterDatabase),
-)
-"""Choices that no document rules out, each with the event types that can reveal it."""
-
 
 def alternatives(rules: Rulebook, base: Reading, lines: Sequence[TraceLine]) -> Iterator[Rulebook]:
-    """Yield the rulebook with one more open choice. A choice that differs from `base` is final."""
-    for ambiguity, choice, kind in OPEN_CHOICES:
-        is_open = rules.reading[ambiguity] == base[ambiguity] != choice
-        # A choice about control codes shows at the control code itself.
-        if is_open and any(
-            isinstance(line.event, kind) for line in (lines[-1:] if kind is _CODE else lines)
-        ):
-            yield tolerant_rulebook(
-                replace(with_choice(rules.reading, ambiguity, choice), name=base.name)
-            )
+    """Yield the rulebook with one more open choice. A choice that differs from `base` is final.
+
+    `OwnChoice` omits the choices that a run need not adopt: a tolerant rulebook allows both choices
+    for A39, and A42 cannot show if a call returns only after its effects.
+    """
+    final = {name for name, choice in rules.reading.choices.items() if choice != base[name]}
+    # A run observes the result of each call, so a choice about a control code shows at that code.
+    seen = {type(line.event) for line in lines[:-1]} - {_CODE} | {type(lines[-1].event)}
+    for found, other in variants(rules, seen, final):
+        if f"{found.ambiguity} {found.choice}" in get_args(OwnChoice):
+            yield other
 
 
 def is_unspecified(state: ClusterState, event: AnyEvent) -> bool:
