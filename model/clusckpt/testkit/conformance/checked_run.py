@@ -151,7 +151,8 @@ class CheckedRun:
             ):
                 name = rules.reading.name
                 self.rulebooks[name], self.followers[name] = other, self._follower(other)
-                self.followers[name].follow_all(self.lines)
+                for earlier in self.lines:  # `follow_all` would assume that no line comes later
+                    self.followers[name].follow(earlier)
         self._refutable.add(line, self._live())
 
     def _live(self) -> list[tuple[FactoredFollower, Rulebook]]:
