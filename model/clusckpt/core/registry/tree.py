@@ -10,8 +10,13 @@ The limits here apply to registry API calls. Input files have a lower depth limi
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import reduce
+from itertools import chain
+from operator import xor
+from typing import Final
 
 from msgspec import Struct, field
+from msgspec.structs import force_setattr
 from rpds import HashTrieMap
 
 from clusckpt.core.names import Folded, FoldedPath, Path, fold
@@ -25,11 +30,50 @@ class Value(Struct, frozen=True, gc=False):
     content: bytes
 
 
-class RegistryKey(Struct, frozen=True, cache_hash=True, gc=False):
-    """A key with its values and subkeys, by folded name. Each subkey is paired with its name."""
+_WIDE: Final = 8
+"""A key with more values and subkeys than this passes its hash on to its changed versions."""
+
+
+class RegistryKey(Struct, frozen=True, gc=False):
+    """A key with its values and subkeys, by folded name. Each subkey is paired with its name.
+
+    The hash is the exclusive or of the hashes of the entries, so that a change to one entry can
+    update it in constant time. `known_hash` caches it.
+    """
 
     values: HashTrieMap[Folded, Value] = field(default_factory=HashTrieMap)
     subkeys: HashTrieMap[Folded, tuple[str, RegistryKey]] = field(default_factory=HashTrieMap)
+    known_hash: int | None = None
+
+    def __hash__(self) -> int:
+        """Return the hash of the values and subkeys."""
+        known = self.known_hash
+        if known is None:
+            known = reduce(xor, map(hash, chain(self.values.values(), self.subkeys.values())), 0)
+            force_setattr(self, "known_hash", known)
+        return known
+
+    def __eq__(self, other: object) -> bool:
+        """Compare the contents. Two versions of a large tree differ in their hashes."""
+        return self is other or (
+            isinstance(other, RegistryKey)
+            and hash(self) == hash(other)
+            and (self.values, self.subkeys) == (other.values, other.subkeys)
+        )
+
+    def __ne__(self, other: object) -> bool:
+        """Negate `__eq__`. The inherited method would compare `known_hash` too."""
+        return not self == other
+
+    def __reduce__(self) -> tuple[type[RegistryKey], tuple[object, ...]]:
+        """Pickle without the hash, which differs between processes."""
+        return RegistryKey, (self.values, self.subkeys)
+
+    def _hash_after(self, old: object, new: object) -> int | None:
+        """Return the hash with one entry replaced, if it pays. None stands for no entry."""
+        if len(self.values) + len(self.subkeys) <= _WIDE:
+            return None
+        return self.__hash__() ^ (hash(old) if old else 0) ^ (hash(new) if new else 0)
 
     def with_value(self, value: Value) -> RegistryKey:
         """Return this key with a value set. An existing value keeps the case of its name."""
@@ -37,11 +81,19 @@ class RegistryKey(Struct, frozen=True, cache_hash=True, gc=False):
         known = self.values.get(name)
         if known is not None and known.name != value.name:
             value = Value(known.name, value.type, value.content)
-        return RegistryKey(self.values.insert(name, value), self.subkeys)
+        return RegistryKey(
+            self.values.insert(name, value), self.subkeys, self._hash_after(known, value)
+        )
 
     def without_value(self, name: str) -> RegistryKey:
         """Return this key without the named value, which need not exist."""
-        return RegistryKey(self.values.discard(fold(name)), self.subkeys)
+        changed = self._hash_after(self.values.get(fold(name)), None)
+        return RegistryKey(self.values.discard(fold(name)), self.subkeys, changed)
+
+    def with_subkey(self, name: Folded, entry: tuple[str, RegistryKey] | None) -> RegistryKey:
+        """Return this key with a subkey and its spelling set, or without the subkey for None."""
+        subkeys = self.subkeys.insert(name, entry) if entry else self.subkeys.discard(name)
+        return RegistryKey(self.values, subkeys, self._hash_after(self.subkeys.get(name), entry))
 
     def with_values_of(self, other: RegistryKey) -> RegistryKey:
         """Return this key with its values replaced by those of another key."""
@@ -76,8 +128,7 @@ def put_key(tree: RegistryKey, path: Path, key: RegistryKey) -> RegistryKey:
     if not path:
         return key
     name, below = tree.subkeys.get(fold(path[0]), (path[0], EMPTY_KEY))
-    changed = put_key(below, path[1:], key)
-    return RegistryKey(tree.values, tree.subkeys.insert(fold(path[0]), (name, changed)))
+    return tree.with_subkey(fold(path[0]), (name, put_key(below, path[1:], key)))
 
 
 def delete_key(tree: RegistryKey, path: Path) -> RegistryKey:
@@ -91,10 +142,9 @@ def delete_key(tree: RegistryKey, path: Path) -> RegistryKey:
         return tree
     folded = fold(path[0])
     if len(path) == 1:
-        return RegistryKey(tree.values, tree.subkeys.discard(folded))
+        return tree.with_subkey(folded, None)
     name, below = tree.subkeys[folded]
-    changed = name, delete_key(below, path[1:])
-    return RegistryKey(tree.values, tree.subkeys.insert(folded, changed))
+    return tree.with_subkey(folded, (name, delete_key(below, path[1:])))
 
 
 def walk(tree: RegistryKey, prefix: FoldedPath = ()) -> Iterator[tuple[FoldedPath, RegistryKey]]:

@@ -4,7 +4,10 @@ MsCS/resource-dependencies: dependencies exist only within a group. A resource c
 all its dependencies and goes offline before them.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from functools import lru_cache
+from graphlib import TopologicalSorter
+from heapq import heappop, heappush
 
 from clusckpt.core.names import Folded
 from clusckpt.core.rules import Rulebook, Transition
@@ -25,34 +28,44 @@ _STARTED = (ResourceState.ONLINE, ResourceState.ONLINE_PENDING)
 
 def in_dependency_order(state: ClusterState, group: Folded) -> list[Folded]:
     """Return a group's resources in topological order, dependencies first and ties by name."""
-    left, order = state.members(group), list[Folded]()
-    while left:
-        ready = next(name for name in left if state.resources[name].dependencies.isdisjoint(left))
-        left.remove(ready)
-        order.append(ready)
+    providers = {name: _direct_dependencies(state, name) for name in state.members(group)}
+    sorter, ready, order = TopologicalSorter(providers), list[Folded](), list[Folded]()
+    sorter.prepare()
+    while sorter.is_active():
+        for name in sorter.get_ready():
+            heappush(ready, name)
+        order.append(heappop(ready))
+        sorter.done(order[-1])
     return order
 
 
 def resources_to_start(state: ClusterState, name: Folded) -> list[Folded]:
     """Return a resource's stopped dependencies in start order, followed by the resource."""
-    stopped = [
+    stopped = {
         other
-        for other in _transitive_dependencies(state, name)
+        for other in transitive_dependencies(state, [name])
         if state.resources[other].state not in RUNNING
-    ]
-    order = in_dependency_order(state, state.resources[name].group)
+    }
+    order = in_dependency_order(state, state.resources[name].group) if stopped else [name]
     return [other for other in order if other in stopped or other == name]
 
 
 def running_dependents(state: ClusterState, name: Folded) -> list[Folded]:
     """Return the running resources that depend on a resource, in the order in which they stop."""
-    order = reversed(in_dependency_order(state, state.resources[name].group))
-    return [
-        other
-        for other in order
-        if state.resources[other].state in RUNNING
-        and name in _transitive_dependencies(state, other)
-    ]
+    dependents: dict[Folded, None] = {}
+    for other in in_dependency_order(state, state.resources[name].group):
+        if any(
+            needed == name or needed in dependents for needed in _direct_dependencies(state, other)
+        ):
+            dependents[other] = None
+    return [other for other in reversed(dependents) if state.resources[other].state in RUNNING]
+
+
+@lru_cache(maxsize=16)
+def wanted_online(state: ClusterState) -> frozenset[Folded]:
+    """Return the resources whose persistent state is Online, and all their dependencies."""
+    persistent = [name for name, resource in state.resources.items() if resource.persistent_online]
+    return frozenset(persistent).union(transitive_dependencies(state, persistent))
 
 
 def should_auto_start(state: ClusterState, name: Folded) -> bool:
@@ -67,11 +80,7 @@ def should_auto_start(state: ClusterState, name: Folded) -> bool:
         state.resources[other].state not in _STARTED for other in _direct_dependencies(state, name)
     ):
         return False
-    return any(
-        state.resources[other].persistent_online
-        and (other == name or name in _transitive_dependencies(state, other))
-        for other in state.members(state.resources[name].group)
-    )
+    return state.resources[name].persistent_online or name in wanted_online(state)
 
 
 def should_auto_stop(state: ClusterState, name: Folded) -> bool:
@@ -86,10 +95,10 @@ def should_auto_stop(state: ClusterState, name: Folded) -> bool:
     )
 
 
-def _transitive_dependencies(state: ClusterState, name: Folded) -> set[Folded]:
-    """Return the direct and indirect dependencies of a resource."""
+def transitive_dependencies(state: ClusterState, names: Iterable[Folded]) -> set[Folded]:
+    """Return the direct and indirect dependencies of some resources."""
     visited: set[Folded] = set()
-    waiting = _direct_dependencies(state, name)
+    waiting = [provider for name in names for provider in _direct_dependencies(state, name)]
     while waiting:
         provider = waiting.pop()
         if provider not in visited:

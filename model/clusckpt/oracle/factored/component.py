@@ -24,7 +24,7 @@ from clusckpt.oracle.factored.cell import CellStates, both_ends
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.move_orders import MoveOrders
 from clusckpt.oracle.factored.projection import join
-from clusckpt.oracle.factored.reach import affected_cells
+from clusckpt.oracle.factored.reach import affected_cells, cause_of
 from clusckpt.oracle.factored.transitions import Context, Precision, Transitions
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
@@ -89,7 +89,7 @@ class Component(Struct, frozen=True):
 
     def context(self, product: Product, cell: Cell) -> Context:
         """Return the control state that a cell of a product runs in."""
-        return self.model.context(product.control.state, cell.resources)
+        return self.model.context(product.control.state, cell.resources, None)
 
     @property
     def is_sample(self) -> bool:
@@ -243,19 +243,21 @@ class Component(Struct, frozen=True):
         """Let the cells follow one outcome of the control state; None if one of them cannot."""
         spend(20 + len(product.cells))
         before, changed = product.control, {}
-        # These are triggered by any member of the group, so the cell has to see all members.
-        sees_all = (
-            isinstance(event, events.FailoverClusterGroup | events.FailbackClusterGroup)
-            and before.state.nodes[before.state.groups[fold(event.group)].owner].up
-        )
+        cause = cause_of(before.state, event)
+        # Every member of a group has a say in where it fails back.
+        sees_all = isinstance(event, events.FailbackClusterGroup)
         for cell in affected_cells(before.state, product.cells, event, outcome):
-            states = product.cells[cell]
-            context = self.model.context(before.state, None if sees_all else cell.resources)
+            own_cause = None if cause in cell.resources else cause
+            context = self.model.context(
+                before.state, None if sees_all else cell.resources, own_cause
+            )
             target = self.model.control(outcome.state, context.resources)
+            # The status of a call to another resource can depend on resources that are left out.
+            is_own_call = own_cause is None or own_cause in context.resources
             groups = [
                 after
-                for label, after in states.step(context, event).items()
-                if label.control is target and label.status is outcome.status
+                for label, after in product.cells[cell].step(context, event).items()
+                if label.control is target and (label.status is outcome.status or not is_own_call)
             ]
             if not groups:
                 return None

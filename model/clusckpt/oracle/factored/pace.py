@@ -9,7 +9,7 @@ from collections import defaultdict, deque
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from enum import Enum, auto
-from functools import cache
+from functools import cache, partial
 from typing import Final, NamedTuple
 
 from clusckpt.core.names import Folded, fold
@@ -250,13 +250,14 @@ class _Judge:
     ) -> tuple[list[_Successor], bool]:
         """Return the states after the next steps, and whether no step is due."""
         component, state = self._component, product.control.state
-        urgencies = {
-            event: urgency
+        possible = [
+            event
             for event in component.model.control_events(state)
-            if event not in restarts
+            if not (restarts and event in restarts)
             if not (component.precision and isinstance(event, events.TakeSnapshot))
-            if (urgency := self._urgency(event, state)) is not _Urgency.FORBIDDEN
-        }
+        ]
+        # A large group starts one resource at a time, so most urgencies are never needed.
+        urgency = cache(partial(self._urgency, state=state))
 
         @cache
         def after(event: InternalEvent) -> list[_Successor]:
@@ -266,17 +267,26 @@ class _Judge:
             return [
                 _Successor(successor, restarts | {event} if is_restart else restarts)
                 for successor in component.after_internal(product, event)
-                if successor.control.state != state or urgencies[event] is _Urgency.OPTIONAL
+                if successor.control.state != state or urgency(event) is _Urgency.OPTIONAL
             ]
 
-        due = [event for event, urgency in urgencies.items() if urgency is _Urgency.DUE]
         # Partial-order reduction: a step that shares no data with others can come first.
-        for event in sorted(due, key=lambda event: not isinstance(event, _OwnerChange)):
-            own = [other for other in urgencies if _subject(other) == _subject(event)]
-            if (component.is_sample or self._is_independent(event, state)) and after(event):
-                return [successor for other in own for successor in after(other)], False
+        for event in sorted(possible, key=lambda event: not isinstance(event, _OwnerChange)):
+            if (
+                urgency(event) is _Urgency.DUE
+                and (component.is_sample or self._is_independent(event, state))
+                and after(event)
+            ):
+                subject = _subject(event)
+                own = (other for other in possible if _subject(other) == subject)
+                allowed = (other for other in own if urgency(other) is not _Urgency.FORBIDDEN)
+                return [successor for other in allowed for successor in after(other)], False
         if component.is_sample:
             return [], True
+        urgencies = {
+            event: urgency(event) for event in possible if urgency(event) is not _Urgency.FORBIDDEN
+        }
+        due = [event for event in urgencies if urgency(event) is _Urgency.DUE]
         postponed, enabling = self._postponed(state, urgencies)
         is_finished = not any(map(after, due))
         return [
@@ -315,7 +325,8 @@ class _Judge:
         if isinstance(event, _OwnerChange | events.BringOnline | events.DropStoredCopies):
             return True
         name = fold(event.resource)
-        return name not in self._shared and not shares_data(state, name)
+        is_coupled = bool(state.resources[name].checkpoints)
+        return name not in self._shared and not (is_coupled and shares_data(state, name))
 
     def _urgency(self, event: InternalEvent, state: ClusterState) -> _Urgency:
         if isinstance(event, _OwnerChange):

@@ -9,6 +9,7 @@ from typing import Any, Final, TypeAlias, TypeVar
 from rpds import HashTrieMap
 
 from clusckpt.core.blocking import without_blocks
+from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, FoldedPath, fold, lies_under
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, delete_key
 from clusckpt.core.state import (
@@ -21,6 +22,7 @@ from clusckpt.core.state import (
     NoTree,
     Resource,
 )
+from clusckpt.core.steps.dependencies import transitive_dependencies, wanted_online
 from clusckpt.core.steps.elementary import enter_state
 from clusckpt.oracle.factored.layout import UNCOVERED, Cell, checkpoint_id
 
@@ -31,12 +33,20 @@ _NO_GROUP: Final = fold("")
 _progress: Final = attrgetter(*PROGRESS_FIELDS)
 
 
-def control_state(state: ClusterState, names: Iterable[Folded]) -> ClusterState:
+def control_state(
+    state: ClusterState,
+    names: Iterable[Folded],
+    change: Callable[[Resource], Resource] = lambda resource: resource,
+) -> ClusterState:
     """Return the state with only the named resources and their groups, and without any data."""
 
     def control(resources: Resources) -> Resources:
         return HashTrieMap(
-            {name: _without_checkpoint_data(resources[name]) for name in names if name in resources}
+            {
+                name: change(_without_checkpoint_data(resources[name]))
+                for name in names
+                if name in resources
+            }
         )
 
     nodes = {name: _bare_node(node.name, up=node.up) for name, node in state.nodes.items()}
@@ -57,6 +67,47 @@ def control_state(state: ClusterState, names: Iterable[Folded]) -> ClusterState:
         state.quorum,
         state.platform,
     )
+
+
+def has_data(state: ClusterState) -> bool:
+    """Return whether a control state has the data of a coupled cell."""
+    return (
+        bool(state.copies)
+        or any(
+            _without_checkpoint_data(resource) is not resource
+            for resource in state.resources.values()
+        )
+        or any(node != _bare_node(node.name, up=node.up) for node in state.nodes.values())
+    )
+
+
+def with_related(state: ClusterState, names: frozenset[Folded]) -> frozenset[Folded]:
+    """Add the resources that a chain of dependencies, in either direction, ties to some."""
+    versions = [state.resources, *(backup.resources for backup in state.backups.values())]
+    ties = [
+        (name, other)
+        for version in versions
+        for name, resource in version.items()
+        for other in resource.dependencies
+    ]
+    return names.union(*(tied for tied in connected_components(ties) if tied & names))
+
+
+def contracted(state: ClusterState, names: frozenset[Folded]) -> ClusterState:
+    """Return the control state of a few resources, in which they do what they do in the whole.
+
+    Other resources only decide when one starts or stops, which the whole control state checks. So
+    an indirect dependency becomes a direct one, and a resource that a persistent one needs becomes
+    persistent itself.
+    """
+    control = control_state(state, names)
+    for name, resource in control.resources.items():
+        needed = names & transitive_dependencies(state, [name]) if len(names) > 1 else frozenset()
+        is_wanted = resource.persistent_online or name in wanted_online(state)
+        control = control.with_resource(
+            name, replace(resource, dependencies=needed, persistent_online=is_wanted)
+        )
+    return control
 
 
 def _without_checkpoint_data(resource: Resource) -> Resource:

@@ -1,11 +1,11 @@
-"""Find the cells that a step of the control state reaches."""
+"""Find the cells that a step of the control state reaches, and what they must see of it."""
 
 from collections.abc import Collection, Mapping
 from itertools import islice
 from operator import attrgetter
 from typing import Any
 
-from clusckpt.core.names import fold
+from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome
 from clusckpt.oracle.factored.cell import CellStates
@@ -35,6 +35,15 @@ def affected_cells(
         if isinstance(event, events.FailoverClusterGroup) and _is_at_rest(before, named, cells):
             return []
     return [cell for cell in cells if not named.isdisjoint(cell.resources)]
+
+
+def cause_of(before: ClusterState, event: AnyEvent) -> Folded | None:
+    """Return the resource through which an event reaches others: the named or a failed one."""
+    if isinstance(event, events.FailoverClusterGroup):
+        members = before.members(fold(event.group))
+        failed = ResourceState.FAILED
+        return next((name for name in members if before.resources[name].state is failed), None)
+    return fold(attrgetter("resource")(event)) if event.traits.reach == "resource" else None
 
 
 def _is_at_rest(

@@ -142,18 +142,16 @@ class ControlNaming:
         return replace(state, groups=HashTrieMap(groups), resources=HashTrieMap(resources))
 
     def named(self, later: ClusterState) -> ClusterState:
-        """Replace the placeholders in a state that an event of `anonymous_event` leads to."""
+        """Replace the placeholders in the label of an event of `anonymous_event`."""
         resources, groups = self.state.resources, self.state.groups
         for name, old in self.state.resources.items():
-            new = later.resources[self.resources[name]]
-            resources = resources.insert(
-                name,
-                replace(
-                    new, name=old.name, id=old.id, group=old.group, dependencies=old.dependencies
-                ),
-            )
+            if new := later.resources.get(self.resources[name]):
+                resources = resources.insert(
+                    name, replace(new, name=old.name, id=old.id, group=old.group)
+                )
         for name, group in self.state.groups.items():
-            groups = groups.insert(name, replace(later.groups[self.groups[name]], name=group.name))
+            if moved := later.groups.get(self.groups[name]):
+                groups = groups.insert(name, replace(moved, name=group.name))
         return replace(later, groups=groups, resources=resources)
 
     def anonymous_event(self, event: AnyEvent) -> AnyEvent | None:

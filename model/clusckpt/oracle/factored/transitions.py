@@ -11,17 +11,23 @@ from weakref import WeakValueDictionary
 
 from msgspec import Struct, structs
 
-from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, FoldedPath, join_path
-from clusckpt.core.registry import RegistryKey, Value, find
+from clusckpt.core.registry import RegistryKey, Value
 from clusckpt.core.rules import Change, Move, Part, Rulebook
-from clusckpt.core.state import CheckpointName, ClusterState
+from clusckpt.core.state import CheckpointName, ClusterState, Resource
 from clusckpt.core.steps import Outcome, internal_events
 from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.oracle.budget import Budget, outermost_budget, spend
 from clusckpt.oracle.candidates import MAX_CANDIDATES, size_of, sorted_outcomes
 from clusckpt.oracle.factored.layout import Cell, LayoutTooFine, checkpoint_id
-from clusckpt.oracle.factored.projection import control_state, data_after_step, in_context
+from clusckpt.oracle.factored.projection import (
+    contracted,
+    control_state,
+    data_after_step,
+    has_data,
+    in_context,
+    with_related,
+)
 from clusckpt.oracle.factored.provenance import DATA, History, extended
 from clusckpt.oracle.factored.shapes import Place, Shape, as_tree, number_in, numbered
 from clusckpt.oracle.factored.symmetry import (
@@ -60,7 +66,10 @@ class Precision(IntEnum):
 
 @dataclass(eq=False)
 class Context:
-    """The control state that a cell runs in. Contexts are interned."""
+    """The control state that a cell runs in. Contexts are interned.
+
+    A step of the cell must leave `resources` in the states that the whole control state has.
+    """
 
     state: ClusterState
     resources: frozenset[Folded]
@@ -102,6 +111,7 @@ class Transitions:
         self.control_events = lru_cache(MAX_CANDIDATES)(self._control_events)
         self.control = lru_cache(MAX_CANDIDATES)(self._control)
         self.context = lru_cache(MAX_CANDIDATES)(self._context)
+        self._has_coupled_data = lru_cache(MAX_CANDIDATES)(_has_coupled_data)
         self.edges = lru_cache(CACHE_SIZE)(self._edges)
         self.write_edges = lru_cache(CACHE_SIZE)(self._write_edges)
         self.internal_edges = lru_cache(CACHE_SIZE)(self._internal_edges)
@@ -130,7 +140,7 @@ class Transitions:
 
     def _with_value(self, tree: RegistryKey, path: tuple[str, ...], value: Value) -> RegistryKey:
         """Write to a tree. Rows share the result, because comparing two equal copies is slow."""
-        spend(10 + len((find(tree, path) or tree).values) // 2)
+        spend(10 + 2 * len(path))
         return self._intern_tree(with_value(tree, path, value))
 
     def _interned_shape(self, cell: Cell, state: ClusterState) -> Shape:
@@ -146,7 +156,7 @@ class Transitions:
         return named
 
     def _name_label(self, label: Label, names: ControlNaming, context: Context) -> Label:
-        control = self._interned_context(names.named(label.control.state), context.resources)
+        control = self.control(names.named(label.control.state), context.resources)
         named: Label = self._intern(structs.replace(label, control=control))
         return named
 
@@ -155,23 +165,20 @@ class Transitions:
     ) -> tuple[Context, ControlNaming] | None:
         """Return a context with placeholders, unless it has backups or coupled data."""
         state = context.state
-        is_plain = not state.backups and self.control(state, context.resources) is context
-        if not is_plain or resource not in state.resources:
+        if state.backups or resource not in state.resources or has_data(state):
             return None
+        spend(20 * size_of(state))
         names = control_naming(state, resource)
-        anonymous = names.anonymous()
-        return self._interned_context(anonymous, frozenset(anonymous.resources)), names
+        compared = frozenset(names.resources[name] for name in context.resources)
+        return self._interned_context(names.anonymous(), compared), names
 
     def _own_context(self, context: Context, resource: Folded) -> Context | None:
         """Return what a write, restore or capture reads of a context, with placeholders."""
         if self._anonymous(context, resource) is None:
             return None
         # They depend on no other resource, and only replication asks which nodes are up.
-        alone = replace(
-            context.state.resources[resource], dependencies=frozenset(), persistent_online=False
-        )
         names = frozenset({resource})
-        state = context.state.with_resource(resource, alone).with_target(alone.group, None)
+        state = context.state.with_target(context.state.resources[resource].group, None)
         for name, node in () if self.rules.spreads_copies else state.nodes.items():
             state = state.with_node(name, replace(node, up=True))
         own = self._control(state, names)
@@ -205,24 +212,34 @@ class Transitions:
         return list(internal_events(state, self.rules))
 
     def _control(self, state: ClusterState, names: frozenset[Folded]) -> Context:
-        spend(10 * size_of(state))
-        return self._interned_context(control_state(state, names), names)
+        """Return what a step of a cell and that of the control state must agree on."""
+        control = control_state(state, names, _as_compared)
+        spend(10 * size_of(control))
+        return self._interned_context(control, names)
 
     def _interned_context(self, state: ClusterState, names: frozenset[Folded]) -> Context:
         return self._contexts.setdefault((state, names), Context(state, names))
 
-    def _context(self, state: ClusterState, names: frozenset[Folded] | None) -> Context:
-        """Return the part of a control state that some resources depend on; all of it for None."""
-        spend(5 * size_of(state))
-        versions = [state.resources, *(backup.resources for backup in state.backups.values())]
-        resources = [item for version in versions for item in version.items()]
+    def _context(
+        self, state: ClusterState, names: frozenset[Folded] | None, cause: Folded | None = None
+    ) -> Context:
+        """Return the part of a control state that some resources depend on; all of it for None.
+
+        `cause` is the resource that makes them change their state, if it is another one.
+        """
         # A coupled checkpoint can fail an online part-way through the restores of other cells.
-        if names is None or (names and any(resource.checkpoints for _, resource in resources)):
-            return self._interned_context(state, frozenset(name for name, _ in resources))
-        ties = [(name, other) for name, resource in resources for other in resource.dependencies]
-        return self._control(
-            state, names.union(*(tied for tied in connected_components(ties) if tied & names))
-        )
+        if names is None or (names and self._has_coupled_data(state)):
+            versions = [state.resources, *(backup.resources for backup in state.backups.values())]
+            spend(5 * size_of(state))
+            return self._interned_context(state, frozenset().union(*versions))
+        kept = names | {cause} if cause else names
+        if len(names) == 1:
+            spend(20)
+            return self._interned_context(contracted(state, kept), names)
+        # The dependencies decide the order in which these resources save and restore.
+        spend(15 * size_of(state))
+        kept = with_related(state, kept)
+        return self._interned_context(control_state(state, kept), kept)
 
     def outcomes(
         self, state: ClusterState, cell: Cell, context: Context, event: AnyEvent
@@ -353,6 +370,17 @@ def transitions_for(rules: Rulebook) -> Transitions:
 def shared_transitions(rules: Rulebook, _budget: Budget | None) -> Transitions:
     """Return the caches for a rulebook within one budget."""
     return Transitions(rules)
+
+
+def _as_compared(resource: Resource) -> Resource:
+    """Leave out what `contracted` changes."""
+    return replace(resource, dependencies=frozenset(), persistent_online=False)
+
+
+def _has_coupled_data(state: ClusterState) -> bool:
+    spend(size_of(state))
+    versions = [state.resources, *(backup.resources for backup in state.backups.values())]
+    return any(resource.checkpoints for version in versions for resource in version.values())
 
 
 _DATA_ONLY = CaptureStep | events.RegistryWrite
