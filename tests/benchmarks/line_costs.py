@@ -20,6 +20,7 @@ from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.benchmarks.oracle import REALISTIC, WIDTH, checked, timed
 from tests.benchmarks.width import save
 
+BASE = REALISTIC / "one-fci.jsonl"
 EVENTS = 2000
 TARGET = 10
 MOVE_PERIOD = 40
@@ -165,15 +166,14 @@ def main(arguments=None):
     chosen = parser.parse_args(arguments)
     title = f"CPU time of `clusckpt check` relative to one-fci.jsonl (target: {TARGET}); medians"
     table = Table("shape", "default", "--strict", title=title)
-    base = REALISTIC / "one-fci.jsonl"
-    _seconds(base, ())  # imports everything
+    _seconds(BASE, ())  # imports everything
     with TemporaryDirectory() as folder:
         for name, (shape, size) in SHAPES.items():
             scaled = int(size * chosen.scale)
             path = save(Path(folder) / "trace.jsonl", trace_of(shape, scaled, chosen.events))
             ratios = [
                 median(
-                    _seconds(path, options) / _seconds(base, options) for _ in range(chosen.rounds)
+                    _seconds(path, options) / _seconds(BASE, options) for _ in range(chosen.rounds)
                 )
                 for options in ((), ("--strict",))
             ]

@@ -32,10 +32,10 @@ from clusckpt.oracle.blame import NO_COPY, Mismatch, format_names
 from clusckpt.oracle.buffer_observations import buffer_mismatches
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.histories.steps import SETTLED
+from clusckpt.oracle.logged_failures import can_name
 from clusckpt_spec.api.states import group_label, state_label
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.formats.trace import (
-    LoggedEvent,
     Observation,
     ObservedKey,
     ObservedTree,
@@ -322,7 +322,7 @@ def _log_mismatches(candidate: Candidate, seen: Observation) -> Iterator[Mismatc
     must have been possible: a successful restore logs no failure.
     """
     for event in seen.logged or ():
-        if not any(_matches_entry(event, entry) for entry in candidate.logged):
+        if not any(can_name(event, entry) for entry in candidate.logged):
             subject = fold(event.resource or "")
             allowed = ", ".join(sorted(map(_describe_entry, candidate.logged))) or "nothing"
             rule = RULES_BY_EVENT_ID.get(event.id)
@@ -330,14 +330,6 @@ def _log_mismatches(candidate: Candidate, seen: Observation) -> Iterator[Mismatc
             yield Mismatch(
                 Part.LOG, subject, None, "event log", got, f"{allowed} logged", rule=rule
             )
-
-
-def _matches_entry(event: LoggedEvent, entry: LogEntry) -> bool:
-    if event.id != entry.id:
-        return False
-    if event.resource is not None and fold(event.resource) != entry.resource:
-        return False
-    return event.about is None or fold(event.about) == fold(entry.about)
 
 
 def _describe_entry(entry: LogEntry) -> str:

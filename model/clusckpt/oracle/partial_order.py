@@ -80,6 +80,8 @@ def _belongs_to(event: InternalEvent, resource: Resource) -> bool:
 def shares_data(state: ClusterState, name: Folded) -> bool:
     """Return whether another resource has a checkpoint on anything that this resource restores."""
     own = state.resources[name].checkpoints.values()
+    if not state.resources[name].checkpoints:
+        return False
     others = (
         entry
         for other, resource in state.resources.items()

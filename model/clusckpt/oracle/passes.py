@@ -10,25 +10,21 @@ time if a trace shows a failed resource without the failure.
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
-from msgspec import structs
-
-from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.histories.steps import Run
-from clusckpt.oracle.line import call_failed, is_settled
-from clusckpt.oracle.ordinary.run import INSERTED, OrdinaryFollower, OrdinaryRun, position_of
-from clusckpt.oracle.ordinary.unfinished import RESTORE_FAILED, unfinished_work
+from clusckpt.oracle.line import is_settled
+from clusckpt.oracle.ordinary.run import OrdinaryFollower, OrdinaryRun, position_of
+from clusckpt.oracle.ordinary.unfinished import unfinished_work
 from clusckpt.oracle.resource_failures import recounted
 from clusckpt.oracle.verdict import Report, VerdictKind
-from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 ORDINARY_SHARE: Final = 0.5
@@ -45,7 +41,7 @@ class Findings:
         ordinary: the report on the ordinary run.
         full: the report of the full pass, if it was needed.
         follower: what replays the lines as the pass that gave the verdict did.
-        has_hindrances: whether the ordinary run met an open or protected key.
+        may_guess, has_guessed: whether a pass may guess the version of a tree, and whether one did.
     """
 
     run: OrdinaryRun
@@ -53,7 +49,8 @@ class Findings:
     ordinary: Report
     full: Report | None = None
     follower: FollowerFactory = follower_for
-    has_hindrances: bool = False
+    may_guess: bool = True
+    has_guessed: bool = False
 
     @property
     def report(self) -> Report:
@@ -72,14 +69,14 @@ class Findings:
 def _quick(found: Findings) -> None:
     """Follow the ordinary run, with prompt steps and one-step captures."""
     run = found.run
+    ordinary = partial(OrdinaryFollower, exceptions=run.exceptions, may_guess=found.may_guess)
 
     def create(header: Header, rules: Rulebook, *, keep_going: bool = False) -> OrdinaryFollower:
-        follower = OrdinaryFollower(header, rules, keep_going=keep_going, exceptions=run.exceptions)
-        return follower.without_snapshots()
+        return ordinary(header, rules, keep_going=keep_going).without_snapshots()
 
     follower = create(run.header, run.rules, keep_going=found.is_strict)
     found.ordinary, found.follower = _report(follower, run), create
-    found.has_hindrances = follower.has_hindrances
+    found.has_guessed = follower.has_guessed
 
 
 def _with_look_ahead(found: Findings) -> None:
@@ -93,27 +90,24 @@ def _with_look_ahead(found: Findings) -> None:
     if work and isinstance(run.lines, History | Run):
         steps = list(run.lines)
         work = {position_of(at, steps[at]) if at >= 0 else at: part for at, part in work.items()}
-    if not work and quick.kind is not VerdictKind.UNDECIDED:
+    if not work and (quick.kind is not VerdictKind.UNDECIDED or found.has_guessed):
         return
-    create = partial(OrdinaryFollower, unfinished=work, exceptions=run.exceptions)
+    create = partial(
+        OrdinaryFollower, unfinished=work, exceptions=run.exceptions, may_guess=found.may_guess
+    )
     follower = create(run.header, run.rules, keep_going=found.is_strict)
     report = _report(follower, run)
+    found.has_guessed |= follower.has_guessed
     if report.explained >= quick.explained or (quick.violation and not report.violation):
         found.ordinary, found.follower = report, create
-        found.has_hindrances = follower.has_hindrances
 
 
-def _with_working_restores(found: Findings) -> None:
-    """Check a pass again, with only those restores blocked that the trace logs as failed."""
-    run = found.run
-    is_needed = found.has_hindrances and not run.exceptions.failed_restores
-    if is_needed and found.ordinary.kind is VerdictKind.CONFORMS:
-        exceptions = replace(run.exceptions, failed_restores=True)
-        steps = found.ordinary.run
-        lines = Run(_Unblocked(steps)) if steps else _Unblocked(run.lines)
-        report = ordinary_report(replace(run, lines=lines, exceptions=exceptions))
-        if report.kind is not VerdictKind.CONFORMS:
-            found.ordinary = report
+def _without_guesses(found: Findings) -> None:
+    """Take both passes again if a guess may be why they found no run."""
+    if found.has_guessed and found.ordinary.kind is not VerdictKind.CONFORMS:
+        found.may_guess = False
+        _quick(found)
+        _with_look_ahead(found)
 
 
 def _full(found: Findings) -> None:
@@ -129,7 +123,11 @@ def _full(found: Findings) -> None:
 
 _Pass = Callable[[Findings], None]
 
-ORDINARY_PASSES: Final[Sequence[_Pass]] = (_quick, _with_look_ahead, _with_working_restores)
+ORDINARY_PASSES: Final[Sequence[_Pass]] = (
+    _quick,
+    _with_look_ahead,
+    _without_guesses,
+)
 
 PASSES: Final[Sequence[tuple[float, Sequence[_Pass]]]] = (
     (ORDINARY_SHARE, ORDINARY_PASSES),
@@ -176,13 +174,17 @@ def counted_report(
 def shared_quick_pass(runs: Sequence[OrdinaryRun]) -> dict[str, Report]:
     """Take the quick pass under several rulebooks at once. Return the reports that conform."""
     lines = _Counted(runs[0].lines)
-    followers = [OrdinaryFollower(run.header, run.rules).without_snapshots() for run in runs]
+    followers = [
+        OrdinaryFollower(run.header, run.rules, may_guess=True).without_snapshots() for run in runs
+    ]
+    for follower in followers:
+        follower.can_reread(runs[0].lines)
     for line in lines:
         for follower in followers:
             follower.follow(line)
         if line.observed and all(follower.has_ended for follower in followers):
             break
-    reports = [follower.report() for follower in followers if not follower.has_hindrances]
+    reports = [follower.report() for follower in followers]
     return {
         report.reading: lines.recounted(report)
         for report in reports
@@ -206,45 +208,3 @@ class _Counted:
 
     def recounted(self, report: Report) -> Report:
         return recounted(report, self.lines) if self._has_insertions else report
-
-
-@dataclass(frozen=True, slots=True)
-class _Unblocked:
-    """Lines in which no key is open or protected, except where a failed restore is logged.
-
-    The block is lifted around each line but an application's call, whose status it also decides.
-    """
-
-    lines: Iterable[TraceLine]
-
-    def __iter__(self) -> Iterator[TraceLine]:
-        blocks: dict[events.Hindrance, events.Hindrance] = {}  # by the event that lifts each
-        for line in self.lines:
-            event, logged = line.event, line.observed and line.observed.logged
-            if isinstance(event, events.Hindrance) and not call_failed(line):
-                blocks.pop(lifting := _lifting(event), None)
-                if _folded(event) != lifting:
-                    blocks[lifting] = event
-            if event.traits.origin == "application" or any(
-                entry.id in RESTORE_FAILED for entry in logged or ()
-            ):
-                yield line
-            else:
-                yield from (TraceLine(line.number, lift, extra=INSERTED) for lift in blocks)
-                yield line
-                yield from (
-                    TraceLine(line.number, block, extra=INSERTED) for block in blocks.values()
-                )
-
-
-def _lifting(event: events.Hindrance) -> events.Hindrance:
-    """Return the event that ends the kind of block that an event is about."""
-    if isinstance(event, events.RegOpenKeyEx | events.RegCloseKey):
-        return _folded(events.RegCloseKey(event.node, event.key, event.view))
-    return _folded(structs.replace(event, writable=True))
-
-
-def _folded(event: events.Hindrance) -> events.Hindrance:
-    if isinstance(event, events.CryptSetProvParam):
-        return structs.replace(event, node=fold(event.node))
-    return structs.replace(event, node=fold(event.node), key=fold(event.key))

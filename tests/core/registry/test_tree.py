@@ -1,8 +1,20 @@
 """Tests for the operations on immutable registry trees."""
 
+import pickle
+from random import Random
+
 import pytest
 
-from clusckpt.core.registry import EMPTY_KEY, delete_key, find, put_key, value_of, walk
+from clusckpt.core.registry import (
+    EMPTY_KEY,
+    RegistryKey,
+    Value,
+    delete_key,
+    find,
+    put_key,
+    value_of,
+    walk,
+)
 
 ACME = ("Software", "Acme")
 
@@ -45,3 +57,35 @@ def test_setting_a_value_matches_name_case_insensitively() -> None:
 
     assert [value.name for value in key.values.values()] == ["Start"]
     assert key.without_value("sTART") == EMPTY_KEY
+
+
+def test_a_wide_key_has_the_same_hash_however_it_was_built() -> None:
+    """Its hash is updated by each change, and must equal the one computed from its entries."""
+    random, tree = Random(0), EMPTY_KEY  # noqa: S311 - repeatable
+    for number in range(300):
+        name, earlier = f"n{random.randrange(15)}", tree
+        tree = random.choice(
+            [
+                tree.with_value(Value(name, 3, bytes([number % 3]))),
+                tree.without_value(name),
+                put_key(tree, (name, f"below{number % 3}"), EMPTY_KEY),
+                put_key(tree, (name,), EMPTY_KEY),
+                delete_key(tree, (name,)),
+            ]
+        )
+        rebuilt = RegistryKey(tree.values, tree.subkeys)
+
+        assert not tree != RegistryKey(tree.values, tree.subkeys)  # noqa: SIM202 - it has its own method
+        assert (hash(tree), tree) == (hash(rebuilt), rebuilt)
+        assert (tree == earlier) == (
+            (tree.values, tree.subkeys) == (earlier.values, earlier.subkeys)
+        )
+
+
+def test_a_pickled_key_does_not_keep_its_hash() -> None:
+    """Hashes of strings differ between processes."""
+    tree = put_key(EMPTY_KEY, ("a",), EMPTY_KEY)
+    hash(tree)
+    copy = pickle.loads(pickle.dumps(tree))  # noqa: S301 - our own data
+
+    assert (copy.known_hash, copy) == (None, tree)

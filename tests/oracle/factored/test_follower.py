@@ -1,6 +1,7 @@
 """The factored follower agrees with the reference follower, which lists every state."""
 
 from dataclasses import replace
+from functools import partial
 from itertools import product
 from pathlib import Path
 from random import Random
@@ -28,6 +29,7 @@ from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.readings import READINGS
 from tests.oracle.factored import clusters
+from tests.oracle.factored.groups import GroupRun
 from tests.oracle.factored.traces import random_trace
 
 randoms = st.randoms(use_true_random=True)
@@ -83,7 +85,8 @@ def compare(header, lines, rules):
         assert found.explained >= reference.explained
         return reference, found
     assert (found.kind, found.explained) == (reference.kind, reference.explained)
-    assert factored.follow_all(accepted) == plain.follow_all(accepted)
+    # With an iterator it cannot look ahead, so it keeps every backup.
+    assert factored.follow_all(iter(accepted)) == plain.follow_all(accepted)
     with patch.object(candidates, "MAX_CANDIDATES", 4096):
         expected = {relaxed(known.state) for known in candidates.closure(plain.candidates, rules)}
     assert factored.inspect(every_state, TraceLine(0, CaptureDelayPasses())) == expected
@@ -96,6 +99,26 @@ def compare(header, lines, rules):
 def test_states_and_verdict_match_the_reference_follower(name, random):
     rules = random_rules(random, name)
     compare(*random_trace(random, rules), rules)
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_states_match_in_a_group_with_dependencies(seed):
+    """A cell sees only its own resource, yet starts and stops with those that it is tied to."""
+    random = Random(seed)  # noqa: S311 - repeatable
+    rules = random_rules(random, random.choice(["mscs-page", "kb174070", "windows-observed"]))
+    run = GroupRun(random, rules, random.choice([3, 4]), "all", patience=0.7)
+    calls = (events.OnlineClusterResource,) * 2 + (
+        events.OfflineClusterResource,
+        events.FailClusterResource,
+    )
+    for _ in range(3):
+        run.do(random.choice(calls)(random.choice(run.names)))
+        run.do(events.OnlineClusterResource(random.choice(run.names)))
+        random.choice([run.move, run.move, partial(run.write, random.choice(run.names))])()
+
+    reference, _ = compare(run.header, run.lines, rules)
+
+    assert reference.violation is None
 
 
 def test_every_event_type_is_drawn_and_compared():

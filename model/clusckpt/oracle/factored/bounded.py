@@ -101,10 +101,12 @@ class FactoredFollower(ProductFollower):
 
     def can_reread(self, lines: Iterable[TraceLine]) -> None:
         """Name the lines that will be followed. If they can be read twice, they are not kept."""
+        super().can_reread(lines)
         if self._has_bounds and not self._now.count and not isinstance(lines, Iterator):
             self._now.source = lines
 
     def _prepare_search(self, history: History) -> None:
+        super()._prepare_search(history)
         now = self._now
         self._has_bounds, now.is_thorough, now.lines = False, True, list(history)
         now.states = replace(now.states, max_controls=MAX_PRODUCTS, keeps_unfinished=True)
@@ -161,6 +163,7 @@ class FactoredFollower(ProductFollower):
             settled=states.settled,
             thorough=True,
         )
+        other._later = self._later  # noqa: SLF001
         for line in self._earlier_lines():
             other.follow(line)
         return other

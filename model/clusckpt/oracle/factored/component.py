@@ -324,6 +324,22 @@ class Component(Struct, frozen=True):
             ]
         )
 
+    def without_backup(self, path: Folded) -> "Component":
+        """Forget a backup. States that differ only in its contents become one."""
+
+        def forgotten(state: ClusterState) -> ClusterState:
+            return dataclasses.replace(state, backups=state.backups.discard(path))
+
+        if path not in self.products[0].control.state.backups:
+            return self
+        products = [
+            replace(
+                old, control=dataclasses.replace(old.control, state=forgotten(old.control.state))
+            )
+            for old in self.products
+        ]
+        return self.with_products(products).map_cells(lambda states: states.changed(forgotten))
+
     def with_precision(self, precision: Precision) -> "Component":
         """Drop the states that a lower precision does not keep."""
 

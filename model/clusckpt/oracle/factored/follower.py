@@ -7,25 +7,31 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, ClassVar, Self, TypeVar
 
+from msgspec import structs
+
+from clusckpt.core.backups import has_file_name
 from clusckpt.core.initial import initial_state
-from clusckpt.core.names import fold
+from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
-from clusckpt.oracle.candidates import MAX_CANDIDATES, Candidate, TooManyCandidates
+from clusckpt.oracle.candidates import MAX_CANDIDATES, Candidate, NoLikelyState, TooManyCandidates
 from clusckpt.oracle.factored import focus
 from clusckpt.oracle.factored.bursts import Bursts
 from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.layout import Cell, Layout, LayoutTooFine
+from clusckpt.oracle.factored.look_ahead import UNREAD_BACKUP, LookAhead, backups_read_by
 from clusckpt.oracle.factored.provenance import with_history
 from clusckpt.oracle.factored.regrouping import multiplied_out
 from clusckpt.oracle.factored.retries import regrouped, with_lower_precision
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, Overflow, initial_states
-from clusckpt.oracle.factored.transitions import Precision
+from clusckpt.oracle.factored.transitions import Precision, transitions_for
+from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.histories.reduction import Choice
 from clusckpt.oracle.histories.search import Focus
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.missing.log import IncompleteLog
 from clusckpt.oracle.replay import MAX_NAMED_RESOURCES, UNDECIDED_ERRORS, BaseFollower, Progress
+from clusckpt.oracle.verdict import Violation
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
@@ -70,14 +76,27 @@ class ProductFollower(BaseFollower[FactoredStates]):
     _record: ClassVar[type[FactoredProgress]] = FactoredProgress
 
     def __init__(
-        self, header: Header, rules: Rulebook, *, keep_going: bool = False, settled: bool = False
+        self,
+        header: Header,
+        rules: Rulebook,
+        *,
+        keep_going: bool = False,
+        settled: bool = False,
+        restores_succeed: bool = False,
     ) -> None:
-        """Start with the cluster of a header. `settled`: no resource is pending after a line."""
+        """Start with the cluster of a header.
+
+        `settled`: no resource is pending after a line. `restores_succeed`: as for `Transitions`.
+        """
         self._start = initial_state(header)
-        states = initial_states(self._start, rules, repairs=keep_going, settled=settled)
-        rules = states.components[0].model.rules
+        model = transitions_for(rules, restores_succeed=restores_succeed)
+        states, rules = (
+            initial_states(self._start, model, repairs=keep_going, settled=settled),
+            model.rules,
+        )
         now = self._record(states, IncompleteLog(header, rules))
         super().__init__(header, rules, now, keep_going=keep_going)
+        self._later: LookAhead | None = None
 
     @property
     def is_undecided(self) -> bool:
@@ -95,6 +114,53 @@ class ProductFollower(BaseFollower[FactoredStates]):
             with suppress(*UNDECIDED_ERRORS):  # the first line reports it
                 self._now.states = self._now.states.mapped(self._now.states.components, lower)
         return self
+
+    def can_reread(self, lines: Iterable[TraceLine]) -> None:
+        """Name all the lines that will be followed. If they can be read twice, look ahead."""
+        is_first = self._now.last is None
+        if is_first and not self._header.missing and not isinstance(lines, Iterator):
+            self._later = LookAhead(lines)
+
+    def _prepare_search(self, history: History) -> None:
+        if self._now.last is None:
+            self._later = LookAhead(history, is_ordered=False)
+
+    def follow(self, line: TraceLine) -> None:
+        """Check one more line or step. Keep a backup only until the last line that reads it.
+
+        Each backup holds one of several possible copies, so together they multiply the states.
+        """
+        later, event = self._later, line.event
+        # After a violation, `explained` is too low, which only keeps backups for longer.
+        if (
+            isinstance(event, events.BackupClusterDatabase)
+            and later
+            and not (
+                later.reads_backup(event.path, self._now.explained) or has_file_name(event.path)
+            )
+        ):
+            line = structs.replace(line, event=UNREAD_BACKUP)
+        super().follow(line)
+        if later and line is not self._now.deferred and not self.has_ended:
+            for path in backups_read_by(line):
+                if not later.reads_backup(path, self._now.explained):
+                    self._forget_backup(fold(path), line)
+
+    def _forget_backup(self, path: Folded, line: TraceLine) -> None:
+        forget = partial(Component.without_backup, path=path)
+        try:
+            self._now.states = self._attempt(
+                lambda states: self._flush_all(states.components).mapped(states.components, forget),
+                (),
+            )
+        except UNDECIDED_ERRORS as reason:
+            self._give_up(reason, line)
+
+    def _apply(self, line: TraceLine) -> tuple[FactoredStates, Violation | None]:
+        later, index = self._later, self._now.explained
+        if later and not all(later.reads_backup(path, index) for path in backups_read_by(line)):
+            raise NoLikelyState  # `can_reread` did not name this line, so the backup may be gone
+        return super()._apply(line)
 
     def _follow(self, line: TraceLine) -> None:
         if not self._defers(line):

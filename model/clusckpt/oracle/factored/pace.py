@@ -6,7 +6,7 @@ kept state is reached by real steps of the model, so the ordinary run is one of 
 """
 
 from collections import defaultdict, deque
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cache, partial
@@ -28,11 +28,12 @@ from clusckpt.oracle.factored.component import (
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.postponing import cells_with_changes, enabling_steps
 from clusckpt.oracle.factored.transitions import Precision
+from clusckpt.oracle.logged_failures import are_logged, failed_restores
 from clusckpt.oracle.partial_order import ONLINE, resource_of, shares_data
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import InternalEvent
-from clusckpt_spec.formats.trace import Observation, TraceLine
+from clusckpt_spec.formats.trace import LoggedEvent, Observation, TraceLine
 
 PENDING: Final = (ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
 GROUP_PENDING: Final = group_label(GroupState.PENDING)
@@ -92,7 +93,8 @@ class Pace:
     Attributes:
         before, after: what is unfinished before and after the line.
         is_quick: whether large shared cells are sampled, which is enough to show most passes.
-        is_inserted: whether the trace does not have this line, so it ends no work.
+        logged: the events that this line logs, each of which excuses one failed restore. With None,
+            any restore may fail. The cell of a logged failure is coupled, so no other cell has one.
         parked_before, parked: before and after the line, the resources that a request took offline,
             although the model may start them again for a dependent's persistent state. The value
             is false if a failover may have done so.
@@ -105,13 +107,22 @@ class Pace:
     before: Unfinished = Unfinished()
     after: Unfinished = Unfinished()
     is_quick: bool = False
-    is_inserted: bool = False
+    logged: Sequence[LoggedEvent] | None = None
     parked_before: Mapping[Folded, bool] = field(default_factory=dict)
     parked: Mapping[Folded, bool] = field(default_factory=dict)
     slow: frozenset[Folded] = frozenset()
     is_spontaneous: bool = False
     is_settled: bool = False
     slow_movers: frozenset[Folded] = frozenset()
+
+    def excuses(self, product: Product) -> bool:
+        """Return whether this line logs every restore that has failed in it."""
+        failures = failed_restores(product.control.logged)
+        return not failures or self.logged is None or are_logged(failures, self.logged)
+
+    def excused(self, component: Component) -> Component:
+        """Drop the states in which a restore has failed without being logged."""
+        return component.with_products([*filter(self.excuses, component.products)])
 
     def admits_slow_move(self, component: Component, group: Folded, seen: Observation) -> bool:
         """Decide whether a move that returned 997 is followed step by step, and record that.
@@ -227,7 +238,7 @@ class _Judge:
             name for cell in start.cells if len(cell.resources) > 1 for name in cell.resources
         }
         # The last line left work undone only where it had to. That may end at any time in this one.
-        is_first = moment is Moment.BEFORE_EVENT or pace.is_inserted
+        is_first = moment is Moment.BEFORE_EVENT
         self._behind = frozenset(
             resource.group
             for resource in (state.resources.values() if is_first else ())
@@ -267,6 +278,7 @@ class _Judge:
             return [
                 _Successor(successor, restarts | {event} if is_restart else restarts)
                 for successor in component.after_internal(product, event)
+                if self._pace.excuses(successor)
                 if successor.control.state != state or urgency(event) is _Urgency.OPTIONAL
             ]
 
@@ -325,8 +337,7 @@ class _Judge:
         if isinstance(event, _OwnerChange | events.BringOnline | events.DropStoredCopies):
             return True
         name = fold(event.resource)
-        is_coupled = bool(state.resources[name].checkpoints)
-        return name not in self._shared and not (is_coupled and shares_data(state, name))
+        return name not in self._shared and not shares_data(state, name)
 
     def _urgency(self, event: InternalEvent, state: ClusterState) -> _Urgency:
         if isinstance(event, _OwnerChange):

@@ -24,6 +24,7 @@ from clusckpt.oracle.factored.layout import (
     single_cell,
     union_of,
 )
+from clusckpt.oracle.factored.look_ahead import UNREAD_BACKUP
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform, View
@@ -66,9 +67,10 @@ class Router:
     def _route(self, line: TraceLine, components: Iterable[int]) -> Route:
         event, layout = line.event, self._layout
         cell = self._cell(event)
-        targets = (
-            [*components] if event.traits.reach == "cluster" else [self._component(event, cell)]
-        )
+        if event.traits.reach == "cluster":
+            targets = [0] if event is UNREAD_BACKUP else [*components]
+        else:
+            targets = [self._component(event, cell)]
         checks: Checks = {}
         above: dict[str, ObservedTree] = {}
         involved = set(targets)

@@ -12,7 +12,6 @@ from rpds import HashTrieMap
 
 from clusckpt.core.names import fold, join_path
 from clusckpt.core.registry import EMPTY_KEY, find, put_key
-from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.candidates import Candidate, NoLikelyState, TooManyCandidates
@@ -33,7 +32,7 @@ from clusckpt.oracle.factored.regrouping import initial_components, merged, with
 from clusckpt.oracle.factored.routing import Checks, Route, Router
 from clusckpt.oracle.factored.sampling import sampled
 from clusckpt.oracle.factored.shapes import Place
-from clusckpt.oracle.factored.transitions import Precision, transitions_for
+from clusckpt.oracle.factored.transitions import Precision, Transitions
 from clusckpt.oracle.line import call_failed, force_event, is_pending_move
 from clusckpt.oracle.observation import ObservationComparer
 from clusckpt.oracle.partial_order import observed_online, resource_of
@@ -203,10 +202,10 @@ def _with_closed_cells(component: Component) -> Component:
 
 
 def initial_states(
-    state: ClusterState, rules: Rulebook, *, repairs: bool, settled: bool = False
+    state: ClusterState, model: Transitions, *, repairs: bool, settled: bool = False
 ) -> FactoredStates:
     """Return the factored form of one state."""
-    model, layout = transitions_for(rules), initial_layout(state)
+    layout = initial_layout(state)
     router = Router(layout, model.rules, state.platform)
     return FactoredStates(
         initial_components(state, layout, model), layout, router, repairs, settled
@@ -390,7 +389,8 @@ class LineApplier:
         if slow_move and states.pace and isinstance(line.event, events.MoveClusterGroup):
             component, group = states.components[self._route.targets[0]], fold(line.event.group)
             slow_move = states.pace.admits_slow_move(component, group, self._seen)
-        return after_event(states, line.event, status, self._route, slow_move=slow_move)
+        after = after_event(states, line.event, status, self._route, slow_move=slow_move)
+        return after.mapped(self._route.targets, states.pace.excused) if states.pace else after
 
     def _closed(self, states: FactoredStates) -> FactoredStates:
         online = observed_online(self._line)

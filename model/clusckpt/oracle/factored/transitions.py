@@ -40,6 +40,7 @@ from clusckpt.oracle.factored.symmetry import (
     renamed_data,
 )
 from clusckpt.oracle.factored.versions import Tree, with_value
+from clusckpt.oracle.logged_failures import failed_restores
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
@@ -96,9 +97,9 @@ class Edge(Struct, frozen=True):
 class Transitions:
     """The caches for one rulebook."""
 
-    def __init__(self, rules: Rulebook) -> None:
-        """Start with empty caches."""
-        self.rules = rules
+    def __init__(self, rules: Rulebook, *, restores_succeed: bool = False) -> None:
+        """Start with empty caches. `restores_succeed`: no restore fails in an uncoupled cell."""
+        self.rules, self._restores_succeed = rules, restores_succeed
         self._shapes: WeakValueDictionary[object, Shape] = WeakValueDictionary()
         self._contexts: WeakValueDictionary[object, Context] = WeakValueDictionary()
         cached = lru_cache(CACHE_SIZE)
@@ -250,6 +251,8 @@ class Transitions:
             LayoutTooFine: if a restore in the cell fails its resource.
         """
         for outcome in sorted_outcomes(state, event, self.rules):
+            if self._restores_succeed and failed_restores(outcome.logged):
+                continue
             if any(self._is_fatal(move, cell) for move in outcome.moves):
                 raise LayoutTooFine(couple=[cell])
             spend(30 + 20 * len(cell.checkpoints))
@@ -358,18 +361,20 @@ class Transitions:
         return self.row(state, shape.cell)[0]
 
 
-def transitions_for(rules: Rulebook) -> Transitions:
+def transitions_for(rules: Rulebook, *, restores_succeed: bool = False) -> Transitions:
     """Return shared caches: minimization and conformance runs follow many similar traces.
 
     A cached step is free, so a work budget starts with empty caches to be reproducible.
     """
-    return shared_transitions(rules, outermost_budget())
+    return shared_transitions(rules, outermost_budget(), restores_succeed=restores_succeed)
 
 
-@lru_cache(maxsize=8)
-def shared_transitions(rules: Rulebook, _budget: Budget | None) -> Transitions:
+@lru_cache(maxsize=12)
+def shared_transitions(
+    rules: Rulebook, _budget: Budget | None, *, restores_succeed: bool
+) -> Transitions:
     """Return the caches for a rulebook within one budget."""
-    return Transitions(rules)
+    return Transitions(rules, restores_succeed=restores_succeed)
 
 
 def _as_compared(resource: Resource) -> Resource:

@@ -41,6 +41,7 @@ from clusckpt.oracle.factored.states import (
     after_event,
     initial_states,
 )
+from clusckpt.oracle.factored.transitions import transitions_for
 from clusckpt.oracle.line import is_pending_move
 from clusckpt.oracle.verdict import Violation
 from clusckpt_spec.api.states import ResourceState
@@ -113,7 +114,9 @@ class View:
         if only and len(unit.checkpoints) > 1:
             # A restore that changes only forgotten values can still cause a capture.
             rules = replace(rules, captures_any_time=True)
-        self.states = initial_states(initial_state(self._reduced(header)), rules, repairs=True)
+        self.states = initial_states(
+            initial_state(self._reduced(header)), transitions_for(rules), repairs=True
+        )
         self._is_settled = settled
         self._relaxation: object = None
         self._earlier: Observation | None = None

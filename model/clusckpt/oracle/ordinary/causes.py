@@ -17,8 +17,8 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.budget import BASE_UNITS, OutOfWork, spend, work_budget
 from clusckpt.oracle.histories.steps import Run
+from clusckpt.oracle.logged_failures import RESTORE_FAILED
 from clusckpt.oracle.ordinary.run import OrdinaryRun
-from clusckpt.oracle.ordinary.unfinished import RESTORE_FAILED
 from clusckpt.oracle.passes import ordinary_report
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_spec.formats import events

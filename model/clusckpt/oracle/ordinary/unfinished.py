@@ -11,19 +11,17 @@ from typing import Final
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
-from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.factored.outline import Outline
 from clusckpt.oracle.factored.pace import GROUP_PENDING, PENDING, Unfinished
 from clusckpt.oracle.line import call_failed, is_pending_move
+from clusckpt.oracle.logged_failures import RESTORE_FAILED
 from clusckpt.oracle.partial_order import resource_of
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Observation, TraceLine
-
-RESTORE_FAILED: Final = (REGISTRY_RESTORE_FAILED, CRYPTO_RESTORE_FAILED)
 
 _STARTING, _STOPPING = _PENDING = tuple(map(state_label, PENDING))
 _OFFLINE: Final = state_label(ResourceState.OFFLINE)
@@ -184,6 +182,14 @@ class _Reader:
                 work = replace(work, failovers=frozenset())
             case events.RestoreClusterDatabase():
                 work = Unfinished()
+            case events.OnlineClusterResource() if line.returned is not None:
+                # The request would have failed if the resource had been pending already.
+                states = {
+                    other: value
+                    for other, value in work.states.items()
+                    if other != name or value[0] != _STARTING
+                }
+                work = replace(work, states=states)
         return self._before_request(work, event, name, group)
 
     def _before_request(
