@@ -65,7 +65,8 @@ def test_the_first_lines_name_the_assumption(name, kind):
     """The advice that follows does not claim a violation."""
     path = DATA / f"{name}.jsonl"
     done = run("check", str(path))
-    first, second, third, *_ = done.stdout.splitlines()
+    first, second, *rest = done.stdout.splitlines()
+    third = next(line for line in rest if not line.startswith("  assumed "))
 
     assert (done.returncode, done.stderr) == (0, "")
     assert ", but only under " in first

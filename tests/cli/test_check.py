@@ -29,7 +29,7 @@ ANSWERS = {
     "07-altered-change-followed": "CKPT-CAPTURE-ONLINE",
     "07-lab-key-recreated": None,
     "10-t1118-missing-semicolon": None,
-    "no-grandchildren": "CKPT-RESTORE-BEFORE-ONLINE",
+    "no-grandchildren": "CKPT-CAPTURE-ONLINE",
     "type-lost": "CKPT-RESTORE-BEFORE-ONLINE",
 }
 """The rule that each trace breaks, if it breaks one."""

@@ -108,7 +108,7 @@ def test_event_object_example_detects_unsaved_change(pytester: pytest.Pytester) 
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(
         [
-            "*RuleBroken: CKPT-CAPTURE-ONLINE is violated under windows-observed:",
+            "*RuleBroken: CKPT-CAPTURE-ONLINE is violated under windows-observed, or else *:",
             "* 4. Group G is moved to N2 (MoveClusterGroup)",
             "*   got      Software?Acme on N2: Port = 1",
             "*   allowed  Software?Acme on N2: Port = 2",

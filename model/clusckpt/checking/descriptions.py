@@ -1,6 +1,8 @@
 """Read a `TraceReport`, and phrase the parts that the text, JUnit and HTML formats share."""
 
 from collections.abc import Iterator
+from itertools import groupby
+from operator import attrgetter
 from typing import Final
 
 from clusckpt.oracle import WINDOWS_READINGS
@@ -86,9 +88,9 @@ def _tested_nothing(basis: RestsOn) -> bool:
 
 def describe_assumptions(trace: TraceReport) -> Iterator[tuple[str, str]]:
     """Yield (heading, text) pairs for each assumption with what would decide it, and errors."""
-    for assumption in trace.assumptions[:MAX_ASSUMPTIONS]:
-        yield "assumed", assumption.text
-        yield "to decide", f"record {assumption.decisive}"
+    for advice, same in groupby(trace.assumptions[:MAX_ASSUMPTIONS], attrgetter("decisive")):
+        yield from (("assumed", assumption.text) for assumption in same)
+        yield "to decide", f"record {advice}"
     if (more := len(trace.assumptions) - MAX_ASSUMPTIONS) > 0:
         yield "assumed", f"{more} more; use --format json to list all"
     yield from (("error", message) for message in trace.errors)

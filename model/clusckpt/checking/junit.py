@@ -13,7 +13,7 @@ from clusckpt.checking.descriptions import (
     reading_reports,
 )
 from clusckpt.checking.inputs import unreadable_error
-from clusckpt.pages.descriptions import describe_violation
+from clusckpt.pages.descriptions import describe_violation, or_other_rule
 from clusckpt.pages.junit import DECLARATION, replace_invalid_xml
 from clusckpt_spec.formats.check import CheckReport, TraceReport
 
@@ -55,7 +55,8 @@ def _add_result(case: ET.Element, trace: TraceReport) -> None:
     details = replace_invalid_xml("\n".join(_details(trace)))
     if trace.verdict == "violates":
         first = deciding.violations[0]
-        message = f"{first.rule} at line {first.line} ({deciding.reading}): {first.got}"
+        where = f"at line {first.line} ({deciding.reading})"
+        message = f"{first.rule} {where}{or_other_rule(first)}: {first.got}"
         failure = ET.SubElement(
             case, "failure", type=first.rule, message=replace_invalid_xml(message)
         )
@@ -68,7 +69,8 @@ def _add_result(case: ET.Element, trace: TraceReport) -> None:
 
 def _details(trace: TraceReport) -> Iterator[str]:
     for violation in deciding_report(trace).violations:
-        yield f"{trace.trace}:{violation.line} {violation.event} violates {violation.rule}"
+        where = f"{trace.trace}:{violation.line} {violation.event}"
+        yield f"{where} violates {violation.rule}{or_other_rule(violation)}"
         yield from describe_violation(violation)
     if trace.slice is not None:
         yield from describe_counterexample(trace.slice)

@@ -95,7 +95,7 @@ class Decision:
         """Return the assumptions; if only another search passes the trace, the general one."""
         if self.has_passed:
             return self.assumptions
-        return (causes.unnamed(self.deciding.ordinary),)
+        return (causes.unnamed(self.deciding.run, self.deciding.ordinary),)
 
     @property
     def progress(self) -> tuple[int, int]:

@@ -19,7 +19,7 @@ from clusckpt.checking.descriptions import (
 )
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.files.messages import shell_command
-from clusckpt.pages.descriptions import describe_other_rule
+from clusckpt.pages.descriptions import describe_other_rule, or_other_rule
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
     CheckReport,
@@ -151,7 +151,7 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
 
 def _print_violation(console: Console, where: str, violation: ViolationRecord) -> None:
     broken = rule(violation.rule)
-    console.print(f"[red]violates {broken.id}[/red] {where}")
+    console.print(f"[red]violates {broken.id}[/red] {where}{or_other_rule(violation)}")
     console.print(f"  got      {violation.event}: {escape(violation.got)}")
     for number, allowed in enumerate(violation.allowed):
         console.print(f"  {'allowed' if number == 0 else 'or     '}  {escape(allowed)}")

@@ -17,6 +17,7 @@ from clusckpt.oracle import JudgementKind, Violation
 from clusckpt.oracle.budget import OutOfWork, Progress
 from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.initial_values import header_hint
+from clusckpt.oracle.ordinary import causes
 from clusckpt.oracle.resource_failures import is_failure
 from clusckpt.oracle.rule_coverage import verdict_basis
 from clusckpt.oracle.saved_by_conform import tolerance_notes
@@ -123,6 +124,9 @@ class _Additions:
             advice += _unknown_outcome(trace, report.violation)
             with self._part("look for a value that the header lacks"):
                 advice += filter(None, [header_hint(trace.header, trace.lines, report.violation)])
+        if self._options.strict and (found := self._done.deciding).ordinary.violation:
+            with self._part("look for a cause"):
+                advice += filter(None, [causes.suggestion(found.run, found.ordinary)])
         return advice
 
     def _rejected_failure(self) -> int | None:

@@ -1,24 +1,28 @@
-"""Decide whether to blame the capture or the restore for a wrong registry tree.
+"""Decide what is at fault for a wrong key: the registry itself, the capture or the restore.
 
-Only the stored copy distinguishes the two, so both rules are reported if it was not observed. The
-capture is reported first if the restore evidently worked: every value arrived with the right type,
-and the node did not have those values before.
+The registry is at fault if no restore can have produced the key. Only the stored copy distinguishes
+the capture from the restore, so both rules are reported if it was not observed. The capture is
+reported first if the restore evidently took place: the node has data that it did not have before.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.core.names import fold, fold_path, lies_under, parse_path
-from clusckpt.core.registry import RegistryKey, canonical, find, observed_matches, value_of
+from clusckpt.core.names import Folded, FoldedPath, fold, lies_under, overlap
+from clusckpt.core.registry import RegistryKey, find, key_path, observed_matches, value_of
 from clusckpt.core.rules import Part
-from clusckpt.oracle.blame import Mismatch, rule_of_removal
+from clusckpt.core.rules.clause import Where
+from clusckpt.core.state import Checkpoint, ClusterState
+from clusckpt.oracle.blame import Mismatch, changes_at, is_online_trigger
 from clusckpt.oracle.candidates import Candidate
-from clusckpt_spec.formats.trace import Observation, ObservedKey
+from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Observation, ObservedKey, TraceLine
 from clusckpt_spec.register import RuleID
 
 _CAPTURE_RULES: Final = (RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.KB_CAPTURE_AT_ADD)
-_START_RULES: Final = (RuleID.ONLINE_STATES, RuleID.MOVE_GROUP, RuleID.FAILOVER)
+_RESTORE: Final = RuleID.RESTORE_BEFORE_ONLINE
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,56 +36,234 @@ class OtherRule:
         return f"{self.rule}; to distinguish the two, record {self.decisive}"
 
 
-def capture_or_restore(
-    before: Iterable[Candidate], after: Candidate, mismatch: Mismatch, seen: Observation
-) -> tuple[RuleID, OtherRule | None]:
-    """Return the rule to blame for a key that is wrong after a restore, and any alternative.
+Blame = tuple[RuleID, OtherRule | None]
+"""The rule to report, and another one that could be violated instead."""
 
-    Args:
-        before: the states that were possible before the line.
-        after: the state after the line that best matches the observation.
-        mismatch: the mismatching key in a node's registry.
-        seen: the line's whole observation.
-    """
-    is_start = after.outcome is not None and after.outcome.rule in _START_RULES
-    if is_start and (removal := rule_of_removal(after.provenance, mismatch)):
-        return removal, None
-    _, node, key = mismatch.place
-    path, values = canonical(parse_path(key)), seen.registry[node][key]
-    shown = {(fold(name), fold(root)) for name, roots in seen.stored.items() for root in roots}
-    unseen = [
-        (f'the stored copy of {entry.given} of {resource.name} ("stored")', moment, rule)
-        for name, resource in after.state.hosted_on(fold(node))
-        for checkpoint, entry in resource.checkpoints.items()
-        if entry.root and lies_under(entry.folded_root, fold_path(path))
-        if (name, fold(entry.given)) not in shown
-        for moment, where, rule in after.provenance.rules(Part.COPY, name)
-        if where == checkpoint and rule in _CAPTURE_RULES
-    ]
-    if not unseen:
-        return RuleID.RESTORE_BEFORE_ONLINE, None
-    copy, _, last = max(unseen)
-    # A save at offline only completes a missed capture, but an add makes its own copy.
-    capture = last if last is RuleID.KB_CAPTURE_AT_ADD else RuleID.CAPTURE_ONLINE
 
-    def key_in(candidate: Candidate) -> RegistryKey | None:
-        return find(candidate.state.nodes[fold(node)].registry, path)
-
-    if (
-        after.touches(Part.REGISTRY, fold(node))
-        and _has_same_value_types(key_in(after), values)
-        and not any(observed_matches(key_in(candidate), values) for candidate in before)
+def blame_for_key_status(candidates: Iterable[Candidate], event: events.KeyEvent) -> Blame:
+    """Return the rules for a registry call's wrong status, which can show a wrong restore."""
+    if isinstance(event, events.RegSetValueEx | events.RegCreateKeyEx | events.RegCloseKey) or not (
+        any(_has_started(entry, name) for entry in candidates for name in entry.state.resources)
     ):
-        return capture, OtherRule(RuleID.RESTORE_BEFORE_ONLINE, copy)
-    return RuleID.RESTORE_BEFORE_ONLINE, OtherRule(capture, copy)
+        return RuleID.LOCAL_REGISTRY, None
+    decisive = f'{event.key} on {event.node} and its stored copy ("stored") after each start'
+    return _RESTORE, OtherRule(RuleID.CAPTURE_ONLINE, decisive)
 
 
-def _has_same_value_types(key: RegistryKey | None, seen: ObservedKey) -> bool:
-    """Return whether a key differs from the observation only in the data of its values."""
-    if key is None or seen is None:
-        return False
-    types = {name: value.type for name, value in key.values.items()}
-    return all(
-        types.get(fold(name)) == (None if value is None else value_of(name, value).type)
-        for name, value in seen.items()
+def _has_started(candidate: Candidate, name: Folded) -> bool:
+    return candidate.state.resources[name].state is not ResourceState.OFFLINE or any(
+        rule is not RuleID.DELETED_WITH_RESOURCE  # the rule of its creation
+        for rule in changes_at(candidate.provenance, Part.STATE, name, None)
     )
+
+
+def is_unrestored(state: ClusterState, mismatch: Mismatch) -> bool:
+    """Return whether a wrong key or container belongs to a resource that has yet to restore it."""
+    if mismatch.part not in (Part.REGISTRY, Part.CONTAINER):
+        return False
+    for resource in state.resources.values():
+        group = state.groups[resource.group]
+        is_coming = group.target == mismatch.subject or not state.nodes[group.owner].up
+        is_stopped = group.owner == mismatch.subject and resource.state is not ResourceState.ONLINE
+        if any(
+            is_coming or (is_stopped and entry.name not in resource.restored)
+            for entry in resource.checkpoints.values()
+            if _may_write(entry, mismatch.where)
+        ):
+            return True
+    return False
+
+
+def _may_write(entry: Checkpoint, where: Where) -> bool:
+    if isinstance(where, tuple):
+        return bool(entry.root) and overlap(entry.folded_root, where)
+    return not entry.root
+
+
+class WrongKey:
+    """The evidence about one key of a node's registry that differs from the nearest candidate."""
+
+    def __init__(
+        self, before: Iterable[Candidate], after: Candidate, mismatch: Mismatch, line: TraceLine
+    ) -> None:
+        """`before` has the states that were possible before the line."""
+        self._before, self._after, self._event = list(before), after, line.event
+        self._seen = line.observed or Observation()
+        self._what, self._node = mismatch.what, mismatch.subject
+        self._path, self._wrong = key_path(mismatch.place[-1]), mismatch.seen
+        self._expected = mismatch.expected
+        self._changes = changes_at(after.provenance, Part.REGISTRY, self._node, self._path)
+        self._checkpoints = [
+            (name, entry)
+            for name, resource in after.state.resources.items()
+            for entry in resource.checkpoints.values()
+            if entry.root and overlap(entry.folded_root, self._path)
+        ]
+
+    def blame(self, *, was_right: bool) -> Blame:
+        """Return the rules to report. `was_right` is whether the previous line showed the key."""
+        has_started = _RESTORE in self._changes or any(
+            _has_started(self._after, name) for name, _ in self._checkpoints
+        )
+        if self._is_written_by_event():
+            # A late restore would bring the previous value back.
+            return self._registry(or_restore=has_started and self._was_there())
+        if self._changes[-1:] == [_RESTORE] and (self._is_restored_now() or not was_right):
+            return self._after_restore()
+        if is_online_trigger(self._event) and (was_right or not self._changes):
+            return _RESTORE, None
+        if was_right or not self._changes:
+            # No restore is due here, but data that exists elsewhere shows one.
+            is_restored = (has_started and self._is_stored()) or any(self._nodes_with_wrong_data())
+            return (_RESTORE, None) if is_restored else self._registry(or_restore=has_started)
+        if has_started and self._may_come_from_restore():
+            rule, other = self._after_restore()
+            return rule, other or OtherRule(RuleID.LOCAL_REGISTRY, self._after_each_change())
+        return self._registry(or_restore=has_started)
+
+    def _registry(self, *, or_restore: bool) -> Blame:
+        other = OtherRule(_RESTORE, self._after_each_change()) if or_restore else None
+        return RuleID.LOCAL_REGISTRY, other
+
+    def _after_each_change(self) -> str:
+        return f"{self._what} right after each start, and again before and after each write"
+
+    def _is_written_by_event(self) -> bool:
+        """Return whether the line's own write determines some of the wrong data."""
+        event = self._event
+        if not isinstance(event, events.RegistryWrite) or fold(event.node) != self._node:
+            return False
+        written = key_path(event.key, event.view, self._after.state.platform)
+        if isinstance(event, events.RegDeleteTree):
+            return lies_under(written, self._path)
+        if self._wrong is None:
+            return not isinstance(event, events.RegDeleteValue) and lies_under(self._path, written)
+        is_named = isinstance(event, events.RegSetValueEx | events.RegDeleteValue) and (
+            fold(event.name) in map(fold, self._wrong)
+        )
+        return is_named and written == self._path
+
+    def _key(self, candidate: Candidate, node: Folded, path: FoldedPath) -> RegistryKey | None:
+        return find(candidate.state.nodes[node].registry, path)
+
+    def _had(self, path: FoldedPath, values: ObservedKey) -> bool:
+        """Return whether the node may have had some data before the line."""
+        return any(
+            observed_matches(self._key(candidate, self._node, path), values)
+            for candidate in self._before
+        )
+
+    def _was_there(self) -> bool:
+        return self._had(self._path, self._wrong)
+
+    def _is_restored_now(self) -> bool:
+        return self._after.touches(Part.REGISTRY, self._node)
+
+    def _other_keys(self) -> Iterator[tuple[Folded, RegistryKey | None]]:
+        for node in self._after.state.nodes:
+            if node != self._node:
+                yield node, self._key(self._after, node, self._path)
+
+    def _nodes_with_wrong_data(self) -> Iterator[Folded]:
+        """Yield the other nodes from which the wrong data can have been copied."""
+        for node, key in self._other_keys():
+            if key is not None and observed_matches(key, self._wrong):
+                yield node
+
+    def _is_stored(self) -> bool:
+        """Return whether a stored copy has the wrong data."""
+        return any(
+            isinstance(copy := self._after.state.copies.get((name, entry.name)), RegistryKey)
+            and lies_under(entry.folded_root, self._path)
+            and observed_matches(find(copy, self._path[len(entry.root) :]), self._wrong)
+            for name, entry in self._checkpoints
+        )
+
+    def _may_come_from_restore(self) -> bool:
+        """Return whether the expected data may be older than the writes since the last restore."""
+        return _RESTORE in self._changes[1:] or any(
+            not self._differences(key) for _, key in self._other_keys()
+        )
+
+    def _differences(self, key: RegistryKey | None) -> bool:
+        """Return whether a key differs from the expected one where the observation does."""
+        if key is None or self._expected is None:
+            return (key is None) != (self._expected is None)
+        names = map(fold, self._wrong or ())
+        return any(key.values.get(name) != self._expected.values.get(name) for name in names)
+
+    def _after_restore(self) -> Blame:
+        if self._keeps_offline_change():
+            return RuleID.OFFLINE_OVERWRITTEN, None
+        shown = {
+            (fold(name), fold(root)) for name, roots in self._seen.stored.items() for root in roots
+        }
+        unseen = [
+            (moment, rule, name, entry)
+            for name, entry in self._checkpoints
+            if self._after.state.owner_of(name) == self._node
+            if lies_under(entry.folded_root, self._path) and (name, fold(entry.given)) not in shown
+            for moment, where, rule in self._after.provenance.rules(Part.COPY, name)
+            if where == entry.name and rule in _CAPTURE_RULES
+        ]
+        if not unseen:
+            return _RESTORE, None
+        _, capture, name, entry = max(unseen, key=lambda found: found[0])
+        # A save at offline only completes a missed capture, but an add makes its own copy.
+        if capture is RuleID.KB_SAVE_AT_OFFLINE and self._has_changed_online(entry):
+            capture = RuleID.CAPTURE_ONLINE
+        resource = self._after.state.resources[name].name
+        copy = f'the stored copy of {entry.given} of {resource} ("stored")'
+        if self._is_restored_now() and self._has_restore_worked(entry):
+            return capture, OtherRule(_RESTORE, copy)
+        return _RESTORE, OtherRule(capture, copy)
+
+    def _keeps_offline_change(self) -> bool:
+        """Return whether the wrong data is what a node had after a change while offline."""
+        if self._changes[-2:] == [RuleID.OFFLINE_OVERWRITTEN, _RESTORE] and (
+            self._was_there() or not self._is_restored_now()
+        ):
+            return True
+        return any(
+            self._changes_on(node, self._path)[-1:] == [RuleID.OFFLINE_OVERWRITTEN]
+            for node in self._nodes_with_wrong_data()
+        )
+
+    def _changes_on(self, node: Folded, path: FoldedPath) -> Sequence[RuleID]:
+        return changes_at(self._after.provenance, Part.REGISTRY, node, path)
+
+    def _has_changed_online(self, entry: Checkpoint) -> bool:
+        return any(
+            RuleID.CAPTURE_ONLINE in self._changes_on(node, entry.folded_root)
+            for node in self._after.state.nodes
+        )
+
+    def _has_restore_worked(self, entry: Checkpoint) -> bool:
+        """Return whether the tree shows a restore, and no typical fault of one.
+
+        Those faults are a value with another type, and data of the node that was left in place.
+        """
+        if self._has_other_type():
+            return False
+        if not self._was_there():
+            return True
+        is_left_over = self._wrong is not None and (
+            self._expected is None
+            or any(fold(name) not in self._expected.values for name in self._wrong)
+        )
+        return not is_left_over and any(
+            not self._had(path, values)
+            for node, tree in self._seen.registry.items()
+            if fold(node) == self._node
+            for key, values in tree.items()
+            if lies_under(entry.folded_root, path := key_path(key))
+        )
+
+    def _has_other_type(self) -> bool:
+        expected = {} if self._expected is None else self._expected.values
+        return any(
+            value is not None
+            and fold(name) in expected
+            and expected[fold(name)].type != value_of(name, value).type
+            for name, value in (self._wrong or {}).items()
+        )

@@ -2,25 +2,25 @@
 
 The oracle normally blames the rule that last wrote the mismatching stored copy or tree. Some rules
 are never blamed, because they only refine another rule. If a system does not expose its stored
-copies, a wrong copy becomes visible only after a restore, so the restore is blamed.
+copies, a wrong copy becomes visible only after a restore; see `alternative_blame`.
 """
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from types import MappingProxyType
 from typing import Final
 
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, fold, fold_path, lies_under, overlap, parse_path
-from clusckpt.core.registry import canonical
+from clusckpt.core.registry import RegistryKey, canonical
 from clusckpt.core.rules import Part
 from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import CheckpointName, ClusterState
-from clusckpt.oracle.candidates import Provenance
+from clusckpt.oracle.candidates import Candidate, Provenance
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Observable
-from clusckpt_spec.formats.trace import Observation
+from clusckpt_spec.formats.trace import Observation, ObservedKey
 from clusckpt_spec.register import RuleID
 
 
@@ -30,7 +30,8 @@ class Mismatch:
 
     `what` describes the part of the state, `got` is the observed value, and `allowed` is the
     candidate's value. `place` is the path to the part within the observation. `rule` is set if the
-    violated rule does not depend on how the part got its value.
+    violated rule does not depend on how the part got its value. For a key, `seen` has the
+    observed values that differ, and `expected` is the candidate's key.
     """
 
     part: Part
@@ -41,6 +42,8 @@ class Mismatch:
     allowed: str
     place: tuple[str, ...] = ()
     rule: RuleID | None = None
+    seen: ObservedKey = field(default=None, compare=False, repr=False)
+    expected: RegistryKey | None = field(default=None, compare=False, repr=False)
 
 
 NO_COPY: Final = "no copy"
@@ -129,19 +132,20 @@ def rule_of_mismatch(
         return request_rule
     if event and is_online_trigger(event) and (removal := rule_of_removal(provenance, mismatch)):
         return removal
-    relevant = sorted(
-        (moment, rule)
-        for moment, where, rule in provenance.rules(mismatch.part, mismatch.subject)
-        if can_affect(where, mismatch.where)
-    )
-    if not relevant:
+    rules = changes_at(provenance, mismatch.part, mismatch.subject, mismatch.where)
+    if not rules:
         of_event = _rule_of_copy(event, mismatch.where) if mismatch.part is Part.COPY else None
         return of_event or _UNTOUCHED_PART_RULES[mismatch.part]
-    rules = [rule for _, rule in relevant]
     restored_over = rules[-1] is RuleID.RESTORE_BEFORE_ONLINE
     if restored_over and RuleID.OFFLINE_OVERWRITTEN in rules[-2:]:
         return RuleID.OFFLINE_OVERWRITTEN
     return rules[-1]
+
+
+def changes_at(provenance: Provenance, part: Part, subject: Folded, where: Where) -> list[RuleID]:
+    """Return the rules of the recorded changes that can be visible at a place, oldest first."""
+    changes = sorted(provenance.rules(part, subject), key=lambda change: change[0])
+    return [rule for _, changed, rule in changes if can_affect(changed, where)]
 
 
 def rule_of_removal(provenance: Provenance, mismatch: Mismatch) -> RuleID | None:
@@ -201,8 +205,10 @@ def is_online_trigger(event: events.Event | type[events.Event]) -> bool:
 
 def rule_of_side_effect(
     state: ClusterState, mismatch: Mismatch, event: events.Event, event_rule: RuleID
-) -> RuleID:
+) -> RuleID | None:
     """Return the rule to blame when an event changed something that it should not have.
+
+    The result is None if the event has no rule about that part.
 
     Args:
         state: the expected state after the event.
@@ -211,20 +217,55 @@ def rule_of_side_effect(
         event_rule: the rule that determines the event's status.
     """
     if isinstance(event, events.DeleteClusterResource):
-        return RuleID.DELETED_WITH_RESOURCE
-    if mismatch.part is Part.STATE:
-        return _REQUEST_RULES.get(type(event), event_rule)
+        is_refused = fold(event.resource) in state.resources
+        return event_rule if is_refused else RuleID.DELETED_WITH_RESOURCE
     if mismatch.part is Part.COPY and (copy_rule := _rule_of_copy(event, mismatch.where)):
         return copy_rule
-    if mismatch.part is Part.COPY and isinstance(
-        event, events.RegistryWrite | events.CaptureDelayPasses
-    ):
-        return _rule_of_capture(state, mismatch, event)
-    # Only a restore can change a node that the event did not write to.
-    restores = _is_write_on_other_node(event, mismatch.subject) or is_online_trigger(event)
-    if mismatch.part in (Part.REGISTRY, Part.CONTAINER) and restores:
-        return RuleID.RESTORE_BEFORE_ONLINE
+    if isinstance(event, events.KeyEvent | events.CaptureDelayPasses | events.Observe):
+        return _rule_of_capture(state, mismatch, event) if mismatch.part is Part.COPY else None
+    if mismatch.part is Part.STATE:
+        return _REQUEST_RULES.get(type(event), event_rule)
+    if mismatch.part in (Part.REGISTRY, Part.CONTAINER) and is_online_trigger(event):
+        return None
     return event_rule
+
+
+def rule_that_applies(
+    rule: RuleID, candidate: Candidate, mismatch: Mismatch, event: events.Event
+) -> RuleID:
+    """Replace a rule whose situation did not occur, for any part other than a node's key."""
+    if mismatch.part is Part.CONTAINER and rule is RuleID.RESTORE_BEFORE_ONLINE:
+        return RuleID.CRYPTO_CONTAINERS
+    if mismatch.part is Part.OWNER and isinstance(event, events.NodeCrash):
+        return RuleID.FAILOVER
+    is_copy = mismatch.part is Part.COPY
+    return _copy_rule_that_applies(rule, candidate, mismatch, event) if is_copy else rule
+
+
+def _copy_rule_that_applies(
+    rule: RuleID, candidate: Candidate, mismatch: Mismatch, event: events.Event
+) -> RuleID:
+    state, provenance = candidate.state, candidate.provenance
+    resource = state.resources.get(mismatch.subject)
+    if resource is None or not isinstance(mismatch.where, CheckpointName):
+        return rule
+    if rule is RuleID.ROOT_DELETED and isinstance(event, events.RegDeleteTree):
+        watched = _rule_of_capture(state, mismatch, event)
+        return rule if watched is RuleID.CAPTURE_ONLINE else watched
+    entry = resource.checkpoints.get(mismatch.where)
+    if rule is not RuleID.OFFLINE_OVERWRITTEN or entry is None:
+        return rule
+    writes = {
+        (node == state.owner_of(mismatch.subject), written)
+        for node in state.nodes
+        for written in changes_at(provenance, Part.REGISTRY, node, entry.folded_root)
+        if written is not RuleID.RESTORE_BEFORE_ONLINE
+    }
+    if (True, RuleID.CAPTURE_ONLINE) in writes and resource.state is ResourceState.ONLINE:
+        return RuleID.CAPTURE_ONLINE
+    # Nothing was written, so the copy should still be the last one, or the first.
+    saves = changes_at(provenance, Part.COPY, mismatch.subject, mismatch.where)
+    return rule if writes else (RuleID.KB_CAPTURE_AT_ADD, *saves)[-1]
 
 
 def _is_write_on_other_node(event: events.Event, node: Folded) -> bool:

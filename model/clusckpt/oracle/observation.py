@@ -18,7 +18,6 @@ from clusckpt.core.registry import (
     observed_matches,
 )
 from clusckpt.core.rules import LogEntry, Part
-from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import (
     Backup,
     CheckpointKind,
@@ -212,7 +211,9 @@ def _registry_mismatches(
         path = canonical(parse_path(text))
         expected = find(registry, path)
         if not observed_matches(expected, key):
-            yield _tree_mismatch(Part.REGISTRY, node, fold_path(path), text, key, expected)
+            place = ("registry", node, text)
+            mismatch = partial(Mismatch, Part.REGISTRY, fold(node), fold_path(path), place=place)
+            yield _key_mismatch(mismatch, f"{text} on {node}", key, expected)
 
 
 def container_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
@@ -250,7 +251,7 @@ def _copy_mismatches(
     for text, key in seen.items():
         expected = find(copy, parse_path(text)[root_depth:])
         if not observed_matches(expected, key):
-            yield mismatch(f"{what}, key {text}", *_describe_difference(key, expected))
+            yield _key_mismatch(mismatch, f"{what}, key {text}", key, expected)
 
 
 def copy_of(state: ClusterState, resource: Folded, given: str) -> Copy | None:
@@ -297,18 +298,13 @@ def _expected_list(candidate: Candidate, line: TraceLine, resource: Folded) -> t
     return tuple(checkpoint.given for checkpoint in checkpoints if checkpoint.root)
 
 
-def _tree_mismatch(
-    part: Part, node: str, where: Where, text: str, key: ObservedKey, expected: RegistryKey | None
+def _key_mismatch(
+    create: Callable[..., Mismatch], what: str, seen: ObservedKey, expected: RegistryKey | None
 ) -> Mismatch:
-    what = f"{text} on {node}"
-    got, allowed = _describe_difference(key, expected)
-    return Mismatch(part, fold(node), where, what, got, allowed, ("registry", node, text))
-
-
-def _describe_difference(seen: ObservedKey, expected: RegistryKey | None) -> tuple[str, str]:
     """Describe the observed and the expected contents of a key, omitting what they share."""
-    difference = mismatched_values(expected, seen)
-    return describe_observed(difference), describe_key(expected, difference)
+    wrong = mismatched_values(expected, seen)
+    got, allowed = describe_observed(wrong), describe_key(expected, wrong)
+    return create(what, got, allowed, seen=wrong, expected=expected)
 
 
 def _describe_container(keys: str | None) -> str:

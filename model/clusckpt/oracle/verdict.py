@@ -9,19 +9,29 @@ from typing import Final
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Part
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle.alternative_blame import OtherRule, capture_or_restore
+from clusckpt.oracle.alternative_blame import (
+    Blame,
+    OtherRule,
+    WrongKey,
+    blame_for_key_status,
+    is_unrestored,
+)
 from clusckpt.oracle.blame import (
     NO_COPY,
     Mismatch,
+    is_online_trigger,
     rule_of_impossible_event,
     rule_of_mismatch,
+    rule_of_removal,
     rule_of_side_effect,
+    rule_that_applies,
     was_observed,
 )
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.histories.steps import Run, Step, reordered_runs
+from clusckpt.oracle.key_differences import comparable
 from clusckpt_spec.api.status import Status
-from clusckpt_spec.formats.events import AnyEvent, MoveClusterGroup
+from clusckpt_spec.formats.events import AnyEvent, KeyEvent, MoveClusterGroup
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from clusckpt_spec.register import RuleID
 
@@ -143,10 +153,15 @@ def wrong_status(candidates: list[Candidate], line: TraceLine) -> Violation:
         candidate.outcome.status for candidate in candidates if candidate.outcome is not None
     }
     rule = min(candidate.outcome.rule for candidate in candidates if candidate.outcome is not None)
+    or_else = None
+    if isinstance(line.event, KeyEvent):
+        rule, or_else = blame_for_key_status(candidates, line.event)
     got = status_name(status_number(line.returned if line.returned is not None else 0))
     names = tuple(sorted(f"returned {_status_text(status)}" for status in allowed))
     event = type(line.event).__name__
-    return Violation(line.number, event, f"returned {got}", names, rule, is_about_status=True)
+    return Violation(
+        line.number, event, f"returned {got}", names, rule, or_else, is_about_status=True
+    )
 
 
 def _status_text(status: Status) -> str:
@@ -175,25 +190,22 @@ def wrong_observation(
         is_untouched = first.part is Part.REGISTRY and not possible[index].touches(
             first.part, first.subject
         )
-        return distance(mismatches[index]), is_untouched, _mismatch_sort_key(first)
+        remote = remoteness(possible[index], mismatches[index])
+        return remote, is_untouched, _mismatch_sort_key(first)
 
     index = min(range(len(possible)), key=rank)
     mismatch = _primary_mismatch(mismatches[index], line)
     closest = distance(mismatches[index])[0]
     near = [differences for differences in mismatches if distance(differences)[0] == closest]
-    allowed = {
-        other.allowed
-        for differences in near
-        for other in differences
-        if other.what == mismatch.what
-    }
+    mismatch, allowed = comparable(
+        mismatch,
+        [other for differences in near for other in differences if other.what == mismatch.what],
+    )
     values = sorted(allowed, key=_natural_sort_key)
     shown = [f"{mismatch.what}: {text}" for text in values[:MAX_ALLOWED_VALUES]]
     if len(values) > MAX_ALLOWED_VALUES:
         shown.append(f"{mismatch.what}: {len(values) - MAX_ALLOWED_VALUES} more possible values")
-    rule, or_else = _blamed_rule(possible[index], mismatch, line, earlier), None
-    if rule is RuleID.RESTORE_BEFORE_ONLINE and mismatch.part is Part.REGISTRY and line.observed:
-        rule, or_else = capture_or_restore(before, possible[index], mismatch, line.observed)
+    rule, or_else = _blame(before, possible[index], mismatch, line, earlier)
     return Violation(
         line=line.number,
         event=type(line.event).__name__,
@@ -214,21 +226,39 @@ def _primary_mismatch(mismatches: list[Mismatch], line: TraceLine) -> Mismatch:
     return mismatches[0]
 
 
-def _blamed_rule(
-    candidate: Candidate, mismatch: Mismatch, line: TraceLine, earlier: Observation | None
-) -> RuleID:
+_START_RULES: Final = (RuleID.ONLINE_STATES, RuleID.MOVE_GROUP, RuleID.FAILOVER)
+
+
+def _blame(
+    before: Iterable[Candidate],
+    candidate: Candidate,
+    mismatch: Mismatch,
+    line: TraceLine,
+    earlier: Observation | None,
+) -> Blame:
     """Return the violated rule: the event's own, if it changed something that it should not."""
     event_rule = None if candidate.outcome is None else candidate.outcome.rule
-    touched = candidate.touches(mismatch.part, mismatch.subject)
-    if event_rule and not mismatch.rule and not touched and was_observed(earlier, mismatch):
-        return rule_of_side_effect(candidate.state, mismatch, line.event, event_rule)
+    was_right = was_observed(earlier, mismatch)
+    rule = mismatch.rule
     if (
+        event_rule
+        and was_right
+        and not (rule or candidate.touches(mismatch.part, mismatch.subject))
+    ):
+        rule = rule_of_side_effect(candidate.state, mismatch, line.event, event_rule)
+    elif (
         event_rule in _VIEW_SPECIFIC_ADDS
         and _is_in_added_copy(mismatch, line)
         and mismatch.got != NO_COPY
     ):
-        return event_rule
-    return rule_of_mismatch(candidate.provenance, mismatch, line.event)
+        rule = event_rule
+    if rule is None and mismatch.part is Part.REGISTRY:
+        is_start = event_rule in _START_RULES or is_online_trigger(line.event)
+        if is_start and (removal := rule_of_removal(candidate.provenance, mismatch)):
+            return removal, None
+        return WrongKey(before, candidate, mismatch, line).blame(was_right=was_right)
+    rule = rule or rule_of_mismatch(candidate.provenance, mismatch, line.event)
+    return rule_that_applies(rule, candidate, mismatch, line.event), None
 
 
 def _is_in_added_copy(mismatch: Mismatch, line: TraceLine) -> bool:
@@ -278,6 +308,15 @@ def distance(mismatches: list[Mismatch]) -> tuple[int, int]:
     return sum(mismatch.part in (Part.STATE, Part.OWNER) for mismatch in mismatches), len(
         mismatches
     )
+
+
+def remoteness(candidate: Candidate, mismatches: list[Mismatch]) -> tuple[int, int, int]:
+    """Like `distance`, but a candidate that has finished its restores is nearer in any case.
+
+    Compared with one that has not, the values that a restore brought would look wrong.
+    """
+    states, total = distance(mismatches)
+    return states, sum(is_unrestored(candidate.state, wrong) for wrong in mismatches), total
 
 
 class RuleBroken(AssertionError):

@@ -12,6 +12,7 @@ from clusckpt.oracle import Report, Violation
 from clusckpt.oracle.alternative_blame import OtherRule
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.observation_text import describe_observation
+from clusckpt.oracle.ordinary.advice import LOG_MISSING_EVENTS
 from clusckpt.oracle.verdict import Slice, status_name
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionRecord, OtherRuleRecord, ViolationRecord
@@ -181,6 +182,11 @@ def describe_violation(violation: Violation | ViolationRecord) -> tuple[str, ...
     )
 
 
+def or_other_rule(violation: Violation | ViolationRecord) -> str:
+    """Return what ends a report's first line if a second rule can be the violated one."""
+    return f", or else {violation.or_else.rule}" if violation.or_else else ""
+
+
 def describe_other_rule(other: OtherRule | OtherRuleRecord) -> str:
     """Name the second rule that could be the violated one, and how to find out."""
     return str(OtherRule(RuleID(other.rule), other.decisive))
@@ -191,13 +197,8 @@ def log_assumptions(report: Report) -> Iterator[AssumptionRecord]:
     for assumed in report.assumed:
         place = f"just {'before' if assumed.before else 'after'} line {assumed.line}"
         described = "; ".join(map(describe_event, assumed.events))
-        calls = ", ".join(dict.fromkeys(type(event).__name__ for event in assumed.events))
-        yield AssumptionRecord(
-            "unlogged events",
-            assumed.line,
-            f"an unlogged event, {place}: {described}",
-            f'the {calls} calls up to line {assumed.line}, and remove their kind from "missing"',
-        )
+        text = f"an unlogged event, {place}: {described}"
+        yield AssumptionRecord("unlogged events", assumed.line, text, LOG_MISSING_EVENTS)
 
 
 RECREATED_KEY_ADVICE: Final = (

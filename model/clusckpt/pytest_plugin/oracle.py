@@ -27,6 +27,7 @@ from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.underspecified import failure_of
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import counterexample_lines
+from clusckpt.pages.descriptions import or_other_rule
 from clusckpt.pytest_plugin.arguments import line_fields
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt_spec.formats.check import AssumptionRecord
@@ -367,7 +368,8 @@ class CheckpointOracle:
             return ""
         names = ", ".join(self._followers)
         run = ", in the ordinary run" if self._options.strict and not self._is_rejected else ""
-        head = f"{report.violation.rule} is violated under {names}{run}:"
+        other = or_other_rule(report.violation)
+        head = f"{report.violation.rule} is violated under {names}{run}{other}:"
         return "\n".join((head, *counterexample_lines(self.trace, report.violation)))
 
 

@@ -19,6 +19,7 @@ from clusckpt.oracle import Judgement
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
 from clusckpt.oracle.underspecified import failure_of, with_open_choices
 from clusckpt.pages.counterexample import counterexample_lines
+from clusckpt.pages.descriptions import or_other_rule
 from clusckpt.stateful.coverage import Examples, current_examples, missing_for_capture
 from clusckpt.stateful.internals import PrintingMachine, has_one_rule, postpone_initializers
 from clusckpt.stateful.printing import announce_shrinking, cluster_notes, literal
@@ -200,7 +201,8 @@ class CheckpointMachine(PrintingMachine):
             return
         execution = run.execution(None)
         if execution.violation and (broken := execution.violation.violation):
-            lines = (f"{broken.rule} is violated", *counterexample_lines(execution.trace, broken))
+            head = f"{broken.rule} is violated{or_other_rule(broken)}"
+            lines = (head, *counterexample_lines(execution.trace, broken))
             text = "\n".join((*lines, *cluster_notes(self.cluster)))
             error = failure_of(self._judgement(execution), broken.rule, text)
             if self._examples is None:

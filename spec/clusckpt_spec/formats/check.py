@@ -41,8 +41,8 @@ class OtherRuleRecord(_Part, frozen=True):
 class ViolationRecord(_Part, frozen=True):
     """An `event` that violates a rule: the observed result (`got`) and the `allowed` ones.
 
-    `sentence` and `source` quote the rule. `or_else` is set if either a capture or a restore could
-    be at fault.
+    `sentence` and `source` quote the rule. `or_else` is set if the observations do not show which
+    of two rules is violated, such as that of the capture and that of the restore.
     """
 
     rule: str

@@ -34,7 +34,8 @@ class FindingRecord(_Part, frozen=True):
     `got` is the observed result, and `allowed` has all allowed ones. `instead_of` lists the
     requested rules whose violation is reported as a violation of this rule.
     `steady` is false if rerunning the program gave a different result. `check` is the command that
-    checks the saved trace, if it was saved.
+    checks the saved trace, if it was saved. `or_else` is a second rule that may be the violated
+    one, if the observations do not show which.
     """
 
     rule: str
@@ -46,6 +47,7 @@ class FindingRecord(_Part, frozen=True):
     instead_of: tuple[str, ...] = ()
     steady: bool = True
     check: str = ""
+    or_else: str = ""
 
 
 class ReadingResult(_Part, frozen=True):
@@ -351,7 +353,8 @@ def _findings(document: ConformanceReport) -> Iterator[str]:
         whole = len(document.readings) > len(finding.readings)
         what = "the closest reading does not allow" if whole else "no reading allows"
         yield ""
-        yield f"violates {finding.rule}: {what} the result of this program ({_calls(finding)})"
+        named = ", or else ".join(filter(None, (finding.rule, finding.or_else)))
+        yield f"violates {named}: {what} the result of this program ({_calls(finding)})"
         yield from finding.story
         if finding.instead_of:
             rules = ", ".join(finding.instead_of)

@@ -43,7 +43,7 @@ def _slice(whole):
 @pytest.mark.parametrize(
     ("name", "rule", "lines"),
     [
-        ("delta-key-delete", RuleID.RESTORE_BEFORE_ONLINE, (2, 3, 4)),
+        ("delta-key-delete", RuleID.CAPTURE_ONLINE, (2, 3, 4)),
         ("hash-ignores-type", RuleID.RESTORE_BEFORE_ONLINE, (2, 3, 4)),
         ("stale-after-rejoin", RuleID.RESTORE_BEFORE_ONLINE, (2, 3, 4, 6, 7)),
         ("second-failover", RuleID.CAPTURE_ONLINE, (2, 3, 4, 5, 6, 7)),

@@ -19,7 +19,13 @@ from clusckpt.oracle.factored.projection import join
 from clusckpt.oracle.factored.provenance import NO_HISTORY, with_history
 from clusckpt.oracle.line import adopt_observation
 from clusckpt.oracle.observation import mismatches
-from clusckpt.oracle.verdict import MAX_ALLOWED_VALUES, Violation, distance, wrong_observation
+from clusckpt.oracle.verdict import (
+    MAX_ALLOWED_VALUES,
+    Violation,
+    distance,
+    remoteness,
+    wrong_observation,
+)
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
@@ -61,6 +67,7 @@ class Diagnosis:
             if distance(case.wrong)[0] == least
         ]
         self._compared.sort(key=lambda entry: distance(self._nearest_mismatches(entry[1])))
+        self._described = min((cases for _, cases in self._compared), key=_remoteness)
 
     def _mismatches(self, candidate: Candidate, cell: Cell | None) -> list[Mismatch]:
         line = structs.replace(self._line, observed=self._checks.get(cell))
@@ -99,7 +106,7 @@ class Diagnosis:
         for rows in groups.values():
             row, history = next(iter(rows.items()))
             state = join(product.control.state, opaque_state(row)[0])
-            candidate = with_history(product.control, state, history)
+            candidate = _with_starts(with_history(product.control, state, history), product)
             cases.append(_Case(candidate, self._mismatches(candidate, cell), rows))
         return sorted(cases, key=lambda case: len(case.wrong))
 
@@ -116,11 +123,11 @@ class Diagnosis:
     @property
     def position(self) -> tuple[int, int]:
         """Where the first mismatch is in the observation."""
-        return self._position(self._nearest_mismatches(self._compared[0][1])[0])
+        return self._position(self._nearest_mismatches(self._described)[0])
 
     def violation(self, before: Component, earlier: Observation | None) -> Violation:
         """Describe the first mismatch, given the states and the observation before the line."""
-        nearest = self._compared[0][1]
+        nearest = self._described
         first = self._nearest_mismatches(nearest)[0]
         cell = next(cell for cell, cases in nearest.items() if first in cases[0].wrong)
         cases = [
@@ -179,6 +186,21 @@ class Diagnosis:
             for row, history in case.rows.items()
         }
         return states.with_rows(rows).changed(lambda state: adopt_observation(state, seen))
+
+
+def _remoteness(cases: Mapping[Cell | None, list[_Case]]) -> list[int]:
+    parts = [remoteness(nearest.candidate, nearest.wrong) for nearest, *_ in cases.values()]
+    return [sum(counts) for counts in zip(*parts, strict=True)]
+
+
+def _with_starts(candidate: Candidate, product: Product) -> Candidate:
+    """Add the changes of resource states to a cell's provenance. They show what has run."""
+    provenance, control = candidate.provenance, product.control.provenance.latest
+    latest = provenance.latest
+    for name in candidate.state.resources:
+        if changes := control.get(place := (Part.STATE, name, None)):
+            latest = latest.insert(place, changes)
+    return replace(candidate, provenance=replace(provenance, latest=latest))
 
 
 def _without_history(product: Product, cell: Cell) -> Product:

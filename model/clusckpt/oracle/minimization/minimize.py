@@ -31,6 +31,7 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.oracle import VerdictKind, Violation
 from clusckpt.oracle.budget import is_out_of_work
 from clusckpt.oracle.followers import FollowerFactory, follower_for
+from clusckpt.oracle.key_differences import EXCERPT
 from clusckpt.oracle.minimization.dependencies import Subtrace, connected_subtraces
 from clusckpt.oracle.minimization.origins import sighting_of
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
@@ -156,10 +157,9 @@ def violating_part(line: TraceLine, violation: Violation) -> TraceLine:
     named = (
         part for part in result_paths(line) if all(name in violation.got for name in part[1:3])
     )
+    got = violation.got.partition(EXCERPT)[0]
     alone = (keep_results(line, [part]) for part in named if part != RETURNED)
-    return next(
-        (reduced for reduced in alone if describe_observation(reduced) == (violation.got,)), line
-    )
+    return next((reduced for reduced in alone if describe_observation(reduced) == (got,)), line)
 
 
 def without_contents(line: TraceLine) -> TraceLine:

@@ -2,13 +2,14 @@
 
 There is always an assumption, and it gives the ordinary run's violation. Its cause is named only if
 the ordinary run with just that exception explains the whole trace, within a small budget.
+`advice` finds what to record.
 """
 
 from bisect import bisect_left
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from itertools import islice, pairwise
+from itertools import groupby, islice, pairwise
 from typing import Final
 
 from msgspec import structs
@@ -17,9 +18,10 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.budget import BASE_UNITS, OutOfWork, spend, work_budget
 from clusckpt.oracle.histories.steps import Run
-from clusckpt.oracle.logged_failures import RESTORE_FAILED
+from clusckpt.oracle.ordinary.advice import Gaps
 from clusckpt.oracle.ordinary.run import OrdinaryRun
 from clusckpt.oracle.passes import ordinary_report
+from clusckpt.oracle.resource_failures import is_failure
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionKind, AssumptionRecord
@@ -30,8 +32,7 @@ MAX_LINES: Final = 2_000
 
 MAX_CAUSES: Final = 3
 _RECENT_TIMES: Final = 8
-
-_EVERYTHING: Final = "the states and owners of the resources after each line"
+_OTHERWISE: Final = "; otherwise "
 
 
 def finding(report: Report) -> str:
@@ -53,40 +54,66 @@ def assumptions(
         accepted: the report of the full search, which does.
         logged: the unlogged events that the full search assumed.
     """
-    if ordinary.violation is None:
-        return [*logged, unnamed(ordinary)]
-    lines = list(islice(accepted_lines(run.lines, accepted), MAX_LINES + 1))
     named = None
-    if len(lines) <= MAX_LINES:
-        with suppress(OutOfWork), work_budget(BASE_UNITS // 4):
-            named = _named(
-                replace(run, lines=Run(lines)), None if logged or accepted.run else ordinary
-            )
-    if named is None:
-        return [*logged, unnamed(ordinary)]
-    if not logged:
-        return named
-    *earlier, last = [entry for entry in logged if entry.line <= ordinary.violation.line] or logged
-    return [*earlier, _otherwise(last, ordinary), *logged[len(earlier) + 1 :], *named]
+    if ordinary.violation:
+        lines = accepted_lines(run.lines, accepted)
+        named = _named_within_budget(run, lines, None if logged or accepted.run else ordinary)
+    if named is None or ordinary.violation is None:
+        return [*_with_advice(run, logged), unnamed(run, ordinary)]
+    if logged:
+        line = ordinary.violation.line
+        *earlier, last = [entry for entry in logged if entry.line <= line] or logged
+        named = [*earlier, _otherwise(last, ordinary), *logged[len(earlier) + 1 :], *named]
+    return _with_advice(run, named)
 
 
-def unnamed(ordinary: Report) -> AssumptionRecord:
+def _with_advice(run: OrdinaryRun, records: Sequence[AssumptionRecord]) -> list[AssumptionRecord]:
+    advice = str(Gaps(run)) if records else ""
+    return [structs.replace(record, decisive=advice) for record in records]
+
+
+def unnamed(run: OrdinaryRun, ordinary: Report) -> AssumptionRecord:
     """Return the assumption for a cause that was not found."""
-    if ordinary.violation is None:
+    violation, advice = ordinary.violation, str(Gaps(run))
+    if violation is None:
         text = f"the cluster may have been slow or acted unseen; {finding(ordinary)}"
-        return AssumptionRecord("unusual run", ordinary.explained + 2, text, _EVERYTHING)
+        numbers = (
+            number for number, _ in groupby(line.number for line in ordinary.run or run.lines)
+        )
+        *_, number = islice(numbers, ordinary.explained + 1)
+        return AssumptionRecord("unusual run", number, text, advice)
+    if is_failure(violation):
+        advice = f"FailClusterResource before line {violation.line}, if the resource failed itself"
     text = "the cluster was slow, or did something that the trace does not show"
-    record = AssumptionRecord("unusual run", ordinary.violation.line, text, _EVERYTHING)
-    return _otherwise(record, ordinary)
+    return _otherwise(AssumptionRecord("unusual run", violation.line, text, advice), ordinary)
+
+
+def suggestion(run: OrdinaryRun, ordinary: Report) -> str:
+    """Say what would explain the violation of a strict check, or return "" if nothing is found."""
+    named = _named_within_budget(run, ordinary.run or run.lines, None if ordinary.run else ordinary)
+    if not named:
+        return ""
+    causes = ", and ".join(record.text.partition(_OTHERWISE)[0] for record in named)
+    return f"the trace is allowed if {causes}; to decide, record {Gaps(run)}"
+
+
+def _named_within_budget(
+    run: OrdinaryRun, lines: Iterable[TraceLine], report: Report | None
+) -> list[AssumptionRecord] | None:
+    first = list(islice(lines, MAX_LINES + 1))
+    if len(first) <= MAX_LINES:
+        with suppress(OutOfWork), work_budget(BASE_UNITS // 4):
+            return _named(replace(run, lines=Run(first)), report)
+    return None
 
 
 def _otherwise(record: AssumptionRecord, ordinary: Report) -> AssumptionRecord:
-    return structs.replace(record, text=f"{record.text}; otherwise {finding(ordinary)}")
+    return structs.replace(record, text=f"{record.text}{_OTHERWISE}{finding(ordinary)}")
 
 
 @dataclass(frozen=True, slots=True)
 class _Cause:
-    """A run with one more exception, and the assumption that describes it."""
+    """A run with one more exception, and the assumption that describes it, without advice."""
 
     run: OrdinaryRun
     record: AssumptionRecord
@@ -132,9 +159,9 @@ class _Search:
             return report.kind is VerdictKind.CONFORMS
         return all(line.number != report.violation.line for line in self._earlier)
 
-    def _cause(self, kind: AssumptionKind, text: str, decisive: str, **changes: bool) -> _Cause:
+    def _cause(self, kind: AssumptionKind, text: str, **changes: bool) -> _Cause:
         run = replace(self._run, exceptions=replace(self._run.exceptions, **changes))  # type: ignore[arg-type]
-        return _Cause(run, AssumptionRecord(kind, self._violation.line, text, decisive))
+        return _Cause(run, AssumptionRecord(kind, self._violation.line, text, ""))
 
     def _suggested(self) -> Iterator[_Cause]:
         number = self._violation.line
@@ -143,16 +170,12 @@ class _Search:
                 "failed restore",
                 f"a restore failed by line {number}, because a key or container was open or "
                 "protected",
-                f"event {' or '.join(map(str, RESTORE_FAILED))} of the System log "
-                f'("logged") up to line {number}',
                 failed_restores=True,
             )
         if any(line.at is not None for line in self._earlier):
             yield self._cause(
                 "late capture",
                 f"a change was not captured in {_duration(self._shown_delay())}",
-                'the stored copy after each change, or the longest delay as "capture_delay" in '
-                "the header",
                 late_captures=True,
             )
 
@@ -175,9 +198,8 @@ class _Search:
     def _unseen_restart(self) -> _Cause:
         return self._cause(
             "unlogged events",
-            f"a failed resource restarted, or a group moved by itself, before line "
+            "an unlogged restart of a failed resource, or an unlogged move, came before line "
             f"{self._violation.line}",
-            _EVERYTHING,
             unseen_restarts=True,
         )
 
@@ -231,8 +253,7 @@ class _Search:
             "pending",
             number,
             f"{subject} {state} after line {number} ({type(line.event).__name__})",
-            f"the state of {subject if is_one else 'each resource'} at line {number} and at the "
-            "next lines",
+            "",
         )
         return _Cause(replace(self._run, exceptions=replace(exceptions, slow=slow)), record)
 

@@ -20,6 +20,7 @@ from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace, parse_trace
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.pages.counterexample import counterexample_lines
+from clusckpt.pages.descriptions import or_other_rule
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.clusters import node_names
 from clusckpt.testkit.conformance.program import Program, shrink_program
@@ -303,11 +304,12 @@ class _QuickRun:
 
     def _record(self, case: Case, failure: Finding | None, reading: str) -> CaseRecord:
         if failure is not None:
-            return CaseRecord(
-                case.name,
-                "violates",
-                "\n".join((failure.rule, *counterexample_lines(*failure.counterexample))),
+            trace, violation = failure.counterexample
+            lines = (
+                failure.rule + or_other_rule(violation),
+                *counterexample_lines(trace, violation),
             )
+            return CaseRecord(case.name, "violates", "\n".join(lines))
         if (execution := self._done.get(case.name)) is None:
             reason = self._skipped.get(case.name)
             return CaseRecord(case.name, "skipped" if reason else "undecided", reason or _NOT_RUN)

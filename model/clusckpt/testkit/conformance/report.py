@@ -300,6 +300,7 @@ def _finding_record(finding: Finding, result: Result, check: str) -> FindingReco
         instead_of=tuple(sorted(instead_of - {finding.rule})),
         steady=finding.steady,
         check=check,
+        or_else=violation.or_else.rule if violation.or_else else "",
     )
 
 
