@@ -82,6 +82,12 @@ def test_a_wide_key_has_the_same_hash_however_it_was_built() -> None:
         )
 
 
+def test_keys_with_the_same_hash_can_differ() -> None:
+    named = EMPTY_KEY.with_value(Value("v", 3, b""))
+
+    assert RegistryKey(named.values, known_hash=hash(EMPTY_KEY)) != EMPTY_KEY
+
+
 def test_a_pickled_key_does_not_keep_its_hash() -> None:
     """Hashes of strings differ between processes."""
     tree = put_key(EMPTY_KEY, ("a",), EMPTY_KEY)

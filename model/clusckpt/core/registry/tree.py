@@ -55,11 +55,14 @@ class RegistryKey(Struct, frozen=True, gc=False):
 
     def __eq__(self, other: object) -> bool:
         """Compare the contents. Two versions of a large tree differ in their hashes."""
-        return self is other or (
-            isinstance(other, RegistryKey)
-            and hash(self) == hash(other)
-            and (self.values, self.subkeys) == (other.values, other.subkeys)
-        )
+        if not isinstance(other, RegistryKey) or hash(self) != hash(other):
+            return False
+        if (self.values, self.subkeys) != (other.values, other.subkeys):
+            return False
+        # Tuples compare by identity first, so equal keys are compared in full only once.
+        force_setattr(other, "values", self.values)
+        force_setattr(other, "subkeys", self.subkeys)
+        return True
 
     def __ne__(self, other: object) -> bool:
         """Negate `__eq__`. The inherited method would compare `known_hash` too."""

@@ -17,7 +17,9 @@ from clusckpt.core.state import ClusterState
 from clusckpt.oracle.candidates import MAX_CANDIDATES, Candidate, NoLikelyState, TooManyCandidates
 from clusckpt.oracle.factored import focus
 from clusckpt.oracle.factored.bursts import Bursts
+from clusckpt.oracle.factored.cell import place_of
 from clusckpt.oracle.factored.component import Component
+from clusckpt.oracle.factored.guesses import guessed
 from clusckpt.oracle.factored.layout import Cell, Layout, LayoutTooFine
 from clusckpt.oracle.factored.look_ahead import UNREAD_BACKUP, LookAhead, backups_read_by
 from clusckpt.oracle.factored.provenance import with_history
@@ -47,6 +49,7 @@ class FactoredProgress(Progress[FactoredStates]):
     Attributes:
         lost_at: for each component that is not exact, the line at which it had too many states.
         has_cut_controls: whether control states were dropped.
+        has_guessed: whether a guess dropped states of a component that was exact.
         skips_snapshots: whether each capture takes one step.
         bursts: the writes that the states do not have yet.
         last, deferred: the last line, and the last one that went into `bursts`.
@@ -55,6 +58,7 @@ class FactoredProgress(Progress[FactoredStates]):
 
     lost_at: dict[int, TraceLine | None] = field(default_factory=dict)
     has_cut_controls: bool = False
+    has_guessed: bool = False
     skips_snapshots: bool = False
     bursts: Bursts = field(default_factory=Bursts)
     last: TraceLine | None = None
@@ -97,6 +101,12 @@ class ProductFollower(BaseFollower[FactoredStates]):
         now = self._record(states, IncompleteLog(header, rules))
         super().__init__(header, rules, now, keep_going=keep_going)
         self._later: LookAhead | None = None
+        self._may_guess = False
+
+    @property
+    def has_guessed(self) -> bool:
+        """Whether a guess dropped states of a component that was exact."""
+        return self._now.has_guessed
 
     @property
     def is_undecided(self) -> bool:
@@ -160,11 +170,41 @@ class ProductFollower(BaseFollower[FactoredStates]):
         later, index = self._later, self._now.explained
         if later and not all(later.reads_backup(path, index) for path in backups_read_by(line)):
             raise NoLikelyState  # `can_reread` did not name this line, so the backup may be gone
-        return super()._apply(line)
+        states, violation = super()._apply(line)
+        if violation and self._now.has_guessed:
+            raise NoLikelyState
+        return states, violation
 
     def _follow(self, line: TraceLine) -> None:
-        if not self._defers(line):
+        if not (self._defers(line) or (self._guesses(line) and self._defers(line))):
             super()._follow(line)
+
+    def _guesses(self, line: TraceLine) -> bool:
+        """Choose one version of the tree that a line writes to; return whether that happened."""
+        now, later, event = self._now, self._later, line.event
+        if not (later and later.is_ordered and isinstance(event, events.RegistryWrite)):
+            return False
+        place = place_of(event, now.states.router.platform)
+        cell = now.states.layout.cell_of_key(place.path)
+        number = now.states.layout.cells[cell]
+        component = now.states.components[number]
+        # A sample has lost states already, so a guess costs it nothing.
+        is_exact = component.precision is not Precision.SAMPLED
+        if (
+            self.rejections
+            or cell in now.states.layout.coupled
+            or (is_exact and not self._may_guess)
+        ):
+            return False
+        with suppress(*UNDECIDED_ERRORS):  # the line itself reports it
+            product, upcoming = component.products[0], partial(later.upcoming, now.explained)
+            if component.is_idle and (kept := guessed(product.cells[cell], place, upcoming)):
+                changed = component.with_products([product.updated({cell: kept})])
+                now.states = now.states.with_components({number: changed})
+                if is_exact:
+                    now.has_guessed = now.states.is_trial = True
+                return True
+        return False
 
     def _defers(self, line: TraceLine) -> bool:
         """Accept a line without the model, if it is a write that can join a burst."""

@@ -8,6 +8,7 @@ from msgspec import Struct
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Change, Part
 from clusckpt.core.state import ClusterState
+from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate
 from clusckpt_spec.register.record import RuleID
 
@@ -20,10 +21,24 @@ MAX_REGISTRY_CHANGES: Final = 256
 _PER_PLACE: Final = 2
 
 
-class History(Struct, frozen=True, cache_hash=True):
-    """Changes in order. It has no clock, unlike `Provenance`, so equal histories recur."""
+_SHORT: Final = 32
+_MAX_LINKS: Final = 64
 
-    changes: tuple[Change, ...] = ()
+
+class History(Struct, frozen=True, cache_hash=True):
+    """Changes in order. It has no clock, unlike `Provenance`, so equal histories recur.
+
+    A long one is extended by a link to it, because a copy would cost as much as the keys written.
+    """
+
+    recent: tuple[Change, ...] = ()
+    earlier: "History | None" = None
+    links: int = 0
+
+    @property
+    def changes(self) -> tuple[Change, ...]:
+        """The changes, oldest first."""
+        return _latest(self) if self.earlier else self.recent
 
 
 NO_HISTORY: Final = History()
@@ -32,16 +47,29 @@ LINE_START: Final = History((Change(Part.LOG, fold(""), RuleID.CAPTURE_ONLINE),)
 
 
 def extended(history: History, more: History) -> History:
-    """Append changes, and keep the last two for each place."""
+    """Append changes."""
+    if not more.recent:
+        return history
+    linked = History(more.changes, history, history.links + 1)
+    is_short = not history.links and len(history.recent) + len(more.recent) <= _SHORT
+    return History(linked.changes) if is_short or linked.links > _MAX_LINKS else linked
+
+
+def _latest(history: History) -> tuple[Change, ...]:
+    """Return the last two changes for each place."""
     counts: dict[object, int] = defaultdict(int)
     kept: list[Change] = []
-    for change in reversed(history.changes + more.changes):
-        place = change.part, change.subject, change.where
-        counts[place] += 1
-        is_old = change.part is Part.REGISTRY and len(kept) >= MAX_REGISTRY_CHANGES
-        if counts[place] <= _PER_PLACE and not is_old:
-            kept.append(change)
-    return History(tuple(reversed(kept)))
+    part: History | None = history
+    while part:
+        for change in reversed(part.recent):
+            if change.part is not Part.REGISTRY or len(kept) < MAX_REGISTRY_CHANGES:
+                place = change.part, change.subject, change.where
+                counts[place] += 1
+                if counts[place] <= _PER_PLACE:
+                    kept.append(change)
+        spend(len(part.recent) // 16)
+        part = part.earlier
+    return tuple(reversed(kept))
 
 
 def with_history(control: Candidate, state: ClusterState, history: History) -> Candidate:

@@ -116,7 +116,7 @@ class Transitions:
         self.edges = lru_cache(CACHE_SIZE)(self._edges)
         self.write_edges = lru_cache(CACHE_SIZE)(self._write_edges)
         self.internal_edges = lru_cache(CACHE_SIZE)(self._internal_edges)
-        self.with_value = lru_cache(256)(self._with_value)
+        self.with_value = lru_cache(MAX_CANDIDATES)(self._with_value)
         self.relaxed = lru_cache(CACHE_SIZE)(self._relaxed)
         self.locate = lru_cache(CACHE_SIZE)(Shape.locate)
         self._renumbered = lru_cache(CACHE_SIZE)(self._renumber)
@@ -126,7 +126,9 @@ class Transitions:
         self._anonymous = lru_cache(MAX_CANDIDATES)(self._anonymize)
         self._anonymous_event = lru_cache(MAX_CANDIDATES)(ControlNaming.anonymous_event)
         self._own = lru_cache(MAX_CANDIDATES)(self._own_context)
-        self._intern_tree: Callable[[Any], RegistryKey] = lru_cache(256)(lambda tree: tree)
+        self._intern_tree: Callable[[Any], RegistryKey] = lru_cache(MAX_CANDIDATES)(
+            lambda tree: tree
+        )
         self._joined = lru_cache(16)(lambda context, shape: in_context(context.state, shape.state))
 
     def row(self, data: ClusterState, cell: Cell) -> tuple[Shape, tuple[RegistryKey, ...]]:

@@ -1,7 +1,6 @@
 """Check a trace against the ordinary run."""
 
 from collections.abc import Hashable, Iterable, Mapping
-from contextlib import suppress
 from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
@@ -11,9 +10,7 @@ from typing import Any, Final, Self
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.accepted_run import exact_header
-from clusckpt.oracle.candidates import NoLikelyState
 from clusckpt.oracle.capture_delay import may_show_capture
-from clusckpt.oracle.factored.cell import place_of
 from clusckpt.oracle.factored.follower import FactoredProgress, ProductFollower
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.outline import Outline
@@ -22,7 +19,6 @@ from clusckpt.oracle.factored.states import FactoredStates
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.line import call_failed, is_settled
 from clusckpt.oracle.ordinary.deadlines import Deadlines
-from clusckpt.oracle.ordinary.guesses import likeliest, only_version, versions_at
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Violation
 from clusckpt_spec.api.states import state_label
@@ -68,7 +64,6 @@ class OrdinaryProgress(FactoredProgress):
     deadlines: Deadlines | None = None
     index: int = 0
     shown: Unfinished = field(default_factory=Unfinished)
-    has_guessed: bool = False
 
     def fork(self) -> Self:
         """Return a copy that shares nothing that changes."""
@@ -103,7 +98,7 @@ class OrdinaryFollower(ProductFollower):
         """Start with the cluster of a header.
 
         `unfinished` comes from `unfinished_work`. Without it the follower is quick, and less exact.
-        With `may_guess` it can be undecided where it would be slow; see `guesses`.
+        With `may_guess` it can be undecided where it would be slow; see `factored.guesses`.
         """
         super().__init__(
             exact_header(header),
@@ -122,11 +117,6 @@ class OrdinaryFollower(ProductFollower):
         self._now.pace.logged = None if exceptions.failed_restores else ()
         has_delay = rules.delays_captures and not exceptions.late_captures
         self._longest_delay = _longest_delay(header) if has_delay else None
-
-    @property
-    def has_guessed(self) -> bool:
-        """Whether states were dropped by a guess."""
-        return self._now.has_guessed
 
     def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
         """Remember the states at a place of a search. A copy with a later deadline is new too."""
@@ -182,38 +172,6 @@ class OrdinaryFollower(ProductFollower):
             self._record_changes(line)
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
-
-    def _defers(self, line: TraceLine) -> bool:
-        return super()._defers(line) or (self._guesses(line) and super()._defers(line))
-
-    def _guesses(self, line: TraceLine) -> bool:
-        """Choose one version of the tree that a line writes to; return whether that happened."""
-        now, later, event = self._now, self._later, line.event
-        if not (self._may_guess and isinstance(event, events.RegistryWrite)):
-            return False
-        if later is None or not later.is_ordered or self.rejections:
-            return False
-        place = place_of(event, now.states.router.platform)
-        cell = now.states.layout.cell_of_key(place.path)
-        number = now.states.layout.cells[cell]
-        with suppress(*UNDECIDED_ERRORS):  # the line itself reports it
-            component = now.states.components[number]
-            if cell in now.states.layout.coupled or not component.is_idle:
-                return False
-            (product,) = component.products
-            if found := versions_at(product.cells[cell], place):
-                version = likeliest(*found, later.upcoming(now.explained))
-                kept = product.updated({cell: only_version(product.cells[cell], place, version)})
-                states = now.states.with_components({number: component.with_products([kept])})
-                now.states, now.has_guessed = replace(states, is_trial=True), True
-                return True
-        return False
-
-    def _apply(self, line: TraceLine) -> tuple[FactoredStates, Violation | None]:
-        states, violation = super()._apply(line)
-        if violation and self._now.has_guessed:
-            raise NoLikelyState
-        return states, violation
 
     def violation_if_next(self, line: TraceLine) -> Violation | None:
         """Let the time of a line come, and return the violation that the line would cause."""

@@ -8,7 +8,7 @@ One run is enough to show that a trace conforms. The guess keeps the version tha
 observations agree with. A line that is rejected after a guess proves nothing.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
 from clusckpt.core.names import Folded, FoldedPath, fold, lies_under
@@ -19,12 +19,21 @@ from clusckpt.oracle.factored.shapes import Place
 from clusckpt.oracle.factored.versions import Version
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import ObservedKey, TraceLine
+from clusckpt_spec.formats.values import WrittenValue
 
 MAX_WITHOUT_GUESS: Final = 16
 """So few states are cheap to follow, and writes to a small tree soon make them equal."""
 
 
-def versions_at(states: CellStates, place: Place) -> tuple[FoldedPath, list[RegistryKey]] | None:
+def guessed(
+    states: CellStates, place: Place, upcoming: Callable[[], Iterable[TraceLine]]
+) -> CellStates | None:
+    """Return the states with one version of the tree that holds a key; None if they are few."""
+    found = _versions_at(states, place)
+    return _only_version(states, place, _likeliest(*found, upcoming())) if found else None
+
+
+def _versions_at(states: CellStates, place: Place) -> tuple[FoldedPath, list[RegistryKey]] | None:
     """Return the top of the tree that holds a key, and its versions, if they call for a guess."""
     spend(len(states.rows))
     found: dict[int, dict[RegistryKey | Version, None]] = {}
@@ -43,7 +52,7 @@ def versions_at(states: CellStates, place: Place) -> tuple[FoldedPath, list[Regi
     return None
 
 
-def likeliest(
+def _likeliest(
     top: FoldedPath, versions: list[RegistryKey], upcoming: Iterable[TraceLine]
 ) -> RegistryKey:
     """Return a version that agrees with the observations, of which earlier ones count first."""
@@ -59,12 +68,16 @@ def likeliest(
 def _telling_observations(
     top: FoldedPath, lines: Iterable[TraceLine]
 ) -> Iterator[tuple[FoldedPath, ObservedKey]]:
-    """Yield the first observation of each value below a key, unless a write comes before it."""
-    known: set[tuple[FoldedPath, Folded]] = set()
+    """Yield each distinct observation of a value below a key, unless a write explains it.
+
+    A write with other data does not hide the value: it may be lost in a later crash.
+    """
+    known: set[tuple[FoldedPath, Folded, WrittenValue | None]] = set()
     for line in lines:
         spend(1)
         if isinstance(event := line.event, events.RegSetValueEx | events.RegDeleteValue):
-            known.add((key_path(event.key, event.view), fold(event.name)))
+            path = key_path(event.key, event.view)
+            known.add((path, fold(event.name), getattr(event, "value", None)))
         for tree in line.observed.registry.values() if line.observed else ():
             spend(len(tree))
             for text, seen in tree.items():
@@ -73,12 +86,12 @@ def _telling_observations(
                 if not seen:
                     yield path[len(top) :], seen
                 for name, data in (seen or {}).items():
-                    if (path, fold(name)) not in known:
-                        known.add((path, fold(name)))
+                    if (path, fold(name), data) not in known:
+                        known.add((path, fold(name), data))
                         yield path[len(top) :], {name: data}
 
 
-def only_version(states: CellStates, place: Place, version: RegistryKey) -> CellStates:
+def _only_version(states: CellStates, place: Place, version: RegistryKey) -> CellStates:
     """Keep the states in which the tree that holds a key is this version."""
     rows: Rows = {}
     for row, history in states.rows.items():
