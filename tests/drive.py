@@ -63,18 +63,31 @@ class Driver:
         return step(self.state, event, self.rules)
 
     def do(self, event: AnyEvent, status: Status = Status.ERROR_SUCCESS) -> Outcome:
-        """Apply an event, which must have exactly one outcome with the given status.
+        """Apply an event, which must have exactly one plainest outcome with the given status.
 
-        A move changes the owner; see `begin_move` for its other outcome. Every restore that can
-        fail does.
+        In it every restore that can fail does, and the call does no optional work. A move changes
+        the owner; see `begin_move` for its other outcome.
         """
-        fitting = [
-            one for one in self.outcomes(event) if one.status is status and not one.begins_move
-        ]
-        most_failures = max(len(one.logged) for one in fitting)
-        (outcome,) = (one for one in fitting if len(one.logged) == most_failures)
+        ranks = {
+            one: self._rank(one)
+            for one in self.outcomes(event)
+            if one.status is status and not one.begins_move
+        }
+        (outcome,) = (one for one in ranks if ranks[one] == min(ranks.values()))
         self.state = outcome.state
         return outcome
+
+    def _rank(self, outcome: Outcome) -> tuple[int, ...]:
+        """Rank an outcome. One that returns 997 does as little as possible, and others finish."""
+        before, after = self.state.resources, outcome.state.resources
+        changed = sum(
+            name in before and entry.persistent_online != before[name].persistent_online
+            for name, entry in after.items()
+        )
+        if outcome.status is Status.ERROR_IO_PENDING:
+            return changed, len(outcome.moves), -len(outcome.logged)
+        pending = sum(entry.state is ResourceState.ONLINE_PENDING for entry in after.values())
+        return changed, -len(outcome.logged), pending, len(outcome.moves)
 
     def begin_move(self, group: str, node: str) -> None:
         """Request a move, and leave all of its steps to the Cluster service."""

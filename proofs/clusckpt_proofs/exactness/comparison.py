@@ -13,7 +13,6 @@ from clusckpt.design.collisions.witness_schedule import schedule, snapshot
 from clusckpt.design.collisions.witness_setup import Roles, assign_roles, initial_header, marker_of
 from clusckpt_proofs.exactness.designs import NODES, RESOURCES, Design, designs
 from clusckpt_spec.api.states import ResourceState, state_label
-from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
@@ -112,9 +111,7 @@ def _final_states(cluster: Cluster, roles: Roles, rules: Rulebook) -> set[Cluste
     states = {initial_state(initial_header(cluster, roles))}
     for event in schedule(roles):
         outcomes = {outcome for state in states for outcome in step(state, event, rules)}
-        succeeded = {
-            outcome.state for outcome in outcomes if outcome.status is Status.ERROR_SUCCESS
-        }
+        succeeded = {outcome.state for outcome in outcomes if outcome.is_completed}
         states = {
             outcome.state for state in succeeded for outcome in step(state, _CAPTURE_DELAY, rules)
         }

@@ -78,7 +78,9 @@ OUT_OF_ALPHABET: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
             "No call reveals the storage format, and the list of backup files does not depend on "
             "it."
         ),
-        AmbiguityID.A40: "Events are atomic in the model, so no write can occur during a capture.",
+        AmbiguityID.A40: (
+            "A copy of one root is a snapshot under both choices, and A1 decides when it is taken."
+        ),
         AmbiguityID.A44: "This is a matter of wording only; no behaviour depends on it.",
     }
 )

@@ -201,13 +201,27 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
     Ambiguity(
         id=AmbiguityID.A40,
         question="Is a capture atomic with respect to concurrent writes?",
-        evidence="Not documented.",
+        evidence=(
+            '"Checkpointing", rule 1: the service "stores a copy of the tree". US patent 6,360,331 '
+            "describes a snapshot of the subtree. Neither says when a delayed capture runs, or "
+            "that several roots are captured together."
+        ),
+        sources=("mscs-checkpointing", "patent-6360331"),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("may-mix", "A stored copy may contain only some of the concurrent writes."),
+            Choice(
+                "may-mix",
+                "A capture may run between two related writes, and each root is captured at a "
+                "time of its own. The copy of one root is still a state that its tree had: it "
+                "never has a later write without an earlier one.",
+            ),
             Choice("atomic", "A stored copy is a point-in-time snapshot of the tree."),
         ),
-        stance="Unspecified: a stored copy may combine data from different points in time.",
+        stance=(
+            "The stored copies of different roots may be from different points in time. A copy of "
+            "one root that mixes two points in time is not a copy of the tree, and violates under "
+            "both choices."
+        ),
     ),
     Ambiguity(
         id=AmbiguityID.A44,

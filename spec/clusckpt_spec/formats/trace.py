@@ -62,6 +62,10 @@ OwnChoice = Literal[
     "A30 at-move",
     "A31 eager",
     "A43 since-2008",
+    "A35 all-cpt",
+    "A35 all-cpr",
+    "A37 all-may-be-waived",
+    "A43 before-2008",
 ]
 """An ambiguity and a choice that no document rules out."""
 

@@ -132,6 +132,7 @@ RESOURCE: Final = Lane(
         ),
         Arrow("finish", ("complete_offline", "terminate"), (STOPPING,), OFFLINE),
         Arrow("fail", ("fail",), _RUNNING.states, FAILED, "nothing is captured"),
+        Arrow("clear", ("terminate",), (FAILED,), OFFLINE),
         Arrow("cannot-restore", ("fail_restore",), (PENDING,), FAILED, only=_FATAL),
         Arrow("miss", ("miss_copy",), (PENDING,), FAILED, only=(MS_CMRP.name,)),
         Arrow("crash", ("crash",), _RUNNING.states, OFFLINE, "nothing is captured"),

@@ -192,7 +192,10 @@ def test_online_and_offline_succeed_if_already_in_that_state(cluster: Driver) ->
     assert cluster.do(OfflineClusterResource("A")).moves == ()
     cluster.do(OnlineClusterResource("A"))
 
-    assert cluster.statuses(OnlineClusterResource("A")) == {Status.ERROR_SUCCESS}
+    assert cluster.statuses(OnlineClusterResource("A")) == {
+        Status.ERROR_SUCCESS,
+        Status.ERROR_IO_PENDING,
+    }
     assert cluster.do(OnlineClusterResource("A")).moves == ()
 
 

@@ -45,11 +45,11 @@ def cluster() -> Driver:
     return driver
 
 
-def test_quorum_cannot_change_to_its_current_state(cluster: Driver) -> None:
-    assert not cluster.can(QuorumChange("online"))
-    cluster.do(QuorumChange("full"))
-    assert not cluster.can(QuorumChange("full"))
-    cluster.do(QuorumChange("online"))
+@pytest.mark.parametrize("quorum", ["full", "lost"])
+def test_changing_the_quorum_to_its_current_state_does_nothing(cluster: Driver, quorum) -> None:
+    changed = cluster.do(QuorumChange(quorum)).state
+
+    assert cluster.do(QuorumChange(quorum)).state == changed
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
@@ -128,16 +128,19 @@ def test_database_restore_fails_without_a_quorum(cluster: Driver) -> None:
     cluster.do(QuorumChange("lost"))
     event = RestoreClusterDatabase("D:\\B", "N1")
 
-    assert cluster.statuses(event) == {Status.ERROR_QUORUM_DISK_NOT_FOUND}
+    assert cluster.statuses(event) == {
+        Status.ERROR_QUORUM_DISK_NOT_FOUND,
+        Status.UNSPECIFIED_FAILURE,
+    }
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-def test_losing_a_copy_keeps_its_entry_and_cannot_repeat(cluster: Driver) -> None:
-    cluster.do(LoseStoredCopy("a", KEY.upper()))
+def test_losing_a_copy_keeps_its_entry(cluster: Driver) -> None:
+    lost = cluster.do(LoseStoredCopy("a", KEY.upper())).state
 
     assert cluster.copy("A", KEY) is None
     assert len(cluster.state.resources[fold("A")].checkpoints) == 3
-    assert not cluster.can(LoseStoredCopy("A", KEY))
+    assert cluster.do(LoseStoredCopy("A", KEY)).state == lost
     assert not cluster.can(LoseStoredCopy("A", "Software\\Unknown"))
 
 

@@ -154,12 +154,15 @@ def test_value_over_one_megabyte_may_be_rejected() -> None:
     assert Driver().statuses(event) == {Status.ERROR_SUCCESS, Status.UNSPECIFIED_FAILURE}
 
 
-def test_one_call_creates_at_most_32_levels() -> None:
-    """A call with 33 levels fails, and the registries of other nodes are unchanged."""
+def test_a_call_that_creates_more_than_32_levels_may_fail() -> None:
+    """Only missing levels count, and the registries of other nodes are unchanged."""
     deep = "\\".join(["L"] * 32)
     cluster = Driver()
+    either = {Status.ERROR_SUCCESS, Status.UNSPECIFIED_FAILURE}
 
-    assert cluster.statuses(RegCreateKeyEx("N1", deep + "\\L")) == {Status.UNSPECIFIED_FAILURE}
+    assert cluster.statuses(RegCreateKeyEx("N1", deep + "\\L")) == either
+    assert cluster.statuses(RegSetValueEx("N1", deep + "\\L", "v", 1)) == either
+    assert cluster.statuses(RegCreateKeyEx("N1", deep)) == {Status.ERROR_SUCCESS}
     cluster.do(RegCreateKeyEx("N1", deep))
     cluster.do(RegCreateKeyEx("N1", deep + "\\L"))
     assert find(cluster.state.nodes[fold("N2")].registry, ("L",)) is None

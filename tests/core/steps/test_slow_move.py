@@ -92,7 +92,10 @@ def test_a_failed_resource_does_not_delay_the_transfer(cluster: Driver) -> None:
 @pytest.mark.rule("CKPT-MOVE-GROUP")
 def test_another_move_fails_unless_it_names_the_owner(cluster: Driver) -> None:
     assert cluster.statuses(MoveClusterGroup("GA", "N2")) == {Status.UNSPECIFIED_FAILURE}
-    assert cluster.statuses(MoveClusterGroup("GA", "N1")) == {Status.ERROR_SUCCESS}
+    assert cluster.statuses(MoveClusterGroup("GA", "N1")) == {
+        Status.ERROR_SUCCESS,
+        Status.UNSPECIFIED_FAILURE,
+    }
 
 
 @pytest.mark.parametrize(

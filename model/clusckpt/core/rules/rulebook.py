@@ -56,7 +56,7 @@ class Rulebook:
         target: selects the node on which a restore happens.
         of_product: also allows behaviour that no document forbids, for checking real
             implementations. For example, they may capture at any time while a resource is online,
-            or change the persistent state of resources that start or stop because of a dependency.
+            or leave an unmonitored key container unsaved.
         captures_any_time: allows the first of those freedoms alone.
     """
 

@@ -16,8 +16,10 @@ from clusckpt.core.steps.elementary import (
     RUNNING,
     begin_offline,
     complete_offline,
+    fail,
     may_begin_online,
     save,
+    terminate,
     unsaved,
 )
 from clusckpt.core.steps.restore import distinct, finish_online
@@ -123,9 +125,28 @@ def all_online(
     """Return every way in which the pending resources among `names` can come online or fail."""
     ends = frozenset({transition})
     for name in names:
-        reached = (end for previous in ends for end in finish_online(rules, previous, name))
+        reached = (
+            end
+            for previous in ends
+            for finished in finish_online(rules, previous, name)
+            for end in _with_dependents_given_up(previous, finished, name)
+        )
         ends = distinct(reached, name)
     return ends
+
+
+def _with_dependents_given_up(
+    before: Transition, after: Transition, name: Folded
+) -> list[Transition]:
+    """If a resource has just failed, its waiting dependents keep waiting, fail or go offline."""
+    was, now = before.state.resources[name].state, after.state.resources[name].state
+    if was is not ResourceState.ONLINE_PENDING or now is not ResourceState.FAILED:
+        return [after]
+    failed = offline = after
+    for other in running_dependents(after.state, name):
+        if after.state.resources[other].state is ResourceState.ONLINE_PENDING:
+            failed, offline = fail(failed, other), terminate(fail(offline, other), other)
+    return [after, failed, offline]
 
 
 def all_offline(rules: Rulebook, transition: Transition, names: Sequence[Folded]) -> Transition:

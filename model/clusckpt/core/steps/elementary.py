@@ -178,6 +178,21 @@ def fail(transition: Transition, name: Folded) -> Transition:
     return _change_state(transition, name, ResourceState.FAILED, "fail")
 
 
+def with_failures_cleared(transition: Transition, names: Iterable[Folded]) -> list[Transition]:
+    """Return a transition and, if it differs, one in which failed resources have become offline.
+
+    The Cluster service may bring a failed resource to its persistent state Offline, if its owner
+    is up. It need not, because no source says that a failure is cleared.
+    """
+    state, cleared = transition.state, transition
+    for name in names:
+        resource = state.resources[name]
+        is_due = resource.state is ResourceState.FAILED and not resource.persistent_online
+        if is_due and state.nodes[state.owner_of(name)].up:
+            cleared = terminate(cleared, name)
+    return [transition] if cleared is transition else [transition, cleared]
+
+
 @clause(RuleID.DELETED_WITH_RESOURCE)
 def delete(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """Delete a resource using the rulebook's `deletion` clause."""

@@ -21,6 +21,7 @@ from clusckpt.core.steps.elementary import (
     may_begin_online,
     set_persistent_state,
     terminate,
+    with_failures_cleared,
 )
 from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, unchanged
 from clusckpt_spec.api.states import ResourceState
@@ -53,19 +54,26 @@ def bring_online(
         return failure
     if state.resources[name].state in _PENDING:
         return unchanged(Status.ERROR_INVALID_STATE, state, rule)
-    together = resources_to_start(state, name)
-    outcomes = _online_outcomes(rules, set_persistent_state(state, [name], online=True), name)
-    if rules.of_product and len(together) > 1:
-        outcomes |= _online_outcomes(
-            rules, set_persistent_state(state, together, online=True), name
+    return frozenset().union(
+        *(
+            _online_outcomes(rules, set_persistent_state(state, names, online=True), name)
+            for names in _persistent_changes(name, resources_to_start(state, name))
         )
-    return outcomes
+    )
+
+
+def _persistent_changes(name: Folded, affected: list[Folded]) -> list[list[Folded]]:
+    """Return the sets of resources whose persistent state a request for `name` may change.
+
+    No source says whether that includes the others that it starts or stops.
+    """
+    return [[name], affected] if len(affected) > 1 else [[name]]
 
 
 def _online_outcomes(rules: Rulebook, state: ClusterState, name: Folded) -> frozenset[Outcome]:
-    rule = RuleID.ONLINE_STATES
+    rule, pending = RuleID.ONLINE_STATES, Status.ERROR_IO_PENDING
     if state.resources[name].state is ResourceState.ONLINE:
-        return unchanged(Status.ERROR_SUCCESS, state, rule)
+        return unchanged(Status.ERROR_SUCCESS, state, rule) | unchanged(pending, state, rule)
     starting = resources_to_start(state, name)
     if not all(may_begin_online(state, resource) for resource in starting):
         return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
@@ -73,21 +81,23 @@ def _online_outcomes(rules: Rulebook, state: ClusterState, name: Folded) -> froz
     for resource in starting:
         accepted = begin_online(accepted, resource)
     ends = {
-        outcome(_online_status(end.state.resources[name]), end, rule)
+        outcome(status, end, rule)
         for end in all_online(rules, accepted, starting)
+        for status in _online_statuses(end.state.resources[name])
     }
     if rules.of_product and any(end.status is Status.UNSPECIFIED_FAILURE for end in ends):
         # No document says which other roots are restored before the one that fails.
         ends.add(outcome(Status.UNSPECIFIED_FAILURE, accepted, rule))
-    return frozenset({outcome(Status.ERROR_IO_PENDING, accepted, rule), *ends})
+    return frozenset({outcome(pending, accepted, rule), *ends})
 
 
-def _online_status(resource: Resource) -> Status:
-    """Return the status of a call that waited for the result. No failure code is documented."""
+def _online_statuses(resource: Resource) -> tuple[Status, ...]:
+    """Return the statuses of a call that ends in a state. No failure code is documented."""
     if resource.state is ResourceState.ONLINE:
-        return Status.ERROR_SUCCESS
-    failed = resource.state is ResourceState.FAILED
-    return Status.UNSPECIFIED_FAILURE if failed else Status.ERROR_IO_PENDING
+        return (Status.ERROR_SUCCESS,)
+    if resource.state is ResourceState.ONLINE_PENDING:
+        return (Status.ERROR_IO_PENDING,)
+    return Status.UNSPECIFIED_FAILURE, Status.ERROR_IO_PENDING
 
 
 def take_offline(
@@ -102,13 +112,12 @@ def take_offline(
         return failure
     if state.resources[name].state in _PENDING:
         return unchanged(Status.ERROR_INVALID_STATE, state, rule)
-    together = [*running_dependents(state, name), name]
-    outcomes = _offline_outcomes(rules, set_persistent_state(state, [name], online=False), name)
-    if rules.of_product and len(together) > 1:
-        outcomes |= _offline_outcomes(
-            rules, set_persistent_state(state, together, online=False), name
+    return frozenset().union(
+        *(
+            _offline_outcomes(rules, set_persistent_state(state, names, online=False), name)
+            for names in _persistent_changes(name, [*running_dependents(state, name), name])
         )
-    return outcomes
+    )
 
 
 def _offline_outcomes(rules: Rulebook, state: ClusterState, name: Folded) -> frozenset[Outcome]:
@@ -116,16 +125,14 @@ def _offline_outcomes(rules: Rulebook, state: ClusterState, name: Folded) -> fro
     if state.resources[name].state is ResourceState.OFFLINE:
         return unchanged(Status.ERROR_SUCCESS, state, rule)
     if state.resources[name].state is ResourceState.FAILED:
-        return unchanged(Status.ERROR_RESOURCE_FAILED, state, rule)
+        ends = with_failures_cleared(Transition(state), [name])
+        return frozenset(outcome(Status.ERROR_RESOURCE_FAILED, end, rule) for end in ends)
     stopping = [*running_dependents(state, name), name]
     if any(
         state.resources[resource].state is ResourceState.ONLINE_PENDING for resource in stopping
     ):
-        return unchanged(Status.ERROR_INVALID_STATE, state, rule)
-    accepted = Transition(state)
-    for resource in stopping:
-        if state.resources[resource].state is ResourceState.ONLINE:
-            accepted = begin_offline(rules, accepted, resource)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
+    accepted = _begin_stopping(rules, Transition(state), stopping)
     end = all_offline(rules, accepted, stopping)
     statuses = (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING)
     return frozenset(
@@ -134,16 +141,31 @@ def _offline_outcomes(rules: Rulebook, state: ClusterState, name: Folded) -> fro
     )
 
 
+def _begin_stopping(rules: Rulebook, transition: Transition, names: list[Folded]) -> Transition:
+    """Put those of some resources that are online into the offline pending state."""
+    for name in names:
+        if transition.state.resources[name].state is ResourceState.ONLINE:
+            transition = begin_offline(rules, transition, name)
+    return transition
+
+
 def fail_resource(
-    _: Rulebook, state: ClusterState, event: FailClusterResource
+    rules: Rulebook, state: ClusterState, event: FailClusterResource
 ) -> frozenset[Outcome]:
-    """Handle FailClusterResource, which also represents a failure that the service detects."""
+    """Handle FailClusterResource, which also represents a failure that the service detects.
+
+    No source says whether the dependents keep running, or whether a pending resource can be failed.
+    """
     name, rule = fold(event.resource), RuleID.OFFLINE_STATES
     if failure := precondition_failure(state, name, rule):
         return failure
+    refusal = unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     if state.resources[name].state not in RUNNING:
-        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
-    return frozenset({outcome(Status.ERROR_SUCCESS, fail(Transition(state), name), rule)})
+        return refusal
+    failed = fail(Transition(state), name)
+    ends = failed, _begin_stopping(rules, failed, running_dependents(state, name))
+    outcomes = frozenset(outcome(Status.ERROR_SUCCESS, end, rule) for end in ends)
+    return outcomes | refusal if state.resources[name].state in _PENDING else outcomes
 
 
 def die(_: Rulebook, state: ClusterState, event: Died) -> frozenset[Outcome]:
@@ -159,7 +181,10 @@ def die(_: Rulebook, state: ClusterState, event: Died) -> frozenset[Outcome]:
 def delete_resource(
     rules: Rulebook, state: ClusterState, event: DeleteClusterResource
 ) -> frozenset[Outcome]:
-    """Handle DeleteClusterResource. The resource must be stopped and have no dependents."""
+    """Handle DeleteClusterResource. The resource must be stopped and have no dependents.
+
+    [MS-CMRP] can delete a failed resource, but the function's own page requires it to be offline.
+    """
     name, rule = fold(event.resource), RuleID.DELETE_STATES
     if failure := precondition_failure(state, name, rule):
         return failure
@@ -169,7 +194,12 @@ def delete_resource(
         return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     if any(name in other.dependencies for other in state.resources.values()):
         return unchanged(Status.ERROR_DEPENDENT_RESOURCE_EXISTS, state, rule)
-    return frozenset({outcome(Status.ERROR_SUCCESS, delete(rules, Transition(state), name), rule)})
+    deleted = frozenset(
+        {outcome(Status.ERROR_SUCCESS, delete(rules, Transition(state), name), rule)}
+    )
+    if state.resources[name].state is ResourceState.FAILED:
+        return deleted | unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
+    return deleted
 
 
 def create_resource(

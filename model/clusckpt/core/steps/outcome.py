@@ -6,6 +6,7 @@ from clusckpt.core.buffers import Listing
 from clusckpt.core.names import Folded
 from clusckpt.core.rules import Change, LogEntry, Move, Transition
 from clusckpt.core.state import ClusterState
+from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.register.record import RuleID
 
@@ -35,6 +36,14 @@ class Outcome:
     logged: frozenset[LogEntry] = frozenset()
 
     @property
+    def is_completed(self) -> bool:
+        """Whether the call succeeded and no resource is still coming online, as after a move."""
+        return self.status is Status.ERROR_SUCCESS and all(
+            resource.state is not ResourceState.ONLINE_PENDING
+            for resource in self.state.resources.values()
+        )
+
+    @property
     def begins_move(self) -> bool:
         """Whether MoveClusterGroup has only accepted the move, and internal steps carry it out."""
         is_pending = self.status is Status.ERROR_IO_PENDING
@@ -56,6 +65,11 @@ def outcome(
 def unchanged(status: Status, state: ClusterState, rule: RuleID) -> frozenset[Outcome]:
     """Return a single outcome with the given status and an unchanged state."""
     return frozenset({Outcome(status, state, rule)})
+
+
+def refusals(state: ClusterState, rule: RuleID, *errors: tuple[bool, Status]) -> frozenset[Outcome]:
+    """Return an outcome for each error whose condition holds. No source ranks the errors."""
+    return frozenset(Outcome(status, state, rule) for applies, status in errors if applies)
 
 
 def precondition_failure(state: ClusterState, resource: Folded, rule: RuleID) -> frozenset[Outcome]:

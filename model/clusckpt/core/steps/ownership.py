@@ -1,5 +1,6 @@
 """Events that affect group ownership: move, failover, failback, node crash and node join."""
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from clusckpt.core.names import Folded, fold
@@ -12,7 +13,14 @@ from clusckpt.core.steps.dependencies import (
     in_dependency_order,
     resources_to_start,
 )
-from clusckpt.core.steps.elementary import RUNNING, begin_online, can_host, crash, join
+from clusckpt.core.steps.elementary import (
+    RUNNING,
+    begin_online,
+    can_host,
+    crash,
+    join,
+    with_failures_cleared,
+)
 from clusckpt.core.steps.outcome import Outcome, outcome, unchanged
 from clusckpt.core.steps.side_effects import replicate_captures
 from clusckpt_spec.api.states import ResourceState
@@ -58,39 +66,57 @@ def _move_to(
     In one outcome the call only sets the group's `target`. The internal events TakeOffline,
     DllOffline, FailoverClusterGroup and BringOnline then carry out the move.
     """
-    if state.groups[group].owner == node:
-        return unchanged(Status.ERROR_SUCCESS, state, _RULE)
     members = in_dependency_order(state, group)
     pending = any(state.resources[name].state in _PENDING for name in members)
+    refusal = _NO_OUTCOMES
     if not can_host(state, group, node) or pending or state.groups[group].target is not None:
-        return unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
+        refusal = unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
+    if state.groups[group].owner == node:
+        return unchanged(Status.ERROR_SUCCESS, state, _RULE) | refusal
+    if refusal:
+        return refusal
     accepted = Transition(state.with_target(group, node))
-    transition = _stop_and_transfer(rules, Transition(state), group, node)
+    outcomes = {outcome(Status.ERROR_IO_PENDING, accepted, _RULE)}
+    for transferred in _stop_and_transfer(rules, Transition(state), group, node):
+        outcomes.update(_start_members(rules, transferred, members))
+    return frozenset(outcomes)
+
+
+def _start_members(
+    rules: Rulebook, transition: Transition, members: list[Folded]
+) -> Iterator[Outcome]:
+    """Yield the outcomes of a move whose group has been transferred.
+
+    MoveClusterGroup: success means only that the owner has changed, and the call can fail if the
+    group cannot be brought online there.
+    """
+    started = list[Folded]()
     for name in members:
         if transition.state.resources[name].persistent_online:
             for starting in resources_to_start(transition.state, name):
                 transition = begin_online(transition, starting)
-    ends = all_online(rules, transition, members)
-    if rules.of_product:
-        ends |= {transition}  # from here on, resources come online in any order
-    return frozenset(
-        {outcome(Status.ERROR_IO_PENDING, early, _RULE) for early in (accepted, transition)}
-        | {outcome(Status.ERROR_SUCCESS, end, _RULE) for end in ends}
-    )
+                started.append(starting)
+    yield outcome(Status.ERROR_IO_PENDING, transition, _RULE)
+    yield outcome(Status.ERROR_SUCCESS, transition, _RULE)
+    for end in all_online(rules, transition, members):
+        yield outcome(Status.ERROR_SUCCESS, end, _RULE)
+        if any(end.state.resources[name].state is ResourceState.FAILED for name in started):
+            yield outcome(Status.UNSPECIFIED_FAILURE, end, _RULE)
 
 
 def _stop_and_transfer(
     rules: Rulebook, transition: Transition, group: Folded, node: Folded
-) -> Transition:
+) -> list[Transition]:
     """Take a group offline, dependents first, and transfer it to another node.
 
-    Checkpoints that are saved on the way are replicated before the owner changes.
+    Checkpoints that are saved on the way are replicated before the owner changes. On the new node,
+    failed resources may reach their persistent state Offline.
     """
     before, members = transition.state, in_dependency_order(transition.state, group)
     transition = all_offline(rules, transition, list(reversed(members)))
     if rules.has_side_effects:
         transition = replicate_captures(rules, before, transition)
-    return transfer(transition, group, node)
+    return with_failures_cleared(transfer(transition, group, node), members)
 
 
 @clause(RuleID.MOVE_GROUP, RuleID.FAILOVER)
@@ -139,9 +165,9 @@ def fail_over_group(
     group, node = fold(event.group), fold(event.node)
     if node not in failover_targets(state, group):
         return _NO_OUTCOMES
-    transition = _stop_and_transfer(rules, Transition(state), group, node)
+    ends = _stop_and_transfer(rules, Transition(state), group, node)
     rule = RuleID.FAILOVER if state.groups[group].target is None else _RULE
-    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
+    return frozenset(outcome(Status.ERROR_SUCCESS, end, rule) for end in ends)
 
 
 def failover_targets(state: ClusterState, group: Folded) -> list[Folded]:
@@ -171,8 +197,8 @@ def fail_back_group(
     node = failback_target(state, group)
     if node is None:
         return _NO_OUTCOMES
-    transition = _stop_and_transfer(rules, Transition(state), group, node)
-    return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.FAILOVER)})
+    ends = _stop_and_transfer(rules, Transition(state), group, node)
+    return frozenset(outcome(Status.ERROR_SUCCESS, end, RuleID.FAILOVER) for end in ends)
 
 
 def failback_target(state: ClusterState, group: Folded) -> Folded | None:

@@ -13,7 +13,7 @@ from clusckpt.core.rules.capture import local_copy, store_copy
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.state import Backup, CheckpointName, ClusterState, Quorum
 from clusckpt.core.steps.elementary import crash, sorted_checkpoints, stop_resource
-from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, unchanged
+from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, refusals, unchanged
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
@@ -35,8 +35,6 @@ def change_quorum(_: Rulebook, state: ClusterState, event: QuorumChange) -> froz
     quorum is lost, every node leaves the cluster and its resources are terminated.
     """
     quorum = Quorum(event.quorum)
-    if state.quorum is quorum:
-        return _NO_OUTCOMES
     transition = Transition(replace(state, quorum=quorum))
     if quorum is Quorum.LOST:
         for node in sorted(name for name, member in state.nodes.items() if member.up):
@@ -52,12 +50,14 @@ def lose_copy(rules: Rulebook, state: ClusterState, event: LoseStoredCopy) -> fr
     return frozenset(
         _copy_lost(state, name, checkpoint.name)
         for checkpoint in state.resources[name].checkpoints.values()
-        if rules.names(event.checkpoint, checkpoint) and (name, checkpoint.name) in state.copies
+        if rules.names(event.checkpoint, checkpoint)
     )
 
 
 def _copy_lost(state: ClusterState, name: Folded, checkpoint: CheckpointName) -> Outcome:
     rule = RuleID.RESTORE_BEFORE_ONLINE
+    if (name, checkpoint) not in state.copies:
+        return Outcome(Status.ERROR_SUCCESS, state, rule)
     after = replace(state, copies=state.copies.remove((name, checkpoint)))
     resource = state.resources[name]
     changed = replace(
@@ -98,10 +98,13 @@ def back_up(
     rule = RuleID.IN_BACKUP
     if _backup_api_removed(rules):
         return unchanged(Status.ERROR_CALL_NOT_IMPLEMENTED, state, rule)
-    if has_file_name(event.path):
-        return unchanged(Status.ERROR_DIRECTORY, state, rule)
-    if not state.is_served:
-        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
+    if failure := refusals(
+        state,
+        rule,
+        (has_file_name(event.path), Status.ERROR_DIRECTORY),
+        (not state.is_served, Status.UNSPECIFIED_FAILURE),
+    ):
+        return failure
     backups = state.backups.insert(fold(event.path), rules.backup(state))
     transition = Transition(state).to(replace(state, backups=backups), move=Move("backup"))
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
@@ -120,12 +123,15 @@ def restore_backup(
     others = sorted(name for name, other in state.nodes.items() if other.up and name != node)
     if _backup_api_removed(rules):
         return unchanged(Status.ERROR_CALL_NOT_IMPLEMENTED, state, rule)
-    if others and not event.force:
-        return unchanged(Status.ERROR_CLUSTER_NODE_UP, state, rule)
-    if state.quorum is Quorum.LOST:
-        return unchanged(Status.ERROR_QUORUM_DISK_NOT_FOUND, state, rule)
-    if backup is None or not state.nodes[node].up:
-        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
+    failure = refusals(
+        state,
+        rule,
+        (bool(others) and not event.force, Status.ERROR_CLUSTER_NODE_UP),
+        (state.quorum is Quorum.LOST, Status.ERROR_QUORUM_DISK_NOT_FOUND),
+        (backup is None or not state.nodes[node].up, Status.UNSPECIFIED_FAILURE),
+    )
+    if failure or backup is None:
+        return failure
     transition = Transition(state)
     for other in others:
         transition = crash(transition, other)

@@ -61,13 +61,21 @@ _RULE = RuleID.CAPTURE_ONLINE
 
 
 def create_key(rules: Rulebook, state: ClusterState, event: RegCreateKeyEx) -> frozenset[Outcome]:
-    """Handle RegCreateKeyEx. An existing key is unchanged."""
+    """Handle RegCreateKeyEx. An existing key is unchanged.
+
+    One call can create 32 levels, but a caller may repeat it, so more are created or refused.
+    """
     node, path = fold(event.node), _event_path(state, event)
-    missing = missing_levels(state.nodes[node].registry, path)
-    if not key_fits(path) or missing > MAX_LEVELS_PER_CALL:
-        return unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
+    refusal = unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
+    if not key_fits(path):
+        return refusal
     transition = _ensure_key(rules, Transition(state), node, path)
-    return frozenset({outcome(Status.ERROR_SUCCESS, transition, _RULE)})
+    success = frozenset({outcome(Status.ERROR_SUCCESS, transition, _RULE)})
+    return success | refusal if _is_too_deep(state, node, path) else success
+
+
+def _is_too_deep(state: ClusterState, node: Folded, path: Path) -> bool:
+    return missing_levels(state.nodes[node].registry, path) > MAX_LEVELS_PER_CALL
 
 
 def set_value(rules: Rulebook, state: ClusterState, event: RegSetValueEx) -> frozenset[Outcome]:
@@ -85,7 +93,8 @@ def set_value(rules: Rulebook, state: ClusterState, event: RegSetValueEx) -> fro
     key = find(transition.state.nodes[node].registry, path) or EMPTY_KEY
     transition = _write_key(rules, transition, node, path, key.with_value(value))
     success = frozenset({outcome(Status.ERROR_SUCCESS, transition, _RULE)})
-    return success if content_fits_everywhere(value) else success | refusal
+    may_refuse = _is_too_deep(state, node, path) or not content_fits_everywhere(value)
+    return success | refusal if may_refuse else success
 
 
 def delete_value(rules: Rulebook, state: ClusterState, event: RegDeleteValue) -> frozenset[Outcome]:

@@ -4,10 +4,11 @@ from collections.abc import Callable
 from typing import Any
 
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
-from clusckpt.core.state import ClusterState
+from clusckpt.core.state import ClusterState, Quorum
 from clusckpt.core.steps import codes, internal, lifecycle, ownership, quorum, registry_writes
 from clusckpt.core.steps.outcome import Outcome, unchanged
 from clusckpt.core.steps.side_effects import with_side_effects
+from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
@@ -86,8 +87,19 @@ def step(
     ['ERROR_IO_PENDING', 'ERROR_SUCCESS']
     """
     outcomes = _HANDLERS[type(event)](rules, state, event)
+    if state.quorum is Quorum.FULL and _writes_database(event):
+        # KB251284: "changes to the cluster registry will be prevented". It names no calls.
+        rule = min(outcome.rule for outcome in outcomes)
+        outcomes |= unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     if rules.has_side_effects:
         outcomes = frozenset(
             end for outcome in outcomes for end in with_side_effects(rules, state, outcome)
         )
     return outcomes
+
+
+def _writes_database(event: AnyEvent) -> bool:
+    """Return whether an event is a request that may have to write to the quorum."""
+    if isinstance(event, events.ClusterResourceControl):
+        return control_code(event.code).needs_all_access
+    return event.traits.origin == "request"

@@ -152,11 +152,7 @@ def _run(
 
 def _successful_state(state: ClusterState, event: AnyEvent, rules: Rulebook) -> ClusterState:
     """Return the single state in which the event has succeeded."""
-    states = {
-        outcome.state
-        for outcome in step(state, event, rules)
-        if outcome.status is Status.ERROR_SUCCESS
-    }
+    states = {outcome.state for outcome in step(state, event, rules) if outcome.is_completed}
     if len(states) != 1:
         message = f"{event} can succeed in {len(states)} ways; a witness needs exactly one"
         raise ModelBug(message)

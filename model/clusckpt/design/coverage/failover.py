@@ -35,7 +35,6 @@ from clusckpt.design.coverage.sql_server import SqlServer
 from clusckpt.importers.facts import NodeRegistry
 from clusckpt.importers.hives.pending_restores import compare_trees
 from clusckpt.importers.hives.tree_builder import describe_difference, describe_value
-from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -95,7 +94,7 @@ def run_move(
     }
     for event in (OnlineClusterResource("R"), MoveClusterGroup("G", _TARGET)):
         outcomes = (outcome for state in states for outcome in step(state, event, rules))
-        states = {outcome.state for outcome in outcomes if outcome.status is Status.ERROR_SUCCESS}
+        states = {outcome.state for outcome in outcomes if outcome.is_completed}
     return {state.nodes[_TARGET].registry for state in states}
 
 

@@ -96,9 +96,14 @@ def complete_offline(s: State, resource: Term) -> Transition:
 
 @action(RuleID.OFFLINE_STATES, resource="resource")
 def terminate(s: State, resource: Term) -> Transition:
-    """The resource DLL's Terminate runs instead of Offline. Nothing more is saved (A2)."""
+    """The resource DLL's Terminate runs instead of Offline, or clears a failure.
+
+    Nothing more is saved (A2).
+    """
+    failed = And(s.status(resource) == FAILED, s.up(s.owner(resource)))
     return Transition(
-        guard=stopping(s, resource), after=with_history(s, with_status(s, resource, OFFLINE))
+        guard=Or(stopping(s, resource), failed),
+        after=with_history(s, with_status(s, resource, OFFLINE)),
     )
 
 

@@ -14,7 +14,7 @@ from clusckpt.core.steps.codes.call import (
     registry_path,
     roots_named,
 )
-from clusckpt.core.steps.outcome import Outcome, unchanged
+from clusckpt.core.steps.outcome import Outcome, refusals, unchanged
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.register.record import RuleID
@@ -73,12 +73,15 @@ def _add_root(
         return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     identity = _identity(rules, state, path.text, path_view)
     same_path = roots_named(rules, resource, path.text)
-    if any(_is_duplicate(entry.name, identity) for entry in same_path):
-        return unchanged(Status.ERROR_ALREADY_EXISTS, state, rule)
     root = canonical(path.path, path_view, platform=state.platform)
     checkpoint = Checkpoint(identity, path.text, root, listed_view, _next_place(rules, resource))
     exists = find(state.nodes[call.executor].registry, root) is not None
-    if path.is_checked and not exists and rules.reading.add_requires_existing_key:
+    is_missing = path.is_checked and not exists and rules.reading.add_requires_existing_key
+    if any(_is_duplicate(entry.name, identity) for entry in same_path):
+        return unchanged(Status.ERROR_ALREADY_EXISTS, state, rule) | refusals(
+            state, rule, (is_missing, Status.UNSPECIFIED_FAILURE)
+        )
+    if is_missing:
         return _reject_add(rules, state, call, checkpoint, Status.UNSPECIFIED_FAILURE)
     return _accept_add(rules, state, call, checkpoint)
 
@@ -109,15 +112,16 @@ def add_crypto(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozense
     text = container_text(rules, call.input)
     if text is None:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, RuleID.ADD_CRYPTO)
-    if containers_named(rules, resource, text):
-        return unchanged(_duplicate_container_status(rules), state, RuleID.ADD_CRYPTO)
     identity = CheckpointName(CheckpointKind.CRYPTO, rules.comparison(text))
     checkpoint = Checkpoint(identity, text, place=_next_place(rules, resource))
     container = state.nodes[call.executor].containers.get(container_id(text))
-    if container is None:
-        return _reject_add(rules, state, call, checkpoint, Status.NTE_BAD_KEYSET)
-    if not container.exportable:
-        return _reject_add(rules, state, call, checkpoint, Status.NTE_BAD_KEY)
+    is_unusable = container is None or not container.exportable
+    error = Status.NTE_BAD_KEYSET if container is None else Status.NTE_BAD_KEY
+    if containers_named(rules, resource, text):
+        duplicate = unchanged(_duplicate_container_status(rules), state, RuleID.ADD_CRYPTO)
+        return duplicate | refusals(state, RuleID.ADD_CRYPTO, (is_unusable, error))
+    if is_unusable:
+        return _reject_add(rules, state, call, checkpoint, error)
     return _accept_add(rules, state, call, checkpoint)
 
 
