@@ -282,6 +282,7 @@ SITUATIONS = {
     "DELETE_REGISTRY_CHECKPOINT": {
         "": [[code("DELETE_REGISTRY_CHECKPOINT", KEY)]],
         "it is not listed": [[code("DELETE_REGISTRY_CHECKPOINT", FREE)]],
+        "the input is not a root": [[code("DELETE_REGISTRY_CHECKPOINT", "\\" + KEY)]],
     },
     "GET_REGISTRY_CHECKPOINTS": _lists("GET_REGISTRY_CHECKPOINTS"),
     "ADD_CRYPTO_CHECKPOINT": {
@@ -530,7 +531,10 @@ FORBIDDEN = {
         online(),
         move(observed=states(R="Offline")),
     ],
-    "a successful move has not changed the owner": [move(observed={"owners": {"G": "N1"}})],
+    "a successful move has not changed the owner": [
+        write(2),
+        move(observed={"owners": {"G": "N1"}}),
+    ],
     "a dependent stops without a failure": [
         online("D"),
         call("Observe", None, states(D="Offline")),

@@ -82,6 +82,7 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
         "A restore fails and the resource comes online, though the reading forbids it.",
         rulebook(with_choice(MS_CMRP, AmbiguityID.A25, "logged-and-survived")),
         MS_CMRP,
+        service_faults.always_blocked,
     ),
     PlantedBug(
         "come online without a copy",
@@ -104,6 +105,7 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
         "After one restore fails, the resource's other checkpoints are not restored.",
         rulebook(with_choice(WINDOWS_OBSERVED, AmbiguityID.A26, "all-or-nothing")),
         WINDOWS_OBSERVED,
+        service_faults.always_blocked,
     ),
     PlantedBug(
         "bring back the checkpoints of a deleted resource",

@@ -11,6 +11,7 @@ from clusckpt.core.registry import RegistryKey, find, put_key
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import STOPPED, ClusterState, Node, Resource
 from clusckpt.core.steps import Outcome, step
+from clusckpt.core.steps.restore import restore_blocker
 from clusckpt.testkit.planted.clauses import restores_no_tree
 from clusckpt.testkit.systems.model import Behaviour
 from clusckpt_spec.api.states import ResourceState
@@ -36,14 +37,33 @@ _NOT_RESTORED = 1024
 """The event ID for a failed registry restore."""
 
 
+def always_blocked(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
+    """Fail every restore that can fail. That is valid, and makes a bug in the failure show."""
+    return frozenset(
+        outcome for outcome in step(state, event, rules) if not _overrides_a_block(outcome, rules)
+    )
+
+
+def _overrides_a_block(outcome: Outcome, rules: Rulebook) -> bool:
+    state = outcome.state
+    restored = {move.arguments for move in outcome.moves if move.action == "restore"}
+    return any(
+        restore_blocker(rules, state, name, state.owner_of(name), entry) is not None
+        for name, resource in (state.resources.items() if restored else ())
+        for entry in resource.checkpoints.values()
+        if (name, entry.name) in restored
+    )
+
+
 def failed_silently(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
     """Continue after a failed restore without logging an event."""
-    return frozenset(replace(outcome, logged=frozenset()) for outcome in step(state, event, rules))
+    outcomes = always_blocked(state, event, rules)
+    return frozenset(replace(outcome, logged=frozenset()) for outcome in outcomes)
 
 
 def restored_half_way(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
     """Replace the values of the root before a restore fails on an open key."""
-    outcomes = step(state, event, rules)
+    outcomes = always_blocked(state, event, rules)
     return frozenset(replace(outcome, state=_half_restored(outcome)) for outcome in outcomes)
 
 
