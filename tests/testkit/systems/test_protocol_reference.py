@@ -330,7 +330,7 @@ def test_documented_status_names_match_their_numbers() -> None:
     used = set().union(*(expected for _, _, expected in (*SITUATIONS, *CODES))) - {FAILS}
 
     assert {number: Status(number).name for number in names} == names
-    assert set(names) == used | {Status.ERROR_RESOURCE_NOT_FOUND}
+    assert set(names) == used | {Status.ERROR_RESOURCE_NOT_FOUND, Status.ERROR_INVALID_STATE}
 
 
 def test_every_part_of_an_observation_is_described() -> None:

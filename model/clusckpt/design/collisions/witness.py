@@ -151,8 +151,21 @@ def _run(
 
 
 def _successful_state(state: ClusterState, event: AnyEvent, rules: Rulebook) -> ClusterState:
-    """Return the single state in which the event has succeeded."""
-    states = {outcome.state for outcome in step(state, event, rules) if outcome.is_completed}
+    """Return the single state in which the event has succeeded.
+
+    A request changes the persistent state of no resource but the one that it names.
+    """
+    others = set(state.resources) - {fold(getattr(event, "resource", ""))}
+    states = {
+        outcome.state
+        for outcome in step(state, event, rules)
+        if outcome.is_completed
+        and all(
+            outcome.state.resources[name].persistent_online
+            == state.resources[name].persistent_online
+            for name in others
+        )
+    }
     if len(states) != 1:
         message = f"{event} can succeed in {len(states)} ways; a witness needs exactly one"
         raise ModelBug(message)
