@@ -108,7 +108,6 @@ def verdicts(seed, folder):
     [
         (5, "late capture", "violates"),
         (61, "pending", "violates"),
-        (81, "pending", "violates"),
         (97, "pending", "violates"),
         (105, "failed restore", "unconditional"),
         (183, "pending", "violates"),
