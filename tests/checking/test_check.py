@@ -11,9 +11,10 @@ from clusckpt.checking import CheckOptions, check_trace
 from clusckpt.checking.api import check
 from clusckpt.checking.diagnosis import with_diagnoses
 from clusckpt.checking.html import draw_trace
+from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import TraceFile, load_trace, parse_trace
-from clusckpt.oracle.evidence import explains
+from clusckpt.oracle.evidence import _verdict
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
@@ -219,4 +220,4 @@ def test_the_conform_field_applies_to_every_part_of_the_report():
     assert checked.slice is not None
     assert checked.slice.lines[-1] == 5
     assert [step.line for step in draw_trace(checked).diagram.steps if step.violation] == [5]
-    assert not explains(WINDOWS_OBSERVED, trace)
+    assert _verdict(trace, WINDOWS_OBSERVED_RULES) == "violates"

@@ -17,7 +17,6 @@ CAPTURE, OVERWRITTEN = RuleID.CAPTURE_ONLINE, RuleID.OFFLINE_OVERWRITTEN
 
 ONLINE, STOP = online(), OFFLINE | {"returned": 0}
 MOVE = {"call": "MoveClusterGroup", "group": "G", "node": "N2", "returned": 0}
-LOOK = {"call": "Observe"}
 FAIL = {"call": "FailClusterResource", "resource": "R"}
 
 
@@ -127,6 +126,16 @@ BLAME = {
         [ONLINE, write(2), MOVE, write(5, "w", "N2"), shows(DELAY, "N2", {"v": 1})],
         RESTORE,
         CAPTURE,
+    ),
+    "stale value is read after a right one": (
+        [ONLINE, write(2), shows(MOVE, "N2", {"w": None}), shows(DELAY, "N2", {"v": 1})],
+        RESTORE,
+        CAPTURE,
+    ),
+    "lost although the key was right": (
+        [shows(ONLINE, "N1", {"v": 1}), shows(write(2), "N1", {"v": 1})],
+        REGISTRY,
+        None,
     ),
     "nothing changed before the move": (
         [ONLINE, shows(MOVE, "N2", {"v": 7})],

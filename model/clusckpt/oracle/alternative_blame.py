@@ -14,7 +14,7 @@ from clusckpt.core.registry import RegistryKey, find, key_path, observed_matches
 from clusckpt.core.rules import Part
 from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import Checkpoint, ClusterState
-from clusckpt.oracle.blame import Mismatch, changes_at, is_online_trigger
+from clusckpt.oracle.blame import Mismatch, can_affect, changes_at, is_online_trigger
 from clusckpt.oracle.candidates import Candidate
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
@@ -105,9 +105,10 @@ class WrongKey:
         has_started = _RESTORE in self._changes or any(
             _has_started(self._after, name) for name, _ in self._checkpoints
         )
+        may_hide_restore = has_started and not was_right
         if self._is_written_by_event():
             # A late restore would bring the previous value back.
-            return self._registry(or_restore=has_started and self._was_there())
+            return self._registry(or_restore=may_hide_restore and self._was_there())
         if self._changes[-1:] == [_RESTORE] and (self._is_restored_now() or not was_right):
             return self._after_restore()
         if is_online_trigger(self._event) and (was_right or not self._changes):
@@ -115,7 +116,7 @@ class WrongKey:
         if was_right or not self._changes:
             # No restore is due here, but data that exists elsewhere shows one.
             is_restored = (has_started and self._is_stored()) or any(self._nodes_with_wrong_data())
-            return (_RESTORE, None) if is_restored else self._registry(or_restore=has_started)
+            return (_RESTORE, None) if is_restored else self._registry(or_restore=may_hide_restore)
         if has_started and self._may_come_from_restore():
             rule, other = self._after_restore()
             return rule, other or OtherRule(RuleID.LOCAL_REGISTRY, self._after_each_change())
@@ -157,7 +158,10 @@ class WrongKey:
         return self._had(self._path, self._wrong)
 
     def _is_restored_now(self) -> bool:
-        return self._after.touches(Part.REGISTRY, self._node)
+        return any(
+            moment > self._after.began and rule is _RESTORE and can_affect(where, self._path)
+            for moment, where, rule in self._after.provenance.rules(Part.REGISTRY, self._node)
+        )
 
     def _other_keys(self) -> Iterator[tuple[Folded, RegistryKey | None]]:
         for node in self._after.state.nodes:

@@ -190,6 +190,8 @@ def was_observed(seen: Observation | None, mismatch: Mismatch) -> bool:
         if not isinstance(entry, dict) or name not in entry:
             return False
         entry = entry[name]
+    if mismatch.part is Part.REGISTRY and entry is not None:
+        return {*map(fold, entry)}.issuperset(map(fold, mismatch.seen or ()))
     return True
 
 

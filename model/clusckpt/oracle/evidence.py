@@ -27,25 +27,6 @@ class Evidence:
     refuted: frozenset[str]
 
 
-def consistent_readings(
-    trace: Trace, readings: Sequence[Reading] = tuple(READINGS.values())
-) -> tuple[Reading, ...]:
-    """Return the readings that explain every line of a trace.
-
-    Args:
-        trace: the whole trace.
-        readings: the readings to try; by default, all built-in ones.
-
-    >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
-    >>> from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
-    >>> cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), (Resource("SQL", group="G"),))
-    >>> nothing_happened = Trace(Header(TRACE_FORMAT, cluster), ())
-    >>> len(consistent_readings(nothing_happened)) == len(READINGS)
-    True
-    """
-    return tuple(reading for reading in readings if explains(reading, trace))
-
-
 def evidence(
     trace: Trace, reading: Reading, built_in: Sequence[Reading] = tuple(READINGS.values())
 ) -> Iterator[Evidence]:
@@ -113,19 +94,6 @@ def with_choice(reading: Reading, ambiguity: AmbiguityID, choice: str) -> Readin
     """
     choices: Mapping[AmbiguityID, str] = MappingProxyType({**reading.choices, ambiguity: choice})
     return replace(reading, name=f"{reading.name} with {ambiguity} {choice}", choices=choices)
-
-
-def explains(reading: Reading, trace: Trace) -> bool:
-    """Return whether a reading explains every line of a trace.
-
-    >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
-    >>> from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
-    >>> from clusckpt_spec.readings import MSCS_PAGE
-    >>> cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), (Resource("SQL", group="G"),))
-    >>> explains(MSCS_PAGE, Trace(Header(TRACE_FORMAT, cluster), ()))
-    True
-    """
-    return _verdict(trace, rulebook(reading)) is VerdictKind.CONFORMS
 
 
 def _verdict(trace: Trace, rules: Rulebook) -> VerdictKind:

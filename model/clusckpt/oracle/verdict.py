@@ -338,7 +338,6 @@ class Slice:
         violation: the violation at the last line.
         trials: the number of replays that minimization used.
         is_shortest: whether nothing more can be removed; false if the budget ran out.
-        related: for a trace with many roots, every line about those that the violation involves.
         steps: for a history, the step that each line of the slice is.
     """
 
@@ -347,5 +346,4 @@ class Slice:
     violation: Violation
     trials: int
     is_shortest: bool
-    related: Trace | None = None
     steps: tuple[TraceLine, ...] = ()

@@ -110,6 +110,17 @@ def test_counterexample_is_printed_as_numbered_steps() -> None:
     assert title in text(report(broken()))
 
 
+def test_first_line_of_a_finding_names_a_second_rule() -> None:
+    """Without stored copies, a lost change does not show whether it was captured."""
+    document = report(broken())
+    finding = msgspec.structs.replace(document.findings[0], or_else="CKPT-RESTORE-BEFORE-ONLINE")
+
+    lines = text(msgspec.structs.replace(document, findings=(finding,)))
+
+    title = "violates CKPT-CAPTURE-ONLINE, or else CKPT-RESTORE-BEFORE-ONLINE: no reading allows"
+    assert any(line.startswith(title) for line in lines)
+
+
 def test_artifacts_reproduce_the_violation(tmp_path: Path) -> None:
     """The trace gets the same verdict as the run, and the script replays it standalone."""
     trace, script = write_artifacts(broken(), tmp_path)

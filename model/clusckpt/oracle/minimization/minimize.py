@@ -226,7 +226,6 @@ def minimize_trace(
         replace(violation, line=renumbered[-1].number),
         trials.count,
         is_shortest,
-        related,
     )
 
 
