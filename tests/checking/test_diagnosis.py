@@ -77,3 +77,12 @@ def test_a_value_that_awaits_its_restore_is_not_lost(lines):
 def test_a_value_is_lost_once_no_restore_can_bring_it(lines, where):
     """The restore does not bring it, or it was never captured."""
     assert _lost(*lines)[1].startswith(where)
+
+
+def test_the_state_at_a_write_is_inferred_in_the_accepted_order():
+    """The calls overlap, and the probes for the state must not be ordered again."""
+    path = DATA / "explain" / "write-in-unknown-state-with-times.jsonl"
+    (report,) = check(path, strict=True, other_readings=False).traces
+
+    assert report.errors == ()
+    assert "while A is assumed to be" in report.lost_setting[0]

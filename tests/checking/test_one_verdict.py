@@ -201,6 +201,13 @@ def test_an_open_choice_violates_only_a_named_reading(choice, tmp_path):
     assert {verdict, by_library(saved, None), by_plugin(saved, None)} == {("conforms", None)}
 
 
+def test_a_deletion_in_two_steps_is_unspecified():
+    """The copy outlives the resource for one line (A42), which no ordinary run shows."""
+    trace = load_trace(VERDICTS.parent / "released" / "trace-reading.jsonl")
+
+    assert by_library(trace, None) == ("unspecified", 2)
+
+
 def test_an_open_choice_counts_after_a_line_that_needs_an_assumption():
     """The write is lost because the resource was still pending, whatever the choice."""
     lines = [

@@ -33,6 +33,7 @@ from clusckpt.oracle.accepted_run import accepted_lines, exact_header
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched, follower_for
 from clusckpt.oracle.histories.expansion import history_of
+from clusckpt.oracle.histories.steps import Run
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
@@ -265,7 +266,7 @@ def _state_at_write(
                 )
             else:
                 pinned.append(line)
-        if follower_for(header, rules).follow_all(pinned).kind is VerdictKind.CONFORMS:
+        if follower_for(header, rules).follow_all(Run(pinned)).kind is VerdictKind.CONFORMS:
             return state
     return None
 

@@ -13,7 +13,7 @@ from itertools import islice
 from types import UnionType
 from typing import Final
 
-from clusckpt.core.rules import Rulebook, rulebook
+from clusckpt.core.rules import Part, Rulebook, rulebook
 from clusckpt.oracle.budget import is_out_of_work
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.histories.expansion import history_of
@@ -146,14 +146,15 @@ def variants(
 def trial(header: Header, lines: Iterable[TraceLine], rules: Rulebook, line: int) -> VerdictKind:
     """Return whether a variant explains a trace that its reading rejects at a line.
 
-    The choice itself has to explain that line. If the variant's ordinary run rejects it too, it
-    would also take a cluster that was slow or acted unseen, and together those can excuse a lost
-    write. A blocked restore is not unseen, because the trace has the event that blocks it.
+    The choice itself has to explain a registry tree at that line. If the variant's ordinary run
+    rejects the tree too, it would also take a cluster that was slow or acted unseen, and together
+    those can excuse a lost write. A blocked restore is not unseen: the trace has its cause.
     """
     run = OrdinaryRun(header, lines, rules, Exceptions(failed_restores=True))
     ordinary = ordinary_report(run)
     violation = ordinary.violation
-    if ordinary.kind is VerdictKind.CONFORMS or (violation and violation.line == line):
+    mismatch = violation.mismatch if violation and violation.line == line else None
+    if ordinary.kind is VerdictKind.CONFORMS or (mismatch and mismatch.part is Part.REGISTRY):
         return ordinary.kind
     return take_passes(run, lambda _: nullcontext()).report.kind
 
