@@ -161,7 +161,7 @@ def _by_name(trace, folder):
     ("name", "line"), [("lost-after-restart", 5), ("size-unspecified-in-check", 2)]
 )
 def test_no_open_choice_excuses_a_lost_write_or_a_documented_result(name, line, tmp_path):
-    """A30 explains the first only with two unseen failovers. The sources decide A18."""
+    """A30 explains the first only if the last move is still in progress. The sources decide A18."""
     trace = load_trace(VERDICTS / f"{name}.jsonl")
     verdicts = _by_default(trace, tmp_path) | _by_name(trace, tmp_path)
 
@@ -199,6 +199,18 @@ def test_an_open_choice_violates_only_a_named_reading(choice, tmp_path):
     assert _by_default(trace, tmp_path) == {("unspecified", line)}
     assert saved.header.conform.own_choices["windows-observed"] == (choice,)
     assert {verdict, by_library(saved, None), by_plugin(saved, None)} == {("conforms", None)}
+
+
+def test_an_open_choice_may_show_after_an_unseen_failover(tmp_path):
+    """The group has been on N2 and is back, so the tree there is not a lost setting."""
+    seen = RESTORED["observed"] | {"states": {"R": "Online"}, "owners": {"G": "N1"}}
+    trace = _trace(
+        {"call": "OnlineClusterResource", "resource": "R", "returned": 0},
+        {"call": "FailClusterResource", "resource": "R", "observed": seen},
+    )
+
+    assert _by_default(trace, tmp_path) == {("unspecified", 3)}
+    assert by_conform(trace, None)[0] == ("conforms", None)
 
 
 def test_a_deletion_in_two_steps_is_unspecified():

@@ -13,6 +13,8 @@ from itertools import islice
 from types import UnionType
 from typing import Final
 
+from msgspec import structs
+
 from clusckpt.core.rules import Part, Rulebook, rulebook
 from clusckpt.oracle.budget import is_out_of_work
 from clusckpt.oracle.evidence import with_choice
@@ -25,17 +27,17 @@ from clusckpt.oracle.verdict import RuleBroken, VerdictKind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import ClusterResourceControl
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats.trace import ConformSettings, Header, TraceLine
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 
 _CODE = ClusterResourceControl
 _BACKUP = events.BackupClusterDatabase | events.RestoreClusterDatabase
+_FAILURE = events.FailClusterResource | events.NodeCrash
 _OWNER_CHANGE = (
-    events.MoveClusterGroup
-    | events.NodeCrash
+    _FAILURE
+    | events.MoveClusterGroup
     | events.NodeJoin
-    | events.FailClusterResource
     | events.FailoverClusterGroup
     | events.FailbackClusterGroup
 )
@@ -146,16 +148,20 @@ def variants(
 def trial(header: Header, lines: Iterable[TraceLine], rules: Rulebook, line: int) -> VerdictKind:
     """Return whether a variant explains a trace that its reading rejects at a line.
 
-    The choice itself has to explain a registry tree at that line. If the variant's ordinary run
-    rejects the tree too, it would also take a cluster that was slow or acted unseen, and together
-    those can excuse a lost write. A blocked restore is not unseen: the trace has its cause.
+    If the variant's ordinary run rejects a registry tree at that line too, the cluster must not
+    also be slow, because a choice and a slow cluster together can excuse a lost write. What is left
+    then is a recovery from a logged failure that the trace does not show.
     """
     run = OrdinaryRun(header, lines, rules, Exceptions(failed_restores=True))
     ordinary = ordinary_report(run)
     violation = ordinary.violation
-    mismatch = violation.mismatch if violation and violation.line == line else None
-    if ordinary.kind is VerdictKind.CONFORMS or (mismatch and mismatch.part is Part.REGISTRY):
+    if ordinary.kind is VerdictKind.CONFORMS:
         return ordinary.kind
+    mismatch = violation.mismatch if violation and violation.line == line else None
+    if mismatch and mismatch.part is Part.REGISTRY:
+        if not any(isinstance(step.event, _FAILURE) for step in islice(lines, MAX_SEARCH_LINES)):
+            return ordinary.kind
+        run = replace(run, header=structs.replace(header, conform=ConformSettings(settled=True)))
     return take_passes(run, lambda _: nullcontext()).report.kind
 
 
