@@ -106,6 +106,16 @@ BLAME = {
     ),
     "nothing arrives": ([ONLINE, write(2), shows(MOVE, "N2", None)], RESTORE, CAPTURE),
     "old value arrives": ([ONLINE, write(2), shows(MOVE, "N2", {"v": 1})], CAPTURE, RESTORE),
+    "old value of another type arrives": (
+        [ONLINE, write("text"), shows(MOVE, "N2", {"v": 1})],
+        CAPTURE,
+        RESTORE,
+    ),
+    "type is lost": (
+        [ONLINE, write(2), shows(MOVE, "N2", {"v": {"type": "REG_BINARY", "hex": "02000000"}})],
+        RESTORE,
+        CAPTURE,
+    ),
     "new value does not arrive": (
         [ONLINE, write(2, "w"), shows(MOVE, "N2", {"v": 1, "w": None})],
         CAPTURE,

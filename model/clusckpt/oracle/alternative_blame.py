@@ -245,9 +245,9 @@ class WrongKey:
     def _has_restore_worked(self, entry: Checkpoint) -> bool:
         """Return whether the tree shows a restore, and no typical fault of one.
 
-        Those faults are a value with another type, and data of the node that was left in place.
+        Those faults are a value that lost its type, and data of the node that was left in place.
         """
-        if self._has_other_type():
+        if self._has_lost_type():
             return False
         if not self._was_there():
             return True
@@ -263,11 +263,12 @@ class WrongKey:
             if lies_under(entry.folded_root, path := key_path(key))
         )
 
-    def _has_other_type(self) -> bool:
+    def _has_lost_type(self) -> bool:
+        """Return whether the expected data of a value arrived, but with another type."""
         expected = {} if self._expected is None else self._expected.values
         return any(
             value is not None
             and fold(name) in expected
-            and expected[fold(name)].type != value_of(name, value).type
+            and expected[fold(name)].content == value_of(name, value).content
             for name, value in (self._wrong or {}).items()
         )
