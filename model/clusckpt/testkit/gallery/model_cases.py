@@ -78,6 +78,7 @@ ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
             _R.RESTORE_BEFORE_ONLINE: "the next online restores the older stored copy",
         },
         "survive a failed restore against the MUST": {
+            _R.OFFLINE_OVERWRITTEN: "the resource is online with an offline edit still in place",
             _R.ONLINE_STATES: "the request returns success immediately, which is not allowed here",
         },
         "come online without a copy": {
