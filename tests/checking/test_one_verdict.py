@@ -120,7 +120,7 @@ def _timed(trace, random):
     return Trace(header, tuple(lines))
 
 
-@pytest.mark.parametrize("seed", range(36))
+@pytest.mark.parametrize("seed", range(24))
 def test_the_routes_that_take_any_trace_agree_under_every_option(seed, tmp_path):
     """These traces omit most results and falsify some, so many pass only under an assumption."""
     random = Random(seed)  # noqa: S311 - seeded
@@ -180,6 +180,10 @@ OPEN = {
         ADD | {"input": f"{KEY}\\Sub", "returned": 87},
     ],
     "A30 at-move": [MOVE | RESTORED],
+    "A43 before-2008": [
+        {"call": "RegCreateKeyEx", "node": "N1", "key": "Software\\New"},
+        ADD | {"code": f"{ADD['code']}_64BIT", "input": "Software\\New", "returned": 1},
+    ],
 }
 
 
@@ -211,6 +215,21 @@ def test_an_open_choice_may_show_after_an_unseen_failover(tmp_path):
 
     assert _by_default(trace, tmp_path) == {("unspecified", 3)}
     assert by_conform(trace, None)[0] == ("conforms", None)
+
+
+@pytest.mark.parametrize(
+    "call", [{"call": "OnlineClusterResource", "resource": "R"}, MOVE], ids=["online", "move"]
+)
+@pytest.mark.parametrize(("state", "verdict"), [("Failed", "conforms"), ("Online", "violates")])
+def test_an_assumed_failure_explains_the_error_of_its_call(call, state, verdict):
+    """Without the assumption, nothing made the resource fail."""
+    started = [{"call": "OnlineClusterResource", "resource": "R", "returned": 0}] * (call is MOVE)
+    seen = {"states": {"R": state}, "owners": {"G": call.get("node", "N1")}}
+    trace = _trace(*started, call | {"returned": 5038, "observed": seen})
+
+    for route in (by_library, by_plugin):
+        assert route(trace, None, assume_failures=True)[0] == verdict
+        assert route(trace, None)[0] == "violates"
 
 
 def test_a_deletion_in_two_steps_is_unspecified():

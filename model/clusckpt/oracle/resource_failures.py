@@ -11,14 +11,20 @@ from itertools import islice
 
 import msgspec
 
+from clusckpt.core.names import fold
 from clusckpt.core.rules import Part
 from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.blame import is_online_trigger
+from clusckpt.oracle.line import call_failed
 from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.check import AssumptionRecord
-from clusckpt_spec.formats.events import FailClusterResource
+from clusckpt_spec.formats.events import (
+    FailClusterResource,
+    MoveClusterGroup,
+    OnlineClusterResource,
+)
 from clusckpt_spec.formats.trace import TraceLine
 
 _FAILED = state_label(ResourceState.FAILED)
@@ -44,7 +50,9 @@ class WithImpliedFailures:
                 continue
             for name in failed:
                 self.failures.setdefault(name, line.number)
-            yield msgspec.structs.replace(line, observed=None)
+            # The failure is inserted after the call, so it cannot explain the call's status there.
+            returned = None if _reports_failure(line) else line.returned
+            yield msgspec.structs.replace(line, returned=returned, observed=None)
             *others, last = failed
             yield from (_failure_line(line, name) for name in others)
             yield msgspec.structs.replace(_failure_line(line, last), observed=line.observed)
@@ -95,6 +103,17 @@ def _observed_failures(line: TraceLine) -> list[str]:
     if has_status(line, Status.ERROR_SUCCESS):
         return []
     return [name for name, state in line.observed.states.items() if state == _FAILED]
+
+
+def _reports_failure(line: TraceLine) -> bool:
+    """Return whether a call's error can be the result of a failure that its line observes."""
+    if not call_failed(line) or line.observed is None:
+        return False
+    if not isinstance(line.event, OnlineClusterResource):
+        return isinstance(line.event, MoveClusterGroup)
+    states = {fold(name): state for name, state in line.observed.states.items()}
+    # A resource stays offline if one that it depends on fails.
+    return states.get(fold(line.event.resource)) in {_FAILED, state_label(ResourceState.OFFLINE)}
 
 
 def _failure_line(line: TraceLine, resource: str) -> TraceLine:

@@ -10,12 +10,15 @@ import pytest
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.conformance import Budget, Execution, Plan, Result, report, run
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
+from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.search import Batch, search
 from clusckpt.testkit.conformance.session import Session
 from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemUnderTest
-from clusckpt_spec.formats.events import AnyEvent, OfflineClusterResource
+from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
+from clusckpt_spec.formats.events import AnyEvent, OfflineClusterResource, QuorumChange
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID
 from tests.testkit.conformance.faulty_system import CrashingParty, ShyParty, planted_bug, with_bug
@@ -244,3 +247,13 @@ def test_an_intermittent_error_in_a_search_is_raised():
 
     with pytest.raises(OSError, match="only once"):
         search(Batch(("OnlineClusterResource", "RegSetValueEx"), None, 0, programs=3), check)
+
+
+def test_a_fault_that_is_present_is_not_sent_again():
+    """The quorum is online at the start, and the model would accept the event."""
+    system = ModelSystem(MSCS_PAGE)
+    cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), (Resource("R", "G"),))
+    program = Program(ResetParams(cluster), (QuorumChange("online"), QuorumChange("full")))
+    execution = Session(system, system.initialize(), [MSCS_PAGE]).run_program(program)
+
+    assert [line.event for line in execution.trace.lines] == [QuorumChange("full")]

@@ -6,6 +6,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from clusckpt.core.rules import Rulebook
+from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import step
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
@@ -61,6 +62,14 @@ _MAX_CHECKPOINTS_FOR_ACTIONS = 8
 
 Reconsider = Callable[[Rulebook, Trace], Rulebook | None]
 """Given a rulebook that rejects a trace, returns a variant that accepts it, if there is one."""
+
+
+def _can_be_caused(state: ClusterState, event: AnyEvent, rules: Rulebook) -> bool:
+    """Return whether an adapter can cause an event. It is not asked for a fault that is present."""
+    outcomes = step(state, event, rules)
+    if isinstance(event, events.QuorumChange | events.LoseStoredCopy):
+        return any(outcome.state != state for outcome in outcomes)
+    return bool(outcomes)
 
 
 class CheckedRun:
@@ -129,7 +138,7 @@ class CheckedRun:
         )
         return all(
             not is_unspecified(state, event)
-            and (event.traits.origin != "environment" or bool(step(state, event, rules)))
+            and (event.traits.origin != "environment" or _can_be_caused(state, event, rules))
             for state, rules in possible
         )
 
