@@ -193,7 +193,7 @@ def states_follow_one_another(s: State, t: State, r: Term) -> Claim:
         And(online(s, r), Or(new == OFFLINE_PENDING, new == FAILED)),
         And(stopping(s, r), Or(new == OFFLINE, new == FAILED)),
         And(running(s, r), new == OFFLINE, Not(t.up(s.owner(r)))),
-        And(old == DELETED, new == OFFLINE),
+        And(Or(old == DELETED, old == FAILED), new == OFFLINE),
     )
     return Claim({"changed": new != old}, transitions)
 
