@@ -17,6 +17,8 @@ CAPTURE, OVERWRITTEN = RuleID.CAPTURE_ONLINE, RuleID.OFFLINE_OVERWRITTEN
 
 ONLINE, STOP = online(), OFFLINE | {"returned": 0}
 MOVE = {"call": "MoveClusterGroup", "group": "G", "node": "N2", "returned": 0}
+STARTED = {"states": {"R": "Online"}}
+MOVED = MOVE | {"observed": STARTED}
 FAIL = {"call": "FailClusterResource", "resource": "R"}
 
 
@@ -34,7 +36,7 @@ def delete(call="RegDeleteValue", **more):
 def shows(line, node, values, key=KEY, **subkeys):
     """Return a line after which a node has some values."""
     tree = {key: values} | {f"{key}\\{name}": seen for name, seen in subkeys.items()}
-    return line | {"observed": {"registry": {node: tree}}}
+    return line | {"observed": line.get("observed", {}) | {"registry": {node: tree}}}
 
 
 def stores(line, values):
@@ -88,7 +90,7 @@ BLAME = {
     "write is refused": ([ONLINE, write(2) | {"returned": 5}], REGISTRY, None),
     "value is not found": ([delete(returned=2)], REGISTRY, None),
     "value is not found after a move": (
-        [ONLINE, MOVE, delete(returned=2, node="N2")],
+        [ONLINE, MOVED, delete(returned=2, node="N2")],
         RESTORE,
         CAPTURE,
     ),
@@ -104,7 +106,7 @@ BLAME = {
         RuleID.KB_SAVE_AT_OFFLINE,
         RESTORE,
     ),
-    "nothing arrives": ([ONLINE, write(2), shows(MOVE, "N2", None)], RESTORE, CAPTURE),
+    "nothing arrives": ([ONLINE, write(2), shows(MOVED, "N2", None)], RESTORE, CAPTURE),
     "old value arrives": ([ONLINE, write(2), shows(MOVE, "N2", {"v": 1})], CAPTURE, RESTORE),
     "old value of another type arrives": (
         [ONLINE, write("text"), shows(MOVE, "N2", {"v": 1})],
@@ -180,7 +182,7 @@ def test_lost_container_is_explained_with_the_rule_about_containers(tmp_path):
         "input": BOX,
         "returned": 0,
     }
-    lost = MOVE | {"observed": {"containers": {"N2": {BOX: None}}}}
+    lost = MOVE | {"observed": STARTED | {"containers": {"N2": {BOX: None}}}}
 
     found = violation_of(tmp_path, [ONLINE, add, lost], containers={"N1": {BOX: "keys"}})
 
@@ -248,7 +250,7 @@ def test_got_omits_the_values_that_some_allowed_copy_has(tmp_path):
 def test_got_shows_a_difference_in_the_middle_of_a_long_value(tmp_path):
     good, bad = (f"{'a' * 100}{middle}{'z' * 100}" for middle in ("good", "evil"))
 
-    found = violation_of(tmp_path, [ONLINE, write(good), shows(MOVE, "N2", {"v": bad})])
+    found = violation_of(tmp_path, [ONLINE, write(good), shows(MOVED, "N2", {"v": bad})])
 
     assert found.got.endswith("; from byte 200 of v: 'evilzzzz'")
     assert [text.rpartition(": ")[2] for text in found.allowed] == ["'goodzzzz'"]

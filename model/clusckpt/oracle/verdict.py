@@ -19,6 +19,7 @@ from clusckpt.oracle.alternative_blame import (
 from clusckpt.oracle.blame import (
     NO_COPY,
     Mismatch,
+    changes_at,
     is_online_trigger,
     rule_of_impossible_event,
     rule_of_mismatch,
@@ -191,7 +192,10 @@ def wrong_observation(
             first.part, first.subject
         )
         remote = remoteness(possible[index], mismatches[index])
-        return remote, is_untouched, _mismatch_sort_key(first)
+        # So is one in which the restore came before a write, and did not overwrite it.
+        changes = changes_at(possible[index].provenance, first.part, first.subject, first.where)
+        is_late = changes[-2:] == [RuleID.OFFLINE_OVERWRITTEN, RuleID.RESTORE_BEFORE_ONLINE]
+        return remote, is_late, is_untouched, _mismatch_sort_key(first)
 
     index = min(range(len(possible)), key=rank)
     mismatch = _primary_mismatch(mismatches[index], line)

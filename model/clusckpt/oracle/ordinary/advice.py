@@ -87,8 +87,11 @@ class Gaps:
             is_failure = isinstance(event, events.FailClusterResource)
             is_stop = isinstance(event, events.OfflineClusterResource)
             is_done = has_status(line, Status.ERROR_SUCCESS) or isinstance(event, events.RunEvent)
-            # A resource that was stopped may start again for the sake of a dependent.
-            if not is_done or is_failure or (is_stop and group in self._with_dependencies):
+            # Resources may start after a move has returned, or again for the sake of a dependent.
+            starts_later = isinstance(event, events.MoveClusterGroup) or (
+                is_stop and group in self._with_dependencies
+            )
+            if not is_done or is_failure or starts_later:
                 self._unsettled |= groups
             if is_failure or not group or is_pending_move(line):
                 self._movable |= groups
