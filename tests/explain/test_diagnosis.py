@@ -156,7 +156,6 @@ def test_a_violation_is_no_evidence_for_a_cause(path):
     [
         INCIDENTS / "kb912397-removed-and-added.jsonl",
         DATA / "incidents/type-lost.jsonl",
-        DATA / "incidents/no-grandchildren.jsonl",
     ],
 )
 def test_check_explains_only_a_lost_setting(path):

@@ -76,7 +76,8 @@ def holding(node: str, text: str) -> Observation:
 @cache
 def unrestored() -> Trace:
     """A move to N2, where the stored copy is not restored."""
-    return trace(ONLINE, (MOVE, holding("N2", "new")), title="not restored")
+    seen = Observation(states={"R": "Online"}, registry=holding("N2", "new").registry)
+    return trace(ONLINE, (MOVE, seen), title="not restored")
 
 
 def steps(
