@@ -50,7 +50,10 @@ def test_a_violation_fails_and_says_why() -> None:
     assert lines[-4:-1] == [
         "minimal set of lines showing the violation:",
         "line 2: R is asked to come online (OnlineClusterResource)",
-        f"line 3: Group G is moved to N2 (MoveClusterGroup) → ERROR_SUCCESS (0); observed: {seen}",
+        (
+            "line 3: Group G is moved to N2 (MoveClusterGroup) → ERROR_SUCCESS (0); "
+            f"observed: state of R: Online, {seen}"
+        ),
     ]
     assert lines[-1] == "rerun: clusckpt check --reading mscs-page t.jsonl"
 
