@@ -8,7 +8,7 @@ from itertools import islice
 
 import pytest
 
-from tests.oracle.simulated_campaign import evaluate
+from tests.oracle.simulated_campaign import check, classify, evaluate
 from tests.oracle.simulator import BUGS, STYLES, simulate
 
 RUNS_PER_STYLE = 2
@@ -34,6 +34,15 @@ def legal_runs(style):
     return list(islice(small, RUNS_PER_STYLE))
 
 
+def assert_found(run, folder):
+    """A bug violates in strict mode, and by default it violates or needs a correct assumption."""
+    verdict, refuted = evaluate(run, folder)
+
+    assert refuted == []
+    assert verdict in {"violates", "conditional"}
+    assert classify(check(run, folder, strict=True)) == "violates"
+
+
 @pytest.mark.parametrize("style", STYLES)
 def test_a_legal_run_passes_unconditionally(style, tmp_path):
     """A legal run passes in strict mode, and needs no assumption by default."""
@@ -44,12 +53,11 @@ def test_a_legal_run_passes_unconditionally(style, tmp_path):
 
 
 @pytest.mark.parametrize(("bug", "seed"), list(zip(BUGS, BUG_SEEDS, strict=True)))
-def test_a_visible_bug_never_passes_unconditionally(bug, seed, tmp_path):
-    """A visible bug fails in strict mode, and by default it fails or needs a correct assumption."""
+def test_a_visible_bug_is_found(bug, seed, tmp_path):
     run = simulate(seed)
 
     assert (run.bug, run.visible) == (bug, True)
-    assert evaluate(run, tmp_path)[1] == []
+    assert_found(run, tmp_path)
 
 
 @pytest.mark.parametrize(("style", "seed"), [("missing", 387), ("skew", 137)])
@@ -58,7 +66,7 @@ def test_a_header_field_does_not_hide_a_visible_bug(style, seed, tmp_path):
     run = simulate(seed)
 
     assert (run.style, run.visible) == (style, True)
-    assert evaluate(run, tmp_path)[1] == []
+    assert_found(run, tmp_path)
 
 
 def test_a_line_between_a_change_and_its_deadline_does_not_extend_it(tmp_path):
@@ -66,7 +74,7 @@ def test_a_line_between_a_change_and_its_deadline_does_not_extend_it(tmp_path):
     run = simulate(1405)
 
     assert (run.bug, run.visible) == ("captures after the bound", True)
-    assert evaluate(run, tmp_path)[1] == []
+    assert_found(run, tmp_path)
 
 
 @pytest.mark.parametrize("seed", [252, 276, 362, 1110])
