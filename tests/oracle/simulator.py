@@ -388,7 +388,7 @@ class Simulator:
             self.real.write(source, cell, value, self.now)
         self.start(self.transfer(group, node), "MoveClusterGroup", 0, group=group, node=node)
         if late and source in self.up:
-            self.tick(0.25)
+            self.tick(0.25 + self.header.get("skew", 0))  # within the skew, it would be no bug
             self.bounds.write(source, cell, value, self.now)
             self.log("RegSetValueEx", 0, node=source, key=cell[0], name=cell[1], value=value)
 
