@@ -58,6 +58,14 @@ def test_a_move_costs_about_the_same_for_each_resource_of_a_larger_group(tmp_pat
     assert per_share(20) < 2 * per_share(5)
 
 
+def test_starting_resources_through_their_dependents_does_not_multiply_the_work(tmp_path):
+    """Each such request leaves open whether the persistent state of a dependency changes."""
+    one_by_one = trace_of(line_costs.file_server, 12, 200)
+    shares_only = [line for line in one_by_one if line.get("resource", "S").startswith("S")]
+
+    assert units(tmp_path, shares_only) < 3 * units(tmp_path, one_by_one)
+
+
 def _with_backups(*last):
     lines = trace_of(line_costs.backups, 12, 250)
     return [*lines, *last]

@@ -209,7 +209,12 @@ def size_of(state: ClusterState) -> int:
     return len(state.nodes) + len(state.resources) + len(state.copies) + saved
 
 
-def _outcome_sort_key(outcome: Outcome) -> tuple[int, str, str]:
+def persistent_names(state: ClusterState) -> list[Folded]:
+    """Return the resources whose persistent state is Online, sorted."""
+    return sorted(name for name, resource in state.resources.items() if resource.persistent_online)
+
+
+def _outcome_sort_key(outcome: Outcome) -> tuple[int, str, str, list[Folded]]:
     moves = [
         (
             move.action,
@@ -217,4 +222,4 @@ def _outcome_sort_key(outcome: Outcome) -> tuple[int, str, str]:
         )
         for move in outcome.moves
     ]
-    return outcome.status.value, repr(moves), repr(outcome.changes)
+    return outcome.status.value, repr(moves), repr(outcome.changes), persistent_names(outcome.state)

@@ -41,7 +41,7 @@ class Findings:
         ordinary: the report on the ordinary run.
         full: the report of the full pass, if it was needed.
         follower: what replays the lines as the pass that gave the verdict did.
-        may_guess, has_guessed: whether a pass may guess the version of a tree, and whether one did.
+        may_guess, has_guessed: whether a pass may guess, and whether one did.
     """
 
     run: OrdinaryRun

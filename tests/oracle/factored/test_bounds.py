@@ -123,7 +123,7 @@ def test_undecided_advice_names_a_missing_observation(shows, advice):
 def assert_views_accept(header, lines, rules):
     """No view of any resource, or of any observed value, rejects a line of a legal trace."""
     follower = FactoredFollower(header, rules, thorough=True)
-    lines = lines[: follower.follow_all(lines).explained]
+    lines = lines[: follower.follow_all(iter(lines)).explained]
     states, platform = follower._now.states, header.cluster.platform  # noqa: SLF001
     values = {
         (key_path(key), name, data)

@@ -51,7 +51,7 @@ class Burst:
 
 
 class Bursts:
-    """The deferred writes, by component and cell. Only an idle component has any."""
+    """The deferred writes, by component and cell. Only a component at rest has any."""
 
     def __init__(self) -> None:
         """Start with none."""
@@ -112,10 +112,11 @@ class Bursts:
         cell = states.layout.cell_of_key(place.path)
         number = states.layout.cells[cell]
         component = states.components[number]
-        if cell in states.layout.coupled or not component.is_idle:
+        if cell in states.layout.coupled or not component.is_at_rest:
             return None
-        control, rows = component.products[0].control.state, component.products[0].cells[cell]
-        target, *others = {rows.write_target(row, place) for row in rows.rows}
+        control, own = component.products[0].control.state, component.products[0].cells[cell]
+        rows = {row for product in component.products for row in product.cells[cell].rows}
+        target, *others = {own.write_target(row, place) for row in rows}
         if (
             target is None
             or others
@@ -123,7 +124,7 @@ class Bursts:
         ):
             return None
         top, tree = target
-        is_blocked = any(shape.is_blocked for shape, _ in rows.rows)
+        is_blocked = any(shape.is_blocked for shape, _ in rows)
         burst = self._bursts[number].setdefault(cell, Burst(cell, top, control, [tree], is_blocked))
         if burst.top != top:
             return None

@@ -36,6 +36,7 @@ MAX_PRODUCTS_PER_CONTROL: Final = 128
 """Products with the same control state are compared pairwise, so fewer of them are kept."""
 
 _MAX_SAMPLED_PRODUCTS: Final = 48
+_MAX_AT_REST: Final = 64
 _SMALL_CONTROL: Final = 16
 _SHAPES_PER_CONTROL: Final = 4
 """A low limit on control states also lowers the limit on the shapes of shared cells."""
@@ -89,7 +90,7 @@ class Component(Struct, frozen=True):
 
     def context(self, product: Product, cell: Cell) -> Context:
         """Return the control state that a cell of a product runs in."""
-        return self.model.context(product.control.state, cell.resources, None)
+        return self.model.context(product.control.state, cell.resources)
 
     @property
     def is_sample(self) -> bool:
@@ -101,6 +102,15 @@ class Component(Struct, frozen=True):
         """Whether the control state is known, and changes only on request."""
         return len(self.products) == 1 and not self.model.control_events(
             self.products[0].control.state
+        )
+
+    @property
+    def is_at_rest(self) -> bool:
+        """Like `is_idle`, but the persistent states, which a request leaves open, may differ."""
+        if len(self.products) == 1:
+            return self.is_idle
+        return len(self.products) <= _MAX_AT_REST and self.model.is_at_rest(
+            tuple(product.control.state for product in self.products)
         )
 
     def begin_line(self) -> "Component":
@@ -241,15 +251,16 @@ class Component(Struct, frozen=True):
         self, product: Product, event: AnyEvent, outcome: Outcome, reported: Outcome | None
     ) -> Product | None:
         """Let the cells follow one outcome of the control state; None if one of them cannot."""
-        spend(20 + len(product.cells))
+        spend(20 + len(product.cells) // 4)
         before, changed = product.control, {}
         cause = cause_of(before.state, event)
+        starts = isinstance(event, events.MoveClusterGroup | events.BringOnline)
         # Every member of a group has a say in where it fails back.
         sees_all = isinstance(event, events.FailbackClusterGroup)
         for cell in affected_cells(before.state, product.cells, event, outcome):
             own_cause = None if cause in cell.resources else cause
             context = self.model.context(
-                before.state, None if sees_all else cell.resources, own_cause
+                before.state, None if sees_all else cell.resources, own_cause, starts=starts
             )
             target = self.model.control(outcome.state, context.resources)
             # The status of a call to another resource can depend on resources that are left out.

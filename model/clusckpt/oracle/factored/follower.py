@@ -5,6 +5,7 @@ from contextlib import suppress
 from copy import copy, deepcopy
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import product as combinations
 from typing import Any, ClassVar, Self, TypeVar
 
 from msgspec import structs
@@ -19,7 +20,7 @@ from clusckpt.oracle.factored import focus
 from clusckpt.oracle.factored.bursts import Bursts
 from clusckpt.oracle.factored.cell import place_of
 from clusckpt.oracle.factored.component import Component
-from clusckpt.oracle.factored.guesses import guessed
+from clusckpt.oracle.factored.guesses import with_fewest_persistent, with_one_version
 from clusckpt.oracle.factored.layout import Cell, Layout, LayoutTooFine
 from clusckpt.oracle.factored.look_ahead import UNREAD_BACKUP, LookAhead, backups_read_by
 from clusckpt.oracle.factored.provenance import with_history
@@ -176,35 +177,36 @@ class ProductFollower(BaseFollower[FactoredStates]):
         return states, violation
 
     def _follow(self, line: TraceLine) -> None:
-        if not (self._defers(line) or (self._guesses(line) and self._defers(line))):
+        if not self._defers(line) and not (self._guesses(line) and self._defers(line)):
             super()._follow(line)
 
     def _guesses(self, line: TraceLine) -> bool:
-        """Choose one version of the tree that a line writes to; return whether that happened."""
+        """Drop states that would make a line slow; return whether any were. See `guesses`."""
         now, later, event = self._now, self._later, line.event
-        if not (later and later.is_ordered and isinstance(event, events.RegistryWrite)):
+        if not (later and later.is_ordered) or self.rejections:
             return False
-        place = place_of(event, now.states.router.platform)
-        cell = now.states.layout.cell_of_key(place.path)
-        number = now.states.layout.cells[cell]
-        component = now.states.components[number]
-        # A sample has lost states already, so a guess costs it nothing.
-        is_exact = component.precision is not Precision.SAMPLED
-        if (
-            self.rejections
-            or cell in now.states.layout.coupled
-            or (is_exact and not self._may_guess)
-        ):
-            return False
-        with suppress(*UNDECIDED_ERRORS):  # the line itself reports it
-            product, upcoming = component.products[0], partial(later.upcoming, now.explained)
-            if component.is_idle and (kept := guessed(product.cells[cell], place, upcoming)):
-                changed = component.with_products([product.updated({cell: kept})])
-                now.states = now.states.with_components({number: changed})
-                if is_exact:
-                    now.has_guessed = now.states.is_trial = True
-                return True
-        return False
+        changes: list[Callable[[Component], Component | None]] = [
+            partial(with_fewest_persistent, tolerated=1 if now.has_guessed else 2)
+        ]
+        before = now.states
+        with suppress(LayoutTooFine, *UNDECIDED_ERRORS):  # the line itself deals with these
+            route = before.route(line)
+            if isinstance(event, events.RegistryWrite) and route.cell:
+                place = place_of(event, before.router.platform)
+                upcoming = partial(later.upcoming, now.explained)
+                changes.append(
+                    partial(with_one_version, cell=route.cell, place=place, upcoming=upcoming)
+                )
+            for number, change in combinations(route.targets, changes):
+                # A sample has lost states already, so a guess costs it nothing.
+                is_exact = now.states.components[number].precision is not Precision.SAMPLED
+                if (self._may_guess or not is_exact) and (
+                    kept := change(now.states.components[number])
+                ):
+                    now.states = now.states.with_components({number: kept})
+                    if is_exact:
+                        now.has_guessed = now.states.is_trial = True
+        return now.states is not before
 
     def _defers(self, line: TraceLine) -> bool:
         """Accept a line without the model, if it is a write that can join a burst."""

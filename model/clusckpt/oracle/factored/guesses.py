@@ -1,11 +1,7 @@
-"""Guess which version of a tree a node has, so that later writes apply to one tree.
+"""Guess one of several states that are slow to follow together.
 
-After a crash, the new owner has whichever version was captured last. An observation of a few values
-does not tell the versions of a large tree apart, so each later write would apply to hundreds of
-them, and each further crash would multiply their number.
-
-One run is enough to show that a trace conforms. The guess keeps the version that the next
-observations agree with. A line that is rejected after a guess proves nothing.
+One run is enough to show that a trace conforms. A line that is rejected after a guess proves
+nothing, so `oracle.passes` then follows the trace again without guesses.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -14,7 +10,10 @@ from typing import Final
 from clusckpt.core.names import Folded, FoldedPath, fold, lies_under
 from clusckpt.core.registry import RegistryKey, find, key_path, observed_matches
 from clusckpt.oracle.budget import spend
+from clusckpt.oracle.candidates import persistent_names
 from clusckpt.oracle.factored.cell import CellStates, Rows
+from clusckpt.oracle.factored.component import Component
+from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.shapes import Place
 from clusckpt.oracle.factored.versions import Version
 from clusckpt_spec.formats import events
@@ -25,20 +24,55 @@ MAX_WITHOUT_GUESS: Final = 16
 """So few states are cheap to follow, and writes to a small tree soon make them equal."""
 
 
-def guessed(
-    states: CellStates, place: Place, upcoming: Callable[[], Iterable[TraceLine]]
-) -> CellStates | None:
-    """Return the states with one version of the tree that holds a key; None if they are few."""
-    found = _versions_at(states, place)
-    return _only_version(states, place, _likeliest(*found, upcoming())) if found else None
+def with_fewest_persistent(component: Component, tolerated: int) -> Component | None:
+    """Choose the persistent states; return None if there are at most `tolerated` choices.
+
+    Each request that starts or stops other resources may change theirs too, which doubles the
+    control states. The guess is that of the others, none becomes persistent and all cease to be.
+    """
+    if len(component.products) <= tolerated or not component.is_at_rest:
+        return None
+    states = {product.control.state for product in component.products}
+    if len(states) <= tolerated:
+        return None
+    chosen = min(states, key=lambda state: (len(names := persistent_names(state)), names))
+    return component.with_products(
+        [product for product in component.products if product.control.state == chosen]
+    )
 
 
-def _versions_at(states: CellStates, place: Place) -> tuple[FoldedPath, list[RegistryKey]] | None:
+def with_one_version(
+    component: Component, cell: Cell, place: Place, upcoming: Callable[[], Iterable[TraceLine]]
+) -> Component | None:
+    """Choose the version of the tree that holds a key; return None if there are few.
+
+    After a crash, the new owner has whichever version was captured last. An observation of a few
+    values does not tell the versions of a large tree apart, so each later write would apply to
+    hundreds of them, and each further crash would multiply their number. The guess is a version
+    that the next observations agree with.
+    """
+    if cell not in component.products[0].cells or not component.is_at_rest:
+        return None
+    found = _versions_at(component, cell, place)
+    if found is None:
+        return None
+    version = _likeliest(*found, upcoming())
+    kept = (
+        product.updated({cell: _only_version(product.cells[cell], place, version)})
+        for product in component.products
+    )
+    return component.with_products([product for product in kept if product.cells[cell].rows])
+
+
+def _versions_at(
+    component: Component, cell: Cell, place: Place
+) -> tuple[FoldedPath, list[RegistryKey]] | None:
     """Return the top of the tree that holds a key, and its versions, if they call for a guess."""
-    spend(len(states.rows))
+    rows = {row: None for product in component.products for row in product.cells[cell].rows}
+    spend(len(rows))
     found: dict[int, dict[RegistryKey | Version, None]] = {}
-    for shape, trees in states.rows:
-        number, depth = states.model.locate(shape, place) or (None, 0)
+    for shape, trees in rows:
+        number, depth = component.model.locate(shape, place) or (None, 0)
         if number is not None:
             found.setdefault(depth, {})[trees[number]] = None
     depth = max(found, default=0)
@@ -47,7 +81,7 @@ def _versions_at(states: CellStates, place: Place) -> tuple[FoldedPath, list[Reg
         for tree in found.get(depth, ())
         for _, version in (tree.options() if isinstance(tree, Version) else [(0, tree)])
     }
-    if len(versions) > 1 and len(versions) + len(states.rows) > MAX_WITHOUT_GUESS:
+    if len(versions) > 1 and len(versions) + len(rows) > MAX_WITHOUT_GUESS:
         return place.path[:depth], list(versions)
     return None
 

@@ -74,7 +74,7 @@ class Outline:
             case events.OnlineClusterResource() | events.OfflineClusterResource():
                 wanted = isinstance(event, events.OnlineClusterResource)
                 along = (self.providers if wanted else self.dependents).get(name, ())
-                for other in (name, *(along if self._rules.of_product else ())):
+                for other in (name, *along):
                     if self.persistent.get(other) != wanted:
                         self.persistent[other] = None
                 if was_accepted(line):

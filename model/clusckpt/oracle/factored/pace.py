@@ -292,7 +292,11 @@ class _Judge:
                 subject = _subject(event)
                 own = (other for other in possible if _subject(other) == subject)
                 allowed = (other for other in own if urgency(other) is not _Urgency.FORBIDDEN)
-                return [successor for other in allowed for successor in after(other)], False
+                reached = [successor for other in allowed for successor in after(other)]
+                if len(reached) == 1 and not isinstance(event, _OwnerChange):
+                    further = self._with_plain_steps(reached[0].product, possible)
+                    reached = [reached[0]._replace(product=further)]
+                return reached, False
         if component.is_sample:
             return [], True
         urgencies = {
@@ -309,6 +313,28 @@ class _Judge:
             if event not in postponed or event in enabling
             for successor in after(event)
         ], is_finished
+
+    def _with_plain_steps(self, product: Product, steps: Sequence[InternalEvent]) -> Product:
+        """Also take those of some steps that are due and that leave no choice.
+
+        Each would be the only successor in its turn. Listing the possible steps again after each
+        would make the start of a group quadratic in its size.
+        """
+        component = self._component
+        for event in steps:
+            state = product.control.state
+            if (
+                not isinstance(event, _StateChange)
+                or (name := fold(event.resource)) in self._shared
+            ):
+                continue
+            resource = state.resources[name]
+            is_plain = not resource.checkpoints and resource.state is not ResourceState.FAILED
+            if is_plain and self._urgency(event, state) is _Urgency.DUE:
+                reached = [*component.after_internal(component.with_closed_cells(product), event)]
+                if len(reached) == 1 and self._pace.excuses(reached[0]):
+                    product = reached[0]
+        return product
 
     def _postponed(
         self, state: ClusterState, urgencies: Mapping[InternalEvent, _Urgency]

@@ -93,17 +93,17 @@ def with_related(state: ClusterState, names: frozenset[Folded]) -> frozenset[Fol
     return names.union(*(tied for tied in connected_components(ties) if tied & names))
 
 
-def contracted(state: ClusterState, names: frozenset[Folded]) -> ClusterState:
+def contracted(state: ClusterState, names: frozenset[Folded], *, starts: bool) -> ClusterState:
     """Return the control state of a few resources, in which they do what they do in the whole.
 
     Other resources only decide when one starts or stops, which the whole control state checks. So
-    an indirect dependency becomes a direct one, and a resource that a persistent one needs becomes
-    persistent itself.
+    an indirect dependency becomes a direct one. For a step that `starts` resources by their
+    persistent states, a resource that a persistent one needs becomes persistent itself.
     """
     control = control_state(state, names)
     for name, resource in control.resources.items():
         needed = names & transitive_dependencies(state, [name]) if len(names) > 1 else frozenset()
-        is_wanted = resource.persistent_online or name in wanted_online(state)
+        is_wanted = resource.persistent_online or (starts and name in wanted_online(state))
         control = control.with_resource(
             name, replace(resource, dependencies=needed, persistent_online=is_wanted)
         )

@@ -112,6 +112,7 @@ class Transitions:
         self.control_events = lru_cache(MAX_CANDIDATES)(self._control_events)
         self.control = lru_cache(MAX_CANDIDATES)(self._control)
         self.context = lru_cache(MAX_CANDIDATES)(self._context)
+        self.is_at_rest = lru_cache(MAX_CANDIDATES)(self._is_at_rest)
         self._has_coupled_data = lru_cache(MAX_CANDIDATES)(_has_coupled_data)
         self.edges = lru_cache(CACHE_SIZE)(self._edges)
         self.write_edges = lru_cache(CACHE_SIZE)(self._write_edges)
@@ -214,6 +215,13 @@ class Transitions:
         spend(10 * size_of(state))
         return list(internal_events(state, self.rules))
 
+    def _is_at_rest(self, states: tuple[ClusterState, ...]) -> bool:
+        """Return whether control states have no step, and differ only in persistent states."""
+        names = frozenset(states[0].resources)
+        return not any(map(self.control_events, states)) and (
+            len({(len(state.resources), self.control(state, names)) for state in states}) == 1
+        )
+
     def _control(self, state: ClusterState, names: frozenset[Folded]) -> Context:
         """Return what a step of a cell and that of the control state must agree on."""
         control = control_state(state, names, _as_compared)
@@ -224,11 +232,17 @@ class Transitions:
         return self._contexts.setdefault((state, names), Context(state, names))
 
     def _context(
-        self, state: ClusterState, names: frozenset[Folded] | None, cause: Folded | None = None
+        self,
+        state: ClusterState,
+        names: frozenset[Folded] | None,
+        cause: Folded | None = None,
+        *,
+        starts: bool = False,
     ) -> Context:
         """Return the part of a control state that some resources depend on; all of it for None.
 
         `cause` is the resource that makes them change their state, if it is another one.
+        `starts` is as for `contracted`.
         """
         # A coupled checkpoint can fail an online part-way through the restores of other cells.
         if names is None or (names and self._has_coupled_data(state)):
@@ -238,7 +252,7 @@ class Transitions:
         kept = names | {cause} if cause else names
         if len(names) == 1:
             spend(20)
-            return self._interned_context(contracted(state, kept), names)
+            return self._interned_context(contracted(state, kept, starts=starts), names)
         # The dependencies decide the order in which these resources save and restore.
         spend(15 * size_of(state))
         kept = with_related(state, kept)

@@ -6,7 +6,7 @@ the view rejects is a violation. What the omitted resources can do to the kept o
 
 * A failed one lets the group fail over. The stand-by is failed whenever one of them may be.
 * A dependent makes a resource start. Its persistent state is then taken as either value.
-* A provider that goes offline takes a resource with it.
+* A provider that goes offline or fails may take a resource with it.
 * A pending one can make a request fail. A request without a success status may have had no effect.
 * A running one delays a move. That needs no allowance, because every step of a move can wait.
 """
@@ -180,6 +180,8 @@ class View:
             raise NoLikelyState  # the stand-by's possible owners may be too few from now on
         spend(30 + 2 * len(self._cluster.resources))
         outline.add_event(line)
+        if self.tied and outline.restores_can_fail:
+            raise NoLikelyState  # a provider's failed restore may stop a kept resource at any time
         shown = outline.states_shown(line.observed or Observation())
         seen = self._own_part(line.observed or Observation(), shown)
         alternatives, is_exact = self._alternatives(line)
@@ -234,13 +236,13 @@ class View:
             return [(event,)] if is_kept else _NO_EVENT, is_kept
         name = getattr(event, "resource", None)
         if name is not None and not self._has(name):
-            return self._foreign_alternatives(event), False
+            return self._stops_of_dependents(event), False
+        if (stops := self._stops_of_dependents(event)) != _NO_EVENT:
+            return [(*first, *own) for first in stops for own in ((), (event,))], False
         if hasattr(event, "group") and fold(event.group) not in self._groups:
             return _NO_EVENT, False
         if isinstance(event, events.MoveClusterGroup):
-            # The move succeeds even if a provider fails, which leaves its dependents pending.
-            is_exact = not (self.tied and self.outline.restores_can_fail)
-            return ([(event,)], is_exact) if was_accepted(line) else ([(), (event,)], False)
+            return ([(event,)], True) if was_accepted(line) else ([(), (event,)], False)
         if isinstance(event, _Request) and fold(event.resource) in self.tied:
             return ([(event,)], True) if was_accepted(line) else ([(), (event,)], False)
         if isinstance(event, events.ClusterResourceControl) and not was_accepted(line):
@@ -256,9 +258,9 @@ class View:
         is_above = any(lies_under(path, root) for root in self._unit.roots)
         return [(event,)] if is_above and isinstance(event, events.RegDeleteTree) else _NO_EVENT
 
-    def _foreign_alternatives(self, event: AnyEvent) -> Alternatives:
-        """Only the offline of an omitted provider acts on the kept resources directly."""
-        if not isinstance(event, events.OfflineClusterResource):
+    def _stops_of_dependents(self, event: AnyEvent) -> Alternatives:
+        """The offline or failure of a provider may stop kept resources through omitted ones."""
+        if not isinstance(event, events.OfflineClusterResource | events.FailClusterResource):
             return _NO_EVENT
         providers = self.outline.providers
         stopped = [name for name in self.tied if fold(event.resource) in providers[name]]
