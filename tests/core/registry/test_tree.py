@@ -82,10 +82,25 @@ def test_a_wide_key_has_the_same_hash_however_it_was_built() -> None:
         )
 
 
-def test_keys_with_the_same_hash_can_differ() -> None:
-    named = EMPTY_KEY.with_value(Value("v", 3, b""))
+@pytest.mark.parametrize(
+    "other",
+    [
+        EMPTY_KEY,
+        put_key(EMPTY_KEY, ("b",), EMPTY_KEY),
+        put_key(EMPTY_KEY, ("A",), EMPTY_KEY),
+        put_key(EMPTY_KEY, ("a",), EMPTY_KEY.with_value(Value("v", 3, b""))),
+    ],
+)
+def test_keys_with_the_same_hash_can_differ(other: RegistryKey) -> None:
+    tree = put_key(EMPTY_KEY, ("a",), EMPTY_KEY)
 
-    assert RegistryKey(named.values, known_hash=hash(EMPTY_KEY)) != EMPTY_KEY
+    assert RegistryKey(other.values, other.subkeys, known_hash=hash(tree)) != tree
+
+
+def test_the_deepest_trees_can_be_compared() -> None:
+    first, second = (put_key(EMPTY_KEY, ("x",) * 512, RegistryKey()) for _ in range(2))
+
+    assert first == second
 
 
 def test_a_pickled_key_does_not_keep_its_hash() -> None:

@@ -5,7 +5,8 @@ from itertools import count
 from msgspec.structs import replace
 
 from clusckpt.core.initial import initial_state
-from clusckpt.core.steps import internal_events, step
+from clusckpt.core.steps import internal_events
+from clusckpt.oracle.candidates import sorted_outcomes
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ObserveParams
@@ -59,10 +60,10 @@ class GroupRun:
         return self.state.groups["G"].owner
 
     def _take(self, event):
-        outcomes = step(self.state, event, self.rules)
+        outcomes = sorted_outcomes(self.state, event, self.rules, slow_move=True)
         if not outcomes:
             return None
-        outcome = self.random.choice(sorted(outcomes, key=lambda o: (o.status, len(o.moves))))
+        outcome = self.random.choice(outcomes)
         self.state = outcome.state
         return outcome
 

@@ -14,6 +14,7 @@ from clusckpt.files.trace_file import trace_file
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.one_value import OneValue
 from clusckpt.oracle.factored.upper_bound import UpperBound, units_of
+from clusckpt.oracle.line import is_pending_move
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
@@ -168,7 +169,13 @@ def test_views_accept_legal_traces_of_a_group(seed):
         run.do(events.OnlineClusterResource(name), [name])
     for _ in range(6):
         run.disturb()
-    lines = [replace(line, returned=None) if random.random() < 0.3 else line for line in run.lines]
+    # A move without a status has changed the owner, so one that returned 997 keeps its status.
+    lines = [
+        replace(line, returned=None)
+        if random.random() < 0.3 and not is_pending_move(line)
+        else line
+        for line in run.lines
+    ]
 
     assert verdict(run.header, lines).kind is VerdictKind.CONFORMS
     assert_views_accept(run.header, lines, RULES)

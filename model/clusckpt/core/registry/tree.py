@@ -49,17 +49,33 @@ class RegistryKey(Struct, frozen=True, gc=False):
         """Return the hash of the values and subkeys."""
         known = self.known_hash
         if known is None:
-            known = reduce(xor, map(hash, chain(self.values.values(), self.subkeys.values())), 0)
-            force_setattr(self, "known_hash", known)
+            # Subkeys come first, without recursion, because a tree can be 512 levels deep.
+            unhashed = [self]
+            for key in unhashed:
+                unhashed += (below for _, below in key.subkeys.values() if below.known_hash is None)
+            known = 0
+            for key in reversed(unhashed):
+                known = reduce(xor, map(hash, chain(key.values.values(), key.subkeys.values())), 0)
+                force_setattr(key, "known_hash", known)
         return known
 
     def __eq__(self, other: object) -> bool:
         """Compare the contents. Two versions of a large tree differ in their hashes."""
         if not isinstance(other, RegistryKey) or hash(self) != hash(other):
             return False
-        if (self.values, self.subkeys) != (other.values, other.subkeys):
-            return False
-        # Tuples compare by identity first, so equal keys are compared in full only once.
+        pairs = [(self, other)]  # no recursion, as in `__hash__`
+        for mine, theirs in pairs:
+            if mine.values is not theirs.values and mine.values != theirs.values:
+                return False
+            if len(mine.subkeys) != len(theirs.subkeys):
+                return False
+            for folded, entry in () if mine.subkeys is theirs.subkeys else mine.subkeys.items():
+                name, below = theirs.subkeys.get(folded, (None, EMPTY_KEY))
+                if name != entry[0]:
+                    return False
+                if below is not entry[1]:
+                    pairs.append((entry[1], below))
+        # With shared maps, equal keys are compared in full only once.
         force_setattr(other, "values", self.values)
         force_setattr(other, "subkeys", self.subkeys)
         return True

@@ -163,7 +163,7 @@ class FactoredFollower(ProductFollower):
             settled=states.settled,
             thorough=True,
         )
-        other._later = self._later  # noqa: SLF001
+        other._now.later = self._now.later  # noqa: SLF001
         for line in self._earlier_lines():
             other.follow(line)
         return other

@@ -55,6 +55,7 @@ class FactoredProgress(Progress[FactoredStates]):
         bursts: the writes that the states do not have yet.
         last, deferred: the last line, and the last one that went into `bursts`.
         shares_layout: whether a fork has the same layout object, which must then not change.
+        later: a second reader of the lines, if they can be read twice.
     """
 
     lost_at: dict[int, TraceLine | None] = field(default_factory=dict)
@@ -65,6 +66,7 @@ class FactoredProgress(Progress[FactoredStates]):
     last: TraceLine | None = None
     deferred: TraceLine | None = None
     shares_layout: bool = False
+    later: LookAhead | None = None
 
     def fork(self) -> Self:
         """Return a copy that shares nothing that changes."""
@@ -101,7 +103,6 @@ class ProductFollower(BaseFollower[FactoredStates]):
         )
         now = self._record(states, IncompleteLog(header, rules))
         super().__init__(header, rules, now, keep_going=keep_going)
-        self._later: LookAhead | None = None
         self._may_guess = False
 
     @property
@@ -130,18 +131,18 @@ class ProductFollower(BaseFollower[FactoredStates]):
         """Name all the lines that will be followed. If they can be read twice, look ahead."""
         is_first = self._now.last is None
         if is_first and not self._header.missing and not isinstance(lines, Iterator):
-            self._later = LookAhead(lines)
+            self._now.later = LookAhead(lines)
 
     def _prepare_search(self, history: History) -> None:
         if self._now.last is None:
-            self._later = LookAhead(history, is_ordered=False)
+            self._now.later = LookAhead(history, is_ordered=False)
 
     def follow(self, line: TraceLine) -> None:
         """Check one more line or step. Keep a backup only until the last line that reads it.
 
         Each backup holds one of several possible copies, so together they multiply the states.
         """
-        later, event = self._later, line.event
+        later, event = self._now.later, line.event
         # After a violation, `explained` is too low, which only keeps backups for longer.
         if (
             isinstance(event, events.BackupClusterDatabase)
@@ -168,7 +169,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
             self._give_up(reason, line)
 
     def _apply(self, line: TraceLine) -> tuple[FactoredStates, Violation | None]:
-        later, index = self._later, self._now.explained
+        later, index = self._now.later, self._now.explained
         if later and not all(later.reads_backup(path, index) for path in backups_read_by(line)):
             raise NoLikelyState  # `can_reread` did not name this line, so the backup may be gone
         states, violation = super()._apply(line)
@@ -182,7 +183,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
 
     def _guesses(self, line: TraceLine) -> bool:
         """Drop states that would make a line slow; return whether any were. See `guesses`."""
-        now, later, event = self._now, self._later, line.event
+        now, later, event = self._now, self._now.later, line.event
         if not (later and later.is_ordered) or self.rejections:
             return False
         changes: list[Callable[[Component], Component | None]] = [
