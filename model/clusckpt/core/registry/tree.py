@@ -65,9 +65,8 @@ class RegistryKey(Struct, frozen=True, gc=False):
             return False
         pairs = [(self, other)]  # no recursion, as in `__hash__`
         for mine, theirs in pairs:
-            if mine.values is not theirs.values and mine.values != theirs.values:
-                return False
-            if len(mine.subkeys) != len(theirs.subkeys):
+            # A tuple compares by identity first, and avoids the `!=` of rpds, which is unreliable.
+            if (mine.values, len(mine.subkeys)) != (theirs.values, len(theirs.subkeys)):
                 return False
             for folded, entry in () if mine.subkeys is theirs.subkeys else mine.subkeys.items():
                 name, below = theirs.subkeys.get(folded, (None, EMPTY_KEY))
