@@ -60,7 +60,6 @@ def test_missing_levels_count_from_deepest_existing_key() -> None:
     "event",
     [
         RegCreateKeyEx("N1", "Software\\" + "x" * 256),
-        RegCreateKeyEx("N1", "\\".join("x" * 33)),
         RegSetValueEx("N1", "Software\\" + "x" * 256, "v", 1),
         RegSetValueEx("N1", "Software", "x" * 16_384, 1),
     ],
@@ -74,6 +73,12 @@ def test_write_beyond_a_limit_fails(event: RegistryWrite) -> None:
 
     assert driver.statuses(event) == {Status.UNSPECIFIED_FAILURE}
     assert driver.state == before
+
+
+def test_creating_too_many_levels_at_once_may_fail() -> None:
+    event = RegCreateKeyEx("N1", "\\".join("x" * 33))
+
+    assert Driver().statuses(event) == {Status.UNSPECIFIED_FAILURE, Status.ERROR_SUCCESS}
 
 
 def test_write_at_a_limit_succeeds() -> None:

@@ -191,6 +191,8 @@ def _one_of_two_blocked(params: ScenarioParams) -> list[AnyEvent]:
         control(params, "ADD_REGISTRY_CHECKPOINT", second),
         RegSetValueEx(params.node, first, params.name, params.value),
         RegSetValueEx(params.node, second, params.name, params.value),
+        # With a subkey, a partial restore differs from a complete one.
+        RegSetValueEx(params.node, f"{first}\\Sub", params.name, params.value),
         RegSetKeySecurity(params.node, first, writable=False),
         OnlineClusterResource(params.resource),
         RegSetKeySecurity(params.node, first, writable=True),
