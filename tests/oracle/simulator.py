@@ -190,6 +190,9 @@ class Simulator:
     def tick(self, seconds=None):
         """Let time pass before the next line, and run the captures that are due."""
         self.now += seconds or self.rng.choice((0.25, 0.25, 1, 1, 4, self.delay * 0.75))
+        if self.bug:
+            # Within the skew, another order of the lines could make the bug legal.
+            self.now += self.header.get("skew", 0)
         due = self.now - self.delay if self.timed else -1
         self.bounds.run_pending_restores()
         self.real.run_captures(-1 if self.bug == "captures after the bound" else due)
@@ -388,7 +391,7 @@ class Simulator:
             self.real.write(source, cell, value, self.now)
         self.start(self.transfer(group, node), "MoveClusterGroup", 0, group=group, node=node)
         if late and source in self.up:
-            self.tick(0.25 + self.header.get("skew", 0))  # within the skew, it would be no bug
+            self.tick(0.25)
             self.bounds.write(source, cell, value, self.now)
             self.log("RegSetValueEx", 0, node=source, key=cell[0], name=cell[1], value=value)
 
