@@ -63,7 +63,7 @@ def test_incident_conforms_to_exactly_the_expected_readings(name: str) -> None:
         ("rc15-key-resurrected", 4, None, "CKPT-OFFLINE-OVERWRITTEN"),
         ("rc17-shared-provider-key", 3, {"Key": "of A"}, "CKPT-RESTORE-BEFORE-ONLINE"),
         ("kb188674-mark-overwritten", 6, {}, "CKPT-OFFLINE-OVERWRITTEN"),
-        ("kb290651-subkeys-only", 5, {"Start": 4}, "CKPT-CAPTURE-ONLINE"),
+        ("kb290651-subkeys-only", 5, {"Start": 4}, "CKPT-LOCAL-REGISTRY"),
         ("kb912397-removed-and-added", 7, {"Enabled": 0}, "CKPT-KB-CAPTURE-AT-ADD"),
         ("kb912397-setting-comes-back", 7, {"Enabled": 1}, "CKPT-OFFLINE-OVERWRITTEN"),
         ("suhde2009-failed-state", 9, {"Enabled": 1}, "CKPT-OFFLINE-OVERWRITTEN"),

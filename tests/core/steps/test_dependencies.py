@@ -3,13 +3,14 @@
 import pytest
 
 from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES
+from clusckpt.core.rules import MSCS_PAGE_RULES, Transition
 from clusckpt.core.steps.dependencies import (
     in_dependency_order,
     resources_to_start,
     running_dependents,
     should_auto_start,
 )
+from clusckpt.core.steps.elementary import fail
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Resource
@@ -124,6 +125,26 @@ def test_dependent_does_not_come_online_if_dependency_fails(cluster: Driver) -> 
         *((failed, dependent) for dependent in (pending, failed, offline)),
     }
     assert Status.ERROR_SUCCESS not in {one.status for one in outcomes if one.logged}
+
+
+def test_a_failed_restore_does_not_stop_a_dependent_that_is_online(cluster: Driver) -> None:
+    cluster.write("N1", KEY, "first")
+    cluster.control("Disk", ADD, KEY)
+    cluster.do(OnlineClusterResource("App"))
+    cluster.state = fail(Transition(cluster.state), DISK).state
+    cluster.do(RegOpenKeyEx("N1", KEY))
+    failures = [end for end in cluster.outcomes(OnlineClusterResource("Disk")) if end.logged]
+
+    assert {end.state.resources[APP].state for end in failures} == {ONLINE}
+
+
+def test_a_move_is_completed_once_its_resources_are_online(cluster: Driver) -> None:
+    cluster.do(OnlineClusterResource("App"))
+    outcomes = cluster.outcomes(MoveClusterGroup("GA", "N2"))
+    (completed,) = (end for end in outcomes if end.is_completed)
+
+    assert completed.status is Status.ERROR_SUCCESS
+    assert completed.state.resources[APP].state is ONLINE
 
 
 @pytest.mark.rule("CKPT-MOVE-GROUP")
