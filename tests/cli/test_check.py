@@ -345,6 +345,10 @@ def test_json_report_keeps_the_fields_of_the_first_release(
     for old, new in REWORDED.items():
         text = text.replace(old, new)
     before = json.loads(text)
+    if then == "one-reading":
+        # The slice is shorter now that the quorum may become online without having been full.
+        found = before["traces"][0]["slice"]
+        found["lines"] = [line for line in found["lines"] if "(QuorumChange)" not in line["told"]]
 
     assert has_all(json.loads(_run(*arguments, "--format", "json").stdout), before)
 

@@ -72,7 +72,7 @@ def test_check_lists_the_readings_that_allow_a_trace() -> None:
     assert result.exit_code == 0
     assert result.stdout.startswith("allowed only under readings {windows-observed} ")
     assert "consistent with  windows-observed, vcs-regrep\n" in result.stdout
-    assert "rejected by      ms-cmrp: CKPT-RESTORE-BEFORE-ONLINE at line 6\n" in result.stdout
+    assert "rejected by      ms-cmrp: CKPT-OFFLINE-OVERWRITTEN at line 6\n" in result.stdout
 
 
 def test_check_lists_readings_consistent_with_all_traces() -> None:
@@ -83,9 +83,9 @@ def test_check_lists_readings_consistent_with_all_traces() -> None:
     assert together.exit_code == one.exit_code == 0
     assert together.stdout.endswith(
         "all 2 traces together are consistent with windows-observed, vcs-regrep\n"
-        f"  rejected by      mscs-page: CKPT-RESTORE-BEFORE-ONLINE at line 6, {DISPUTED}\n"
-        f"  rejected by      kb174070: CKPT-RESTORE-BEFORE-ONLINE at line 6, {DISPUTED}\n"
-        f"  rejected by      ms-cmrp: CKPT-RESTORE-BEFORE-ONLINE at line 6, {DISPUTED}\n"
+        f"  rejected by      mscs-page: CKPT-OFFLINE-OVERWRITTEN at line 6, {DISPUTED}\n"
+        f"  rejected by      kb174070: CKPT-OFFLINE-OVERWRITTEN at line 6, {DISPUTED}\n"
+        f"  rejected by      ms-cmrp: CKPT-OFFLINE-OVERWRITTEN at line 6, {DISPUTED}\n"
         f"  rejected by      live-pair: CKPT-RESTORE-BEFORE-ONLINE at line 5, {CONFORMING}\n"
     )
     assert one.stdout.startswith(f"conforms {CONFORMING} (4 events, ms-cmrp)\n")

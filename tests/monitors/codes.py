@@ -94,6 +94,9 @@ def list_changes_as_asked(
     alike = listed is None or listed.given == request.given
     rule = request.code.rule if alike else RuleID.NAMES_CASELESS
     refusal = _refusal(reading, before, request, listed)
+    if refusal is Status.ERROR_ALREADY_EXISTS and not refusal.satisfied_by(outcome.status):
+        # Another error may apply as well, and no source ranks them.
+        refusal = _refusal(reading, before, request, None) or refusal
     if refusal is not None:
         yield from wrong_refusal(rule, before, outcome, refusal)
         return

@@ -5,6 +5,7 @@ states. The dependency order is from MsCS "Resource Dependencies".
 """
 
 from collections.abc import Iterator
+from itertools import product
 from typing import Final
 
 from clusckpt.core.names import Folded, fold
@@ -55,8 +56,12 @@ def online_answers(
         return
     name = fold(event.resource)
     allowed = _online_answers(before, name)
-    if len(allowed) > 1 and online_may_fail(reading, before, outcome.state, name):
-        allowed.append((Status.UNSPECIFIED_FAILURE, ResourceState.FAILED))
+    if (Status.ERROR_IO_PENDING, ResourceState.ONLINE_PENDING) in allowed:
+        statuses = Status.UNSPECIFIED_FAILURE, Status.ERROR_IO_PENDING
+        if _provider_failed(reading, before, outcome.state, name):
+            allowed += product(statuses, STOPPED)
+        elif online_may_fail(reading, before, outcome.state, name):
+            allowed += product(statuses, [ResourceState.FAILED])
     yield from _wrong_answer(RuleID.ONLINE_STATES, before, outcome, name, allowed)
     if allowed and not _persists(outcome.state, name, online=True):
         got = f"the persistent state of {name} is Offline"
@@ -81,6 +86,8 @@ def offline_answers(
         name = fold(event.resource)
         runs = _is_in(before, name, *_RUNNING)
         failed = [(Status.ERROR_SUCCESS, ResourceState.FAILED)] if runs else []
+        if _is_in(before, name, *_PENDING):
+            failed.append((Status.UNSPECIFIED_FAILURE, before.resources[name].state))
         yield from _wrong_answer(rule, before, outcome, name, failed)
 
 
@@ -93,6 +100,8 @@ def deletes_what_nothing_needs(
         return
     name, rule = fold(event.resource), RuleID.DELETE_STATES
     refusal = _refused_deletion(before, name)
+    if _is_in(before, name, ResourceState.FAILED) and outcome.status is not Status.ERROR_SUCCESS:
+        refusal = refusal or Status.UNSPECIFIED_FAILURE  # a failed resource need not be deletable
     if refusal is not None:
         yield from wrong_refusal(rule, before, outcome, refusal)
     elif outcome.status is not Status.ERROR_SUCCESS or name in outcome.state.resources:
@@ -109,6 +118,11 @@ def move_answers(
         return
     group, after, rule = fold(event.group), outcome.state, RuleID.MOVE_GROUP
     refusal = _refused_move(before, event)
+    is_stuck = refusal is Status.ERROR_SUCCESS and (
+        _is_busy(before, group) or before.groups[group].owner not in _hosts_of(before, group)
+    )
+    if is_stuck and outcome.status is not Status.ERROR_SUCCESS:
+        refusal = Status.UNSPECIFIED_FAILURE
     if refusal is not None:
         yield from wrong_refusal(rule, before, outcome, refusal)
         return
@@ -119,7 +133,10 @@ def move_answers(
             yield violation(rule, f"accepting the move of {group} changed more", "only its target")
     elif owner not in hosts or target is not None:
         yield violation(rule, f"{group} is on {owner}", f"{group} on one of {sorted(hosts)}")
-    elif outcome.status not in (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING):
+    elif outcome.status not in (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING) and not any(
+        _is_in(after, name, ResourceState.FAILED) and online_may_fail(reading, before, after, name)
+        for name in after.members(group)
+    ):
         yield violation(rule, outcome.status.name, "ERROR_SUCCESS or ERROR_IO_PENDING")
     else:
         yield from _wrong_return(reading, before, outcome, group)
@@ -212,7 +229,7 @@ def _online_answers(before: ClusterState, name: Folded) -> list[_Answer]:
         return []
     resource, owner = before.resources[name], before.owner_of(name)
     if resource.state is ResourceState.ONLINE:
-        return [(Status.ERROR_SUCCESS, ResourceState.ONLINE)]
+        return [(Status.ERROR_SUCCESS, resource.state), (Status.ERROR_IO_PENDING, resource.state)]
     if resource.state not in STOPPED:
         return []
     at_rest = {
@@ -235,13 +252,14 @@ def _offline_answers(before: ClusterState, name: Folded) -> list[_Answer]:
     if state is ResourceState.OFFLINE:
         return [(Status.ERROR_SUCCESS, state)]
     if state is ResourceState.FAILED:
-        return [(Status.ERROR_RESOURCE_FAILED, state)]
+        is_up = before.nodes[before.owner_of(name)].up
+        return [(Status.ERROR_RESOURCE_FAILED, end) for end in (STOPPED if is_up else [state])]
     if state is not ResourceState.ONLINE:
         return []
     if any(
         _is_in(before, other, ResourceState.ONLINE_PENDING) for other in _dependents(before, name)
     ):
-        return [(Status.ERROR_INVALID_STATE, state)]
+        return [(Status.UNSPECIFIED_FAILURE, state)]
     return [
         (Status.ERROR_SUCCESS, ResourceState.OFFLINE),
         (Status.ERROR_IO_PENDING, ResourceState.OFFLINE),
@@ -299,9 +317,14 @@ def _refused_move(before: ClusterState, event: MoveClusterGroup) -> Status | Non
         return Status.ERROR_GROUP_NOT_FOUND
     if event.node is not None and fold(event.node) == before.groups[group].owner:
         return Status.ERROR_SUCCESS
-    pending = any(_is_in(before, name, *_PENDING) for name in before.members(group))
-    pending |= before.groups[group].target is not None
-    return Status.UNSPECIFIED_FAILURE if pending or not _new_hosts(before, event) else None
+    is_refused = _is_busy(before, group) or not _new_hosts(before, event)
+    return Status.UNSPECIFIED_FAILURE if is_refused else None
+
+
+def _is_busy(state: ClusterState, group: Folded) -> bool:
+    """Return whether a group is moving, or has a pending resource."""
+    pending = any(_is_in(state, name, *_PENDING) for name in state.members(group))
+    return pending or state.groups[group].target is not None
 
 
 def _new_hosts(before: ClusterState, event: MoveClusterGroup) -> set[Folded]:
@@ -344,16 +367,13 @@ def _wrong_return(
     """Check that each resource is in its persistent state once a move has completed.
 
     The providers of a resource that should be online also come online. An online may fail (A25,
-    A27), and its dependents then wait.
+    A27), and its dependents then wait or give up. The call may return before the resources start.
     """
     after, members = outcome.state, before.members(group)
     persistent = {name for name in members if before.resources[name].persistent_online}
     wanted = persistent.union(*(_dependencies(before, name) for name in persistent))
     for name in members:
-        waits = outcome.status is not Status.ERROR_SUCCESS or _has_reason_to_wait(
-            reading, before, after, name
-        )
-        idle = not _is_online(after, name) and not waits
+        idle = not _is_online(after, name) and not _has_reason_to_wait(reading, before, after, name)
         if idle if name in wanted else _is_in(after, name, *_RUNNING):
             yield violation(
                 RuleID.MOVE_GROUP,
@@ -365,12 +385,26 @@ def _wrong_return(
 def _has_reason_to_wait(
     reading: Reading, before: ClusterState, after: ClusterState, name: Folded
 ) -> bool:
-    """Return whether its own failure or a provider's explains why a resource is not online."""
-    if _is_in(after, name, ResourceState.FAILED):
-        return online_may_fail(reading, before, after, name)
-    needed = _dependencies(after, name)
-    waits = _is_in(after, name, ResourceState.ONLINE_PENDING)
-    return waits and any(not _is_online(after, other) for other in needed)
+    """Return whether it is still starting, or its own failure or a provider's has stopped it."""
+    return (
+        _is_in(after, name, ResourceState.ONLINE_PENDING)
+        or (
+            _is_in(after, name, ResourceState.FAILED)
+            and online_may_fail(reading, before, after, name)
+        )
+        or _provider_failed(reading, before, after, name)
+    )
+
+
+def _provider_failed(
+    reading: Reading, before: ClusterState, after: ClusterState, name: Folded
+) -> bool:
+    """Return whether a provider has failed in a restore."""
+    return name in after.resources and any(
+        _is_in(after, other, ResourceState.FAILED)
+        and online_may_fail(reading, before, after, other)
+        for other in _dependencies(after, name)
+    )
 
 
 def _dependencies(state: ClusterState, name: Folded) -> set[Folded]:

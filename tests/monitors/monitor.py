@@ -8,8 +8,9 @@ model's implementation. `run` applies them to a sequence of events.
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from clusckpt.core.state import ClusterState
+from clusckpt.core.state import ClusterState, Quorum
 from clusckpt.core.steps import Outcome
+from clusckpt.oracle.capture_delay import is_query
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import Reading
@@ -50,6 +51,10 @@ def violations(
     reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
     """Yield the violations that all monitors find in a step."""
+    is_refused = outcome.status is Status.UNSPECIFIED_FAILURE and outcome.state == before
+    writes = event.traits.origin == "request" and not is_query(event)
+    if is_refused and writes and before.quorum is Quorum.FULL:
+        return  # KB251284: a full quorum prevents changes to the cluster registry
     for monitor in _MONITORS:
         yield from monitor(reading, before, event, outcome)
 

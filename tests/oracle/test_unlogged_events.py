@@ -43,7 +43,8 @@ def _sees(node: str, value: str | None) -> Observation:
 
 
 ONLINE: Step = (OnlineClusterResource("A"), 0, None)
-MOVED: Step = (MoveClusterGroup("G", "N2"), 0, _sees("N2", "new"))
+ARRIVED = Observation(states={"A": "Online"}, registry=_sees("N2", "new").registry)
+MOVED: Step = (MoveClusterGroup("G", "N2"), 0, ARRIVED)
 
 
 @pytest.mark.parametrize("rules", [MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES])

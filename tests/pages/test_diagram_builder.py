@@ -82,7 +82,7 @@ def test_data_that_another_node_has_is_not_lost() -> None:
 
 
 def test_a_move_restores_on_the_new_owner() -> None:
-    _, moving = steps(MSCS_PAGE_RULES, ONLINE, MOVE)
+    _, moving = steps(MSCS_PAGE_RULES, ONLINE, (MOVE, Observation(states={"R": "Online"})))
 
     assert shown(moving, OWNER, ON_N2) == ("N2", "A")
     assert moved(moving) == [("restore", "N2", "A"), ("lost", "N2", "B")]

@@ -5,7 +5,7 @@ from xml.etree import ElementTree as ET
 
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.pages.diagram_builder import MAX_STEPS
-from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.formats.trace import Observation, Trace
 from tests.commands import run
 from tests.pages.traces import MOVE, ONLINE, holding, trace, unrestored, write
 
@@ -36,8 +36,8 @@ def test_html_is_written_to_the_output_file(tmp_path: Path) -> None:
 def test_html_of_long_trace_draws_only_relevant_lines(tmp_path: Path) -> None:
     """Of hundreds of lines, only those behind the violation are drawn, with their numbers."""
     many = [write(str(at)) for at in range(MAX_STEPS)]
-    long = trace(ONLINE, *many, (MOVE, holding("N2", "new")))
-    path = written(tmp_path, "long.jsonl", long)
+    seen = Observation(states={"R": "Online"}, registry=holding("N2", "new").registry)
+    path = written(tmp_path, "long.jsonl", trace(ONLINE, *many, (MOVE, seen)))
     _, page = check(path, "--format", "html", "--reading", "mscs-page")
 
     assert "Only the lines that show the violation are drawn." in page

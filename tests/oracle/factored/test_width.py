@@ -17,9 +17,9 @@ KIT = Path(__file__).parents[2] / "data" / "kit"
 KEY = "S\\A"
 
 
-def check(path):
+def check(path, *options):
     """Run the command and return its output on one line."""
-    return " ".join(CliRunner().invoke(app, ["check", str(path)]).stdout.split())
+    return " ".join(CliRunner().invoke(app, ["check", str(path), *options]).stdout.split())
 
 
 def verdict(*lines):
@@ -62,7 +62,7 @@ def test_other_implementations_get_the_expected_verdicts(name, expected):
 
 def test_the_explanation_comes_from_an_accepted_run():
     """The write landed while the online was pending; no restore failed."""
-    output = check(KIT / "43-old-value-conforms.jsonl")
+    output = check(KIT / "43-old-value-conforms.jsonl", "--diagnose")
 
     assert output.startswith("conforms")
     assert "changed while the resource was pending" in output

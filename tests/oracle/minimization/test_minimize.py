@@ -61,14 +61,15 @@ def _fault(found: Trace, at: int, value: int) -> Trace:
 
 
 def test_incident_slice_keeps_two_events_and_one_observation() -> None:
-    """Only the observation of the login mode remains."""
+    """The login mode remains, and the state that shows the resource to have started."""
     found = _slice(load_trace(str(FLIPS)))
 
     assert found.lines == (2, 3)
     assert found.is_shortest
     assert found.trace.lines[0].observed is None
     assert found.trace.lines[1].observed is not None
-    assert not found.trace.lines[1].observed.states
+    assert list(found.trace.lines[1].observed.states.values()) == ["Online"]
+    assert not found.trace.lines[1].observed.owners
 
 
 def test_late_violation_is_minimized_in_few_trials() -> None:

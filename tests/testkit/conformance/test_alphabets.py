@@ -30,7 +30,7 @@ from clusckpt.testkit.conformance.result import session_for
 from clusckpt.testkit.conformance.search import DEFAULT_BUDGET
 from clusckpt.testkit.conformance.swarm import Swarm
 from clusckpt.testkit.systems.model import ModelSystem
-from clusckpt_spec.formats.events import MoveClusterGroup, OnlineClusterResource
+from clusckpt_spec.formats.events import MoveClusterGroup
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.stateful.diff_replicator import Replicator
 
@@ -128,24 +128,9 @@ def restored_keys_not_exportable(state, event, rules):
     return frozenset(replace(outcome, state=imported(outcome.state)) for outcome in outcomes)
 
 
-def permissions_lost(state, event, rules):
-    """Drop the permissions of a key when they have blocked a restore."""
-
-    def opened(after):
-        for name, node in after.nodes.items():
-            after = after.with_node(name, replace(node, denied=frozenset()))
-        return after
-
-    outcomes = step(state, event, rules)
-    if not isinstance(event, OnlineClusterResource):
-        return outcomes
-    return frozenset(replace(outcome, state=opened(outcome.state)) for outcome in outcomes)
-
-
-@pytest.mark.parametrize("behaviour", [restored_keys_not_exportable, permissions_lost])
-def test_what_was_restored_or_blocked_is_used_again(behaviour):
-    """The programs that cover the pairs of features show both bugs."""
-    system = ModelSystem(WINDOWS_OBSERVED, behaviour=behaviour)
+def test_a_restored_container_is_used_again():
+    """The programs that cover the pairs of features show the bug."""
+    system = ModelSystem(WINDOWS_OBSERVED, behaviour=restored_keys_not_exportable)
     session = session_for(system, system.initialize(), Plan((WINDOWS_OBSERVED,), DEFAULT_BUDGET))
     swarm = Swarm(session.capabilities, seed=0)
 

@@ -149,8 +149,8 @@ def build_tree(top: KeyBuilder) -> RegistryKey:
     """Convert a key under construction, with all its subkeys, to an immutable tree.
 
     >>> top = KeyBuilder("", subkeys={fold("Software"): KeyBuilder("Software")})
-    >>> build_tree(top).subkeys[fold("software")]
-    ('Software', RegistryKey(values=HashTrieMap({}), subkeys=HashTrieMap({})))
+    >>> build_tree(top).subkeys[fold("software")] == ("Software", EMPTY_KEY)
+    True
     """
     keys = [top]
     for key in keys:
