@@ -158,12 +158,13 @@ def check_unsat(refutation: list[Term]) -> Answer:
     """Return `holds` if the terms are unsatisfiable, `fails` if satisfiable, or else `unknown`."""
     # The time of quantifier instantiation is heavy-tailed: a proof that usually takes 50 ms can
     # run out of time in one order. The order depends on the seed and on the terms that the context
-    # has seen, so each retry has a new one of both.
+    # has seen, so each retry has a new one of both. Retries also expand the quantified equations
+    # that define the next state as macros, which leaves fewer quantifiers to instantiate.
     short = min(RESTART_MILLISECONDS, TIMEOUT_MILLISECONDS)
     for seed, milliseconds in enumerate((short, short, short, TIMEOUT_MILLISECONDS)):
         context = new_context() if seed else z3.main_ctx()
         solver = z3.Solver(ctx=context)
-        solver.set("timeout", milliseconds, "random_seed", seed)
+        solver.set("timeout", milliseconds, "random_seed", seed, "macro_finder", seed > 0)
         solver.add(*(term.translate(context) if seed else term for term in refutation))
         if (answer := check_interruptibly(solver)) != z3.unknown:
             break

@@ -91,12 +91,17 @@ def list_changes_as_asked(
     if request is None:
         return
     listed = _listed(before, request)
-    alike = listed is None or listed.given == request.given
-    rule = request.code.rule if alike else RuleID.NAMES_CASELESS
+    unlisted = _refusal(reading, before, request, None)
+    is_case_sensitive = (
+        listed is not None
+        and listed.given != request.given
+        and (unlisted or Status.ERROR_SUCCESS).satisfied_by(outcome.status)
+    )
+    rule = RuleID.NAMES_CASELESS if is_case_sensitive else request.code.rule
     refusal = _refusal(reading, before, request, listed)
     if refusal is Status.ERROR_ALREADY_EXISTS and not refusal.satisfied_by(outcome.status):
         # Another error may apply as well, and no source ranks them.
-        refusal = _refusal(reading, before, request, None) or refusal
+        refusal = unlisted or refusal
     if refusal is not None:
         yield from wrong_refusal(rule, before, outcome, refusal)
         return

@@ -174,6 +174,18 @@ def test_blamed_rules_are_those_whose_situation_occurred(name, tmp_path):
     assert (found.rule, found.or_else and found.or_else.rule) == (rule, other)
 
 
+@pytest.mark.parametrize("is_read", [False, True])
+def test_backup_is_not_blamed_for_what_a_node_loses(is_read, tmp_path):
+    """The verdict is the same whether or not the follower keeps the backup."""
+    seen = {"call": "Observe", "observed": {"containers": {"N1": {BOX: "keys"}}}}
+    lost = {"containers": {"N1": {BOX: None}}} | ({"backup_files": {"b": []}} if is_read else {})
+    backup = {"call": "BackupClusterDatabase", "path": "b", "observed": lost}
+
+    found = violation_of(tmp_path, [seen, backup], containers={"N1": {BOX: "keys"}})
+
+    assert found.rule == RuleID.CRYPTO_CONTAINERS
+
+
 def test_lost_container_is_explained_with_the_rule_about_containers(tmp_path):
     add = {
         "call": "ClusterResourceControl",

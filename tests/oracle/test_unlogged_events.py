@@ -49,13 +49,13 @@ MOVED: Step = (MoveClusterGroup("G", "N2"), 0, ARRIVED)
 
 @pytest.mark.parametrize("rules", [MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES])
 def test_a_write_that_was_not_logged_is_assumed(rules: Rulebook) -> None:
-    """Data that moved with the resource implies a write before the move, which is reported."""
+    """Data that moved with the resource implies a write, which is reported."""
     report = _replayed(("registry",), ONLINE, MOVED, rules=rules)
 
     assert report.kind is VerdictKind.CONFORMS
     (assumed,) = report.assumed
     assert assumed.line == 3
-    assert isinstance(assumed.events[0], RegSetValueEx)
+    assert isinstance(assumed.events[-1], RegSetValueEx)
 
 
 def test_fully_logged_event_type_is_not_assumed() -> None:

@@ -61,7 +61,11 @@ def test_downstream_tests_detect_a_bug(replicator: Path) -> None:
         "test_journal",
         "test_vectors",
     }
-    assert "RuleBroken: CKPT-RESTORE-BEFORE-ONLINE is violated" in ended.stdout
+    # The service does not expose its saved settings, so either rule can be at fault.
+    assert re.search(
+        "RuleBroken: CKPT-CAPTURE-ONLINE is violated .*, or else CKPT-RESTORE-BEFORE-ONLINE",
+        ended.stdout,
+    )
 
 
 def test_downstream_code_is_type_checked(replicator: Path) -> None:

@@ -221,15 +221,16 @@ def rule_of_side_effect(
     if isinstance(event, events.DeleteClusterResource):
         is_refused = fold(event.resource) in state.resources
         return event_rule if is_refused else RuleID.DELETED_WITH_RESOURCE
+    if isinstance(event, events.BackupClusterDatabase) and mismatch.part is not Part.BACKUP:
+        return None  # Its rule is about what the backup contains.
     if mismatch.part is Part.COPY and (copy_rule := _rule_of_copy(event, mismatch.where)):
         return copy_rule
     if isinstance(event, events.KeyEvent | events.CaptureDelayPasses | events.Observe):
         return _rule_of_capture(state, mismatch, event) if mismatch.part is Part.COPY else None
     if mismatch.part is Part.STATE:
         return _REQUEST_RULES.get(type(event), event_rule)
-    if mismatch.part in (Part.REGISTRY, Part.CONTAINER) and is_online_trigger(event):
-        return None
-    return event_rule
+    is_restored = mismatch.part in (Part.REGISTRY, Part.CONTAINER) and is_online_trigger(event)
+    return None if is_restored else event_rule
 
 
 def rule_that_applies(

@@ -3,6 +3,7 @@
 Some SMT-LIB commands write files, so `unsafe_reason` must accept a text before a solver sees it.
 """
 
+import math
 import re
 from collections.abc import Callable, Iterable, Mapping
 from functools import lru_cache
@@ -22,14 +23,18 @@ def z3_answer(text: str, milliseconds: int) -> SolverResult:
     >>> z3_answer("(declare-fun a () Bool)(assert (not (= a a)))(check-sat)", 1000)
     'unsat'
     """
-    context = new_context()
-    solver = z3.Solver(ctx=context)
-    solver.set("timeout", milliseconds)
-    try:
-        solver.add(z3.parse_smt2_string(text, ctx=context))
-    except z3.Z3Exception as error:
-        return f"parse error: {_first_line(error)}"
-    answer = check_interruptibly(solver)
+    # Quantifier instantiation is usually fast or does not end. In the second case it helps to
+    # expand the equations that define the next state as macros.
+    for has_macros, share in ((False, 0.1), (True, 0.9)):
+        context = new_context()
+        solver = z3.Solver(ctx=context)
+        solver.set("timeout", math.ceil(milliseconds * share), "macro_finder", has_macros)
+        try:
+            solver.add(z3.parse_smt2_string(text, ctx=context))
+        except z3.Z3Exception as error:
+            return f"parse error: {_first_line(error)}"
+        if (answer := check_interruptibly(solver)) != z3.unknown:
+            break
     return f"unknown: {solver.reason_unknown()}" if answer == z3.unknown else str(answer)
 
 

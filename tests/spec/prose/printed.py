@@ -10,7 +10,7 @@ when  data ≠ absent ∧ data ≠ registry(node, key)
 then  registry′(n, k) =
           data            if n = node ∧ k = key
           registry(n, k)  otherwise
-      blocked′(n, k) ↔ blocked(n, k) ∧ exists′(n, k)
+      blocked′(n, k) ↔ blocked(n, k) ∧ ¬(n = node ∧ k = key ∧ registry′(n, k) = absent)
       stored′(r, p) ↔
           stored(r, p)
           ∨ (online(r) ∧ owner(r) = node ∧ checkpoint(r, p) ∧ under(p, key)

@@ -83,12 +83,16 @@ def test_missing_capture_is_found_without_observing_copies() -> None:
     result = result_of(system, plan)
     (finding,) = report(result).findings
 
-    assert finding.rule == "CKPT-RESTORE-BEFORE-ONLINE"
-    assert finding.instead_of == ("CKPT-CAPTURE-ONLINE",)
-    assert (
-        "   With what the adapter can observe, "
-        "this is how a violation of CKPT-CAPTURE-ONLINE appears." in text(report(result))
-    )
+    assert (finding.rule, finding.or_else) == ("CKPT-CAPTURE-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE")
+
+
+def test_a_rule_that_is_reported_as_another_is_named() -> None:
+    system = ModelSystem(planted_bug("merge instead of replace").rulebook)
+    plan = Plan((MSCS_PAGE,), Budget(30), rules=frozenset({RuleID.TREE_REPLACED}))
+    found = report(result_of(system, plan))
+
+    assert found.findings[0].instead_of == ("CKPT-TREE-REPLACED",)
+    assert "this is how a violation of CKPT-TREE-REPLACED appears." in "\n".join(text(found))
 
 
 def test_delayed_capture_violates_mscs_page() -> None:

@@ -10,6 +10,7 @@ from clusckpt.core.rules import rulebook
 from clusckpt.core.steps import step
 from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS, PlantedBug, ValidVariant
 from clusckpt.testkit.planted.clauses import merged
+from clusckpt.testkit.planted.service_faults import always_blocked
 from clusckpt.testkit.planted.valid_variants import written_into
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.register.record import PREMISES
@@ -18,7 +19,7 @@ from clusckpt_spec.register.record import PREMISES
 def departures(exhibit: PlantedBug | ValidVariant) -> int:
     """Count the ways in which a gallery case departs from the reading that checks it.
 
-    The rulebook of another reading counts as one.
+    The rulebook of another reading counts as one. `always_blocked` only picks valid outcomes.
     """
     documented, given = rulebook(exhibit.judged_by), exhibit.rulebook
     replaced = [
@@ -28,7 +29,7 @@ def departures(exhibit: PlantedBug | ValidVariant) -> int:
     if given is rulebook(given.reading):
         replaced = [given is not documented]
     overridden = type(given) is not type(documented)
-    stepping = exhibit.behaviour is not step
+    stepping = exhibit.behaviour not in (step, always_blocked)
     return [*replaced, overridden, stepping].count(True)
 
 
