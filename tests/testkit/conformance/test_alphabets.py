@@ -91,8 +91,8 @@ def test_a_changed_quick_suite_needs_a_new_version():
     cases = [(case.name, case.resources, case.registry, case.events) for case in CASES]
 
     assert (SUITE, sha256(msgspec.json.encode(cases)).hexdigest()[:12]) == (
-        "quick/3",
-        "dde211fe66bc",
+        "quick/4",
+        "17696b3fd72b",
     )
 
 

@@ -124,6 +124,8 @@ class _QuickRun:
         needs = {"RegSetValueEx", "OnlineClusterResource", *case.needs}
         if missing := sorted(needs.difference(self._session.capabilities.calls)):
             return f"the adapter does not support {', '.join(missing)}"
+        if self._plan.by_hand and not case.by_hand:
+            return "its data is too large to enter by hand"
         if case.disruption and case.disruption not in self._options.allow:
             return f"needs --allow {case.disruption}"
         observes = self._session.capabilities.observes
@@ -319,13 +321,15 @@ class _QuickRun:
             f"{name} ({message})" if (message := execution.refusals.get(name)) else name
             for name in sorted(+execution.unsupported)
         )
-        called = {type(line.event).__name__ for line in execution.trace.lines}
-        ran = called.issuperset(case.needs)
-        return CaseRecord(
-            case.name,
-            "conforms" if ran else "skipped",
+        calls = {type(event).__name__ for event in case.events}
+        left_out = ", ".join(sorted(calls.difference(self._session.capabilities.calls)))
+        missing = case.missing_evidence(execution.trace.lines)
+        notes = (
+            f"a pass needs {missing}" if missing else left_out and f"ran without {left_out}",
             refused and f"the adapter refused {refused}",
         )
+        verdict: Final = "skipped" if missing else "conforms"
+        return CaseRecord(case.name, verdict, "; ".join(filter(None, notes)))
 
     def _decided(self) -> Iterator[DecidedRecord]:
         """For each ambiguity that a case probes, yield the choices that its trace rules out."""

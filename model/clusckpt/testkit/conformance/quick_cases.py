@@ -6,13 +6,14 @@ depends on another.
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
+from hashlib import shake_128
 from itertools import chain, product
 from typing import Final
 
 from msgspec.structs import replace
 
 from clusckpt.testkit.conformance.alphabets import TOKENS, is_key_name, is_value_name
-from clusckpt.testkit.conformance.contents import sample_tree
+from clusckpt.testkit.conformance.contents import raw, sample_tree
 from clusckpt.testkit.conformance.near_copies import NEAR_COPIES
 from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS
 from clusckpt.testkit.conformance.scenarios import LARGE_BUFFER
@@ -29,21 +30,27 @@ from clusckpt_spec.formats.events import (
     OfflineClusterResource,
     OnlineClusterResource,
 )
-from clusckpt_spec.formats.values import WrittenTree
+from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.formats.values import RegistryType, WrittenTree
 
-SUITE: Final = "quick/3"
-EARLIER_SUITES: Final = ("quick/1", "quick/2")
+SUITE: Final = "quick/4"
+EARLIER_SUITES: Final = ("quick/1", "quick/2", "quick/3")
 """Suites whose runs this one resumes. It has all their cases, each with at least the same tests."""
 
 WAIT: Final = CaptureDelayPasses()
+_STORED: Final = "an observation of stored copies"
 
 
 @dataclass
 class Case:
     """A named program. `needs` are the calls without which it is skipped.
 
+    Its other calls are left out if the adapter lacks them. A pass also takes one of
+    `needs_one_of`, without which the bugs that it is about cannot show. It still runs, for others.
+
     `disruption` is the `--allow` value that enables it. Cases with the same `stage` share a reset.
-    An `optional` case is skipped if the adapter cannot set it up.
+    An `optional` case is skipped if the adapter cannot set it up, and one that cannot be run
+    `by_hand` is skipped in a console session.
     """
 
     name: str
@@ -52,10 +59,21 @@ class Case:
     disruption: str = ""
     stage: int = 1
     optional: bool = False
+    needs_one_of: tuple[str, ...] = ()
+    by_hand: bool = True
     groups: list[Group] = field(default_factory=list)
     resources: list[Resource] = field(default_factory=list)
     registry: dict[str, WrittenTree] = field(default_factory=dict)
     events: list[AnyEvent] = field(default_factory=list)
+
+    def missing_evidence(self, lines: Sequence[TraceLine]) -> str:
+        """Return what a run of this case lacked to count as a pass, or "" if it counts."""
+        shown = {type(line.event).__name__ for line in lines}
+        if any(line.observed and line.observed.stored for line in lines):
+            shown.add(_STORED)
+        if missing := [call for call in self.needs if call not in shown]:
+            return " and ".join(missing)
+        return " or ".join(self.needs_one_of) if shown.isdisjoint(self.needs_one_of) else ""
 
     def keys(self, count: int) -> list[str]:
         """Return the names of some keys of this case."""
@@ -102,12 +120,13 @@ class Case:
             MoveClusterGroup(group, target),
         )
 
-    def code(self, resource: str, code: str, text: str | None = None) -> None:
-        """Send a control code."""
-        size = None if text else LARGE_BUFFER
+    def code(
+        self, resource: str, code: str, text: str | None = None, size: int = LARGE_BUFFER
+    ) -> None:
+        """Send a control code, with an input or else with an output buffer of `size` bytes."""
         self.do(
             events.ClusterResourceControl(
-                resource, f"CLUSCTL_RESOURCE_{code}", text, output_size=size
+                resource, f"CLUSCTL_RESOURCE_{code}", text, output_size=None if text else size
             )
         )
 
@@ -126,6 +145,7 @@ def _case(case: Case) -> Callable[[Callable[[Case], None]], None]:
 
 _CODE: Final = "ClusterResourceControl"
 _MOVE: Final = "MoveClusterGroup"
+_OFFLINE: Final = "OfflineClusterResource"
 _ADD, _DELETE = "ADD_REGISTRY_CHECKPOINT", "DELETE_REGISTRY_CHECKPOINT"
 
 
@@ -169,7 +189,7 @@ def _move_right_after_a_change(case: Case) -> None:
         case.do(MoveClusterGroup(group, target))
 
 
-@_case(Case("offline-change-overwritten", ("OfflineClusterResource",), ("A30",)))
+@_case(Case("offline-change-overwritten", (_OFFLINE,), ("A30",)))
 def _offline_change(case: Case) -> None:
     resource, group = case.resource(roots := case.keys(7))
     for calls in ((), (WAIT,), (MoveClusterGroup(group, "N2"),)):
@@ -214,7 +234,14 @@ _CAPTURES: Final = 11
 """More captures of one root than a one-digit generation number can count."""
 
 
-@_case(Case("captured-while-online", ("CaptureDelayPasses",), ("A1",)))
+@_case(
+    Case(
+        "captured-while-online",
+        ("CaptureDelayPasses",),
+        ("A1",),
+        needs_one_of=("FailClusterResource", _STORED),
+    )
+)
 def _captured_while_online(case: Case) -> None:
     """Give each kind of change a root of its own, so that no other change gets it captured."""
     pairs = [(value, near.change(value)) for near in NEAR_COPIES for value in near.originals[:3]]
@@ -324,7 +351,7 @@ def _equal_roots(case: Case) -> None:
     case.probe(other, other_group, "N1")
 
 
-@_case(Case("blocked-restore", ("RegSetKeySecurity", "OfflineClusterResource")))
+@_case(Case("blocked-restore", ("RegSetKeySecurity", _OFFLINE)))
 def _blocked_restore(case: Case) -> None:
     """The key stays protected after a restore that it blocked."""
     resource, _ = case.resource(roots := case.keys(1))
@@ -360,7 +387,9 @@ def _add_list_delete(case: Case) -> None:
         (_ADD, roots[0]),
     ):
         case.code(resource, code, root)
-    case.code(resource, "GET_REGISTRY_CHECKPOINTS")
+    # Buffers for all of the list, for none of it, for one character and for one of its two roots.
+    for size in (LARGE_BUFFER, 0, 2, 2 * len(f"{roots[0]}\0\0")):
+        case.code(resource, "GET_REGISTRY_CHECKPOINTS", size=size)
     case.write("N1", roots)
     case.probe(resource, group, "N2")
 
@@ -386,7 +415,14 @@ def _root_recreated(case: Case) -> None:
     case.do(WAIT, MoveClusterGroup(group, "N2"))
 
 
-@_case(Case("deleted-with-resource", ("DeleteClusterResource", "OfflineClusterResource"), ("A32",)))
+@_case(
+    Case(
+        "deleted-with-resource",
+        ("DeleteClusterResource", _OFFLINE),
+        ("A32",),
+        needs_one_of=("CreateClusterResource", _STORED),
+    )
+)
 def _deleted_with_resource(case: Case) -> None:
     resource, group = case.resource(roots := case.keys(2))
     case.do(OnlineClusterResource(resource), OfflineClusterResource(resource))
@@ -396,27 +432,37 @@ def _deleted_with_resource(case: Case) -> None:
     case.do(OnlineClusterResource(resource))
 
 
-@_case(Case("dependency-order", (_CODE,), optional=True))
+@_case(Case("dependency-order", (_OFFLINE,), optional=True))
 def _dependency_order(case: Case) -> None:
-    provider, _ = case.resource(roots := case.keys(1))
-    dependent, _ = case.resource([], provider=case.resources[0])
-    case.write("N1", roots)
-    case.code(dependent, _ADD, roots[0])
+    """Two stored copies of a shared root differ, so the tree shows which was restored last."""
+    shared, own = case.keys(2)
+    provider, _ = case.resource([shared, own])
+    dependent, _ = case.resource([shared], provider=case.resources[0])
+    case.do(OnlineClusterResource(provider))
+    case.write("N1", [shared])
+    case.do(WAIT, OfflineClusterResource(provider), OnlineClusterResource(dependent))
+    # The provider is watched although only its dependent was asked to start.
+    case.write("N1", [own])
+    case.do(WAIT, OfflineClusterResource(dependent), events.FailClusterResource(provider))
+    case.do(OnlineClusterResource(provider))
+    case.code(dependent, _ADD, own)
     case.do(OnlineClusterResource(dependent), OfflineClusterResource(provider))
 
 
-@_case(Case("32-bit-view", (_CODE, _MOVE)))
+@_case(Case("32-bit-view", (_CODE,)))
 def _view(case: Case) -> None:
     resource, group = case.resource([])
     case.write("N1", roots := case.keys(1))
     case.write("N1", roots, view="32")
     case.code(resource, f"{_ADD}_32BIT", roots[0])
+    case.write("N1", roots)
+    case.write("N1", roots, view="32")
     case.do(OnlineClusterResource(resource))
     case.write("N1", roots, view="32")
     case.do(WAIT, MoveClusterGroup(group, "N2"))
 
 
-@_case(Case("key-container", (_CODE, "CryptGenKey", _MOVE), ("A39",)))
+@_case(Case("key-container", (_CODE, "CryptGenKey"), ("A39",)))
 def _container(case: Case) -> None:
     resource, group = case.resource([])
     box = TEST_CONTAINERS[0]
@@ -428,6 +474,51 @@ def _container(case: Case) -> None:
     case.code(resource, "DELETE_CRYPTO_CHECKPOINT", box)
     case.code(resource, "ADD_CRYPTO_CHECKPOINT", box)
     case.do(MoveClusterGroup(group, "N1"))
+
+
+_LARGE: Final = 2**16
+"""More than a 16-bit length can hold, and a multiple of the usual block sizes."""
+
+
+@_case(Case("large-values", (_MOVE,), by_hand=False))
+def _large_values(case: Case) -> None:
+    """Random bytes do not compress, and zeros are a run of equal blocks. Then one byte changes."""
+    resource, group = case.resource(roots := case.keys(1))
+    contents = {"Random": shake_128(b"clusckpt").digest(_LARGE + 1), "Zeros": bytes(_LARGE)}
+    case.do(OnlineClusterResource(resource))
+    for node, target in (("N1", "N2"), ("N2", "N1")):
+        for name, content in contents.items():
+            value = raw(RegistryType.REG_BINARY, content)
+            case.do(events.RegSetValueEx(node, roots[0], name, value))
+            contents[name] = content[: _LARGE // 2] + b"\1" + content[_LARGE // 2 + 1 :]
+        case.do(WAIT, MoveClusterGroup(group, target))
+
+
+@_case(Case("blocked-subkeys", (_MOVE,), needs_one_of=("RegSetKeySecurity", "RegOpenKeyEx")))
+def _blocked_subkeys(case: Case) -> None:
+    """A denied subkey and an open one are captured and saved like any other."""
+    resource, group = case.resource(roots := case.keys(2))
+    denied, opened = subkeys = [f"{root}\\Sub" for root in roots]
+
+    def block_and_capture(node: str) -> None:
+        case.write(node, subkeys)
+        case.do(events.RegSetKeySecurity(node, denied, writable=False))
+        case.do(events.RegOpenKeyEx(node, opened))
+        case.write(node, [*roots, *subkeys], node)
+        case.do(WAIT)
+
+    def release(node: str) -> None:
+        case.do(events.RegSetKeySecurity(node, denied, writable=True))
+        case.do(events.RegCloseKey(node, opened))
+
+    case.do(OnlineClusterResource(resource))
+    block_and_capture("N1")
+    case.write("N1", roots)  # so that the move has something to save
+    case.do(MoveClusterGroup(group, "N2"))
+    release("N1")
+    block_and_capture("N2")
+    release("N2")  # or the restore after the failure could fail
+    case.do(events.FailClusterResource(resource), OnlineClusterResource(resource))
 
 
 def _outage(case: Case, *calls: AnyEvent) -> None:
