@@ -1,7 +1,7 @@
 """The state machine: Hypothesis draws the steps of a walk, and the oracle checks each result."""
 
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from functools import lru_cache
 from inspect import signature
@@ -22,6 +22,7 @@ from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.pages.descriptions import or_other_rule
 from clusckpt.stateful.coverage import Examples, current_examples, missing_for_capture
 from clusckpt.stateful.internals import PrintingMachine, has_one_rule, postpone_initializers
+from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree, large_tree
 from clusckpt.stateful.printing import announce_shrinking, cluster_notes, literal
 from clusckpt.stateful.strategies import registry_values, roots_of
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution
@@ -69,6 +70,7 @@ class CheckpointMachine(PrintingMachine):
             On an instance, it is always the cluster in use.
         reading: the reading that the oracle applies.
         values: the strategy for values to write. The default also allows near-copies of them.
+        large_trees: whether some examples start with a large tree.
         command: an adapter command to test instead of an object.
         key_prefix: as `clusckpt conform --key-prefix`.
         timeout: seconds for each answer of the adapter.
@@ -84,6 +86,7 @@ class CheckpointMachine(PrintingMachine):
     )
     reading: str | Reading = WINDOWS_OBSERVED
     values: st.SearchStrategy[WrittenValue] = registry_values()
+    large_trees: bool = True
     command: Sequence[str] = ()
     key_prefix: str | None = None
     timeout: float = 60.0
@@ -98,11 +101,11 @@ class CheckpointMachine(PrintingMachine):
         self._is_in_burst = False
         self._swarm, self._is_skipped = bytes(SWARM_BYTES), False
         self._clusters: st.SearchStrategy[Cluster | None] = st.none()
-        self._release_initializers: Callable[[], None] = lambda: None
+        self._release_initializers = postpone_initializers(self, "_begin_example")
+        self._has_large_tree = False
         self._invariant_checks = 0
         if isinstance(self.cluster, st.SearchStrategy):
             self._clusters, self.cluster = self.cluster, _simplest(self.cluster)
-            self._release_initializers = postpone_initializers(self, "_begin_example")
         require_iterable(
             "command", self.command, "a list of arguments", 'use ["python", "adapter.py"]'
         )
@@ -135,10 +138,7 @@ class CheckpointMachine(PrintingMachine):
         if isinstance(cluster, Mapping):
             cluster = msgspec.convert(cluster, Cluster)
         if registry is None:
-            registry = {
-                node: {root: {"Port": f"first on {node}"} for root in roots_of(cluster)}
-                for node in cluster.nodes
-            }
+            registry = _first_registry(cluster)
         header = checked_header(
             type(self).__name__, Program(ResetParams(cluster, registry), ()).header
         )
@@ -163,6 +163,7 @@ class CheckpointMachine(PrintingMachine):
         self._rules = tolerant_rulebook(named_reading("reading", self.reading))
         self._run = CheckedRun(program, [self._rules], settled=is_black_box(self._capabilities))
         self._walk: Walk | None = None
+        self._has_large_tree = False
         self._names = ClusterNames.of(self.cluster)
         self.nodes = self.cluster.nodes
         self.groups = tuple(group.name for group in self.cluster.groups)
@@ -170,6 +171,24 @@ class CheckpointMachine(PrintingMachine):
         self.roots = roots_of(self.cluster) or (DEFAULT_ROOT,)
         self.subkeys = tuple(f"{root}\\Sub" for root in self.roots)
         self.keys = (*self.roots, *self.subkeys, "Software\\App2")
+
+    def reset_with_large_tree(
+        self,
+        key: str,
+        nodes: Sequence[str],
+        *,
+        subkeys: int = 0,
+        values: int = 0,
+        depth: int = 0,
+        data_bytes: int = 0,
+    ) -> None:
+        """Start again with the same cluster. On `nodes`, a key also has a tree of these sizes."""
+        registry = _first_registry(self.cluster)
+        for node in nodes:
+            for path, added in large_tree(key, subkeys, values, depth, data_bytes).items():
+                registry[node][path] = registry[node].get(path, {}) | added
+        self.reset(self.cluster, registry)
+        self._has_large_tree = True
 
     def perform(self, event: AnyEvent) -> None:
         """Make a call and check the result. An impossible or unsupported call is skipped.
@@ -229,17 +248,18 @@ class CheckpointMachine(PrintingMachine):
     def _count_steps(self) -> None:
         """Never runs. Hypothesis evaluates its precondition at the start and after each step."""
 
-    @initialize(cluster=_OWN_CLUSTERS, swarm=_random_bytes(SWARM_BYTES))
-    def _begin_example(self, swarm: bytes, cluster: Cluster | None = None) -> None:
+    @initialize(
+        cluster=_OWN_CLUSTERS, swarm=_random_bytes(SWARM_BYTES), tree=_random_bytes(TREE_BYTES)
+    )
+    def _begin_example(self, swarm: bytes, tree: bytes, cluster: Cluster | None = None) -> None:
         self._swarm, self._examples = swarm, current_examples(type(self))
         self._release_initializers()
         # The effects of a subclass's own rules cannot be skipped.
         self._is_skipped = self._examples.is_mutation(swarm) and has_one_rule(type(self))
         self._printed = lines = list[str]()
         # A reset would undo the work of an `@initialize` rule that could not be postponed.
-        if cluster is not None and self._invariant_checks <= 1:
-            lines.append(_call_text("reset", [cluster]))
-            self.reset(cluster)
+        if self._invariant_checks <= 1:
+            self._start(cluster, b"" if self._is_skipped else tree, lines)
         lines.append(f"# skipped operations: {', '.join(self.left_out) or 'none'}")
         missing = missing_for_capture(
             self.left_out,
@@ -248,6 +268,27 @@ class CheckpointMachine(PrintingMachine):
         )
         if missing:
             self._examples.coverage.warn("capture", f"the system needs {missing}")
+
+    def _start(self, cluster: Cluster | None, tree: bytes, lines: list[str]) -> None:
+        """Reset the system to a drawn cluster and tree, and append those calls to `lines`."""
+        own = type(self)
+        # A subclass may have prepared the system in `__init__`, or may choose the registry.
+        is_plain = (
+            own.__init__ is CheckpointMachine.__init__ and own.reset is CheckpointMachine.reset
+        )
+        has_tree = tree and self.large_trees and is_plain
+        large = drawn_tree(cluster or self.cluster, tree) if has_tree else {}
+        if self.values is not registry_values():
+            large = {name: large[name] for name in large if name not in {"values", "data_bytes"}}
+        if cluster is not None:
+            lines.append(_call_text("reset", [cluster]))
+            self.cluster = cluster
+        if large:
+            arguments = ", ".join(f"{name}={literal(value)}" for name, value in large.items())
+            lines.append(f"state.reset_with_large_tree({arguments})")
+            self.reset_with_large_tree(**large)
+        elif cluster is not None:
+            self.reset(cluster)
 
     @rule(choices=_random_bytes(STEP_BYTES), value=_OWN_VALUES)
     def _take_step(self, choices: bytes, value: WrittenValue | None) -> None:
@@ -260,6 +301,7 @@ class CheckpointMachine(PrintingMachine):
         self._printed, run = starmap(_call_text, calls), self._run
         # The last step goes past the limit.
         is_long = len(run.lines) >= 0.8 * hypothesis.settings().stateful_step_count
+        is_long |= self._has_large_tree and len(run.lines) >= CALLS_ON_A_LARGE_TREE
         if self._failure or self._is_skipped or is_long:
             return
         operations = [name for name in OPERATIONS if name not in self.left_out]
@@ -369,6 +411,13 @@ class CheckpointMachine(PrintingMachine):
                 resource, "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT", root
             )
         )
+
+
+def _first_registry(cluster: Cluster) -> dict[str, WrittenTree]:
+    return {
+        node: {root: {"Port": f"first on {node}"} for root in roots_of(cluster)}
+        for node in cluster.nodes
+    }
 
 
 @lru_cache(maxsize=16)
