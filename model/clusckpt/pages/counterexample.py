@@ -1,77 +1,227 @@
-"""Describe a counterexample from a conformance run: the setup, the steps and the violation."""
+"""Describe a counterexample on one screen: the setup, the steps and the violation."""
 
-from collections.abc import Iterator
+import dataclasses
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
 
+from msgspec.structs import asdict, replace
+
+from clusckpt.core.names import fold
 from clusckpt.core.registry import describe_value
+from clusckpt.files.messages import counted, escaped
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle import Violation
+from clusckpt.pages.abbreviation import (
+    around_difference,
+    first_items,
+    without_middle,
+    wrapped_items,
+)
 from clusckpt.pages.descriptions import describe_event, describe_status, describe_violation
+from clusckpt.pages.relevance import MAX_WRONG_VALUES, Focus
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
-from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.trace import Trace, TraceLine
+
+MAX_LINES: Final = 38
+MAX_WIDTH: Final = 200
+"""The size of a counterexample, in lines and characters. Only the quoted rule can be wider."""
+
+_MAX_SETUP_LINES: Final = 8
+_MAX_ALLOWED: Final = 4
+_INDENT: Final = "   "
+_SETUP_WIDTH: Final = MAX_WIDTH - len(_INDENT)
+_RESULT_WIDTH: Final = MAX_WIDTH - len("   allowed  ")
+_NAME_FIELDS: Final = frozenset(
+    ("node", "key", "name", "resource", "group", "container", "keys", "checkpoint", "path")
+)
 
 
 def counterexample_lines(trace: Trace, violation: Violation) -> tuple[str, ...]:
     """Return the lines that describe the initial state, the numbered steps and the violation.
 
+    If they do not all fit, only those that bear on the violation are kept, with their numbers.
+    The caller should therefore point to the full trace.
+
     Args:
-        trace: the trace up to the violation.
-        violation: the violation at its end.
+        trace: the trace, at least up to the violation.
+        violation: a violation in it.
     """
     with secondary_output("describe the steps of the counterexample", requested=False) as attempt:
-        steps = tuple(_trace_lines(trace))
-    return (
-        *((f"error: {attempt.error}",) if attempt.failed else steps),
-        *describe_violation(violation),
+        lines = _complete(trace, violation) or _condensed(trace, violation)
+    if attempt.failed:
+        return (f"error: {attempt.error}", *_violation_lines(violation, condensed=True))
+    return lines
+
+
+def _complete(trace: Trace, violation: Violation) -> tuple[str, ...]:
+    """Return every line, or none if there are too many."""
+    if len(trace.lines) > MAX_LINES:
+        return ()
+    lines = (
+        *(_INDENT + line for line in describe_setup(_start(trace))),
+        *_step_lines(trace, range(len(trace.lines))),
+        *_violation_lines(violation, condensed=False),
     )
+    return lines if len(lines) <= MAX_LINES else ()
 
 
-def _trace_lines(trace: Trace) -> Iterator[str]:
-    header = trace.header
-    start = ResetParams(header.cluster, header.registry, header.containers)
-    yield from (f"   {line}" for line in describe_setup(start))
-    for number, line in enumerate(trace.lines, start=1):
-        view = _view_suffix(getattr(line.event, "view", "native"))
-        suffix = _status_suffix(line) + _dependency_suffix(header.cluster, line.event)
-        yield f"{number:2}. {describe_event(line.event)}{view}{suffix}"
+def _condensed(trace: Trace, violation: Violation) -> tuple[str, ...]:
+    focus, ending = Focus(trace, violation), _violation_lines(violation, condensed=True)
+    sentences = list(_setup(_start(trace), focus))
+    ranked = sorted(range(len(sentences)), key=lambda index: -sentences[index].rank)
+    kept = sorted(index for index in ranked[:_MAX_SETUP_LINES] if sentences[index].rank)
+    setup = [_INDENT + sentences[index].on_one_line() for index in kept]
+    calls, room = len(trace.lines), MAX_LINES - len(setup) - len(ending) - 1
+    steps = range(calls) if calls <= room else focus.steps(room)
+    left_out = [
+        *([f"{calls - len(steps)} of {calls} calls"] if len(steps) < calls else []),
+        *(
+            [counted(rest, "line") + " of the setup"]
+            if (rest := len(sentences) - len(kept))
+            else []
+        ),
+    ]
+    note = [f"{_INDENT}(not shown: {' and '.join(left_out)})"] if left_out else []
+    return (*setup, *_step_lines(trace, steps), *note, *ending)
+
+
+def _start(trace: Trace) -> ResetParams:
+    return ResetParams(trace.header.cluster, trace.header.registry, trace.header.containers)
+
+
+class _Sentence(NamedTuple):
+    """A sentence of the setup that ends in a list. A higher rank is more relevant, and 0 is not."""
+
+    lead: str
+    items: Sequence[str]
+    rank: int = 0
+    relevant: Sequence[str] = ()
+
+    @property
+    def start(self) -> str:
+        return without_middle(self.lead, _SETUP_WIDTH * 3 // 4)
+
+    def on_one_line(self) -> str:
+        room = _SETUP_WIDTH - len(self.start) - 1
+        return f"{self.start}{first_items(self.relevant or self.items, len(self.items), room)}."
 
 
 def describe_setup(start: ResetParams) -> tuple[str, ...]:
     """Describe the initial nodes, groups, resources, checkpoints, registries and containers."""
-    cluster = start.cluster
-    lines = [f"Nodes {', '.join(cluster.nodes)}; every resource is offline."]
+    return tuple(
+        line
+        for sentence in _setup(start, None)
+        for line in wrapped_items(sentence.start, sentence.items, _SETUP_WIDTH)
+    )
+
+
+_RELATED, _SUBJECT, _ORIGIN, _ALWAYS = 1, 2, 3, 4
+"""The ranks of sentences. `_ORIGIN` is for the initial values that are observed or expected."""
+
+
+def _setup(start: ResetParams, focus: Focus | None) -> Iterator[_Sentence]:
+    cluster, related = start.cluster, focus.related if focus else frozenset()
+    *nodes, last = cluster.nodes
+    yield _Sentence("Nodes ", (*nodes, f"{last}; every resource is offline"), _ALWAYS)
+    owners = {fold(group.name): group.owner or cluster.nodes[0] for group in cluster.groups}
     for resource in cluster.resources:
-        group = next(candidate for candidate in cluster.groups if candidate.name == resource.group)
-        roots = (
-            ", ".join(root.key + _view_suffix(root.view) for root in resource.registry_checkpoints)
-            or "no registry checkpoints"
-        )
-        owner = group.owner or cluster.nodes[0]
-        details = (
-            f", depends on {', '.join(resource.dependencies)}" if resource.dependencies else ""
-        )
-        if resource.possible_owners is not None:
-            details += f", possible owners {', '.join(resource.possible_owners)}"
-        if resource.crypto_checkpoints:
-            roots += f"; crypto checkpoints {', '.join(resource.crypto_checkpoints)}"
-        lines.append(f"{resource.name} in group {group.name} on {owner}{details}: {roots}.")
-    lines += [
-        f"Group {group.name} prefers {', '.join(group.preferred_owners)}."
-        for group in cluster.groups
-        if group.preferred_owners
-    ]
+        yield _resource_sentence(resource, owners[fold(resource.group)], focus)
+    for group in cluster.groups:
+        if group.preferred_owners:
+            rank = _RELATED * (("group", fold(group.name)) in related)
+            yield _Sentence(f"Group {group.name} prefers ", group.preferred_owners, rank)
     for node, tree in start.registry.items():
-        values = [
+        entries = [(key, name, value) for key in tree for name, value in tree[key].items()]
+        items = [
             f"{key}\\{name or '(Default)'} = {describe_value(value)}"
-            for key, contents in tree.items()
-            for name, value in contents.items()
+            for key, name, value in entries
         ]
-        empty = [key for key, contents in tree.items() if not contents]
-        lines.append(f"On {node}: {', '.join((*values, *empty))}.")
+        ranks = [focus.initial_rank(*entry) if focus else 0 for entry in entries]
+        for key in (key for key in tree if not tree[key]):
+            items.append(key)
+            ranks.append(focus.initial_rank(key, "", None) if focus else 0)
+        by_rank = sorted(zip(ranks, items, strict=True), key=lambda pair: -pair[0])
+        if items:
+            rank = (0, _RELATED, _ORIGIN)[max(ranks)]
+            yield _Sentence(f"On {node}: ", items, rank, [item for rank, item in by_rank if rank])
+    has_containers = any(kind == "container" for kind, _ in (focus.subjects if focus else ()))
     for node, contents in start.containers.items():
-        lines.append(f"Key containers on {node}: {', '.join(contents)}.")
-    return tuple(lines)
+        if contents:
+            yield _Sentence(f"Key containers on {node}: ", [*contents], _RELATED * has_containers)
+
+
+def _resource_sentence(resource: Resource, owner: str, focus: Focus | None) -> _Sentence:
+    details = f", depends on {', '.join(resource.dependencies)}" if resource.dependencies else ""
+    if resource.possible_owners is not None:
+        details += f", possible owners {', '.join(resource.possible_owners)}"
+    roots = {root.key + _view_suffix(root.view): root for root in resource.registry_checkpoints}
+    items = [*roots] or ["no registry checkpoints"]
+    if resource.crypto_checkpoints:
+        first, *others = resource.crypto_checkpoints
+        items[-1:] = (f"{items[-1]}; crypto checkpoints {first}", *others)
+    lead = f"{resource.name} in group {resource.group} on {owner}{details}: "
+    if focus is None:
+        return _Sentence(lead, items)
+    covering = [text for text, root in roots.items() if focus.overlaps(root.key, root.view)]
+    entity = "resource", fold(resource.name)
+    is_related = entity in focus.related or not focus.subjects
+    rank = _SUBJECT if covering or entity in focus.subjects else _RELATED * is_related
+    return _Sentence(lead, items, rank, covering)
+
+
+def _step_lines(trace: Trace, indexes: Sequence[int]) -> Iterator[str]:
+    digits = max(2, len(str(len(trace.lines))))
+    for index in indexes:
+        text = _step_text(trace.header.cluster, trace.lines[index], MAX_WIDTH - digits - len(". "))
+        yield f"{index + 1:{digits}}. {text}"
+
+
+def _step_text(cluster: Cluster, line: TraceLine, width: int) -> str:
+    """Describe a call. Its names are shortened first, so that its data and status stay visible."""
+    event = line.event
+    view = _view_suffix(getattr(event, "view", "native"))
+    suffix = view + _status_suffix(line) + _dependency_suffix(cluster, event)
+    names = {field: text for field, text in asdict(event).items() if field in _NAME_FIELDS and text}
+    for limit in (width, 80, 48, 24):
+        shorter = {field: without_middle(text, limit) for field, text in names.items()}
+        if len(text := escaped(describe_event(replace(event, **shorter)) + suffix)) <= width:
+            break
+    return without_middle(text, width)
+
+
+def _violation_lines(violation: Violation, *, condensed: bool) -> tuple[str, ...]:
+    """Describe a violation. If a result is too long, keep the part in which it differs."""
+    mismatch = violation.mismatch
+    what = f"{mismatch.what}: " if mismatch else ""
+    got, *allowed = (text.removeprefix(what) for text in (violation.got, *violation.allowed))
+    longest = max(len(escaped(text)) for text in (got, *allowed))
+    if mismatch and (condensed or len(escaped(what)) + longest > _RESULT_WIDTH):
+        got, *allowed = _first_values([got, *allowed], [*(mismatch.seen or ())])
+        longest = max(len(escaped(text)) for text in (got, *allowed))
+    what = without_middle(what, max(_RESULT_WIDTH - longest, _RESULT_WIDTH * 2 // 5))
+    width = _RESULT_WIDTH - len(what)
+    shown = [*dict.fromkeys(what + around_difference(text, got, width) for text in allowed)]
+    if condensed and len(shown) > _MAX_ALLOWED + 1:
+        shown[_MAX_ALLOWED:] = ["other results"]
+    got = what + around_difference(got, allowed[0] if allowed else "", width)
+    lines = describe_violation(dataclasses.replace(violation, got=got, allowed=tuple(shown)))
+    return (*lines[:-1], without_middle(lines[-1], MAX_WIDTH)) if violation.or_else else lines
+
+
+def _first_values(results: list[str], names: Sequence[str]) -> list[str]:
+    """Cut what was observed and what is allowed in a key to the values that are traced to writes.
+
+    The results stay whole if that would hide their difference.
+    """
+    if len(names) <= MAX_WRONG_VALUES:
+        return results
+    separator = f", {names[MAX_WRONG_VALUES] or '(Default)'} = "
+    more = f" and {len(names) - MAX_WRONG_VALUES} more"
+    parts = [text.partition(separator) for text in results]
+    got, *allowed = (start + (more if found else "") for start, found, _ in parts)
+    return results if got in allowed else [got, *allowed]
 
 
 def _view_suffix(view: str) -> str:

@@ -21,6 +21,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
+from contextlib import suppress
 from importlib import import_module
 from typing import TYPE_CHECKING, Final
 from weakref import WeakKeyDictionary
@@ -56,6 +57,10 @@ _MARKER = (
 )
 _ORACLES: Final[WeakKeyDictionary[pytest.Item, CheckpointOracle]] = WeakKeyDictionary()
 """The oracle of each test that uses the `checkpoint_oracle` fixture."""
+
+_TEMP_FOLDERS: Final[WeakKeyDictionary[pytest.Item, pytest.TempPathFactory]] = WeakKeyDictionary()
+_MAX_PRINTED_TRACE: Final = 4000
+"""A trace of more characters is saved in pytest's temporary folder instead of being printed."""
 
 
 def __getattr__(name: str) -> object:
@@ -118,6 +123,8 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
         strict=_is_on(request.config, "clusckpt_strict"),
     )
     _ORACLES[request.node] = oracle
+    with suppress(pytest.FixtureLookupError):  # -p no:tmpdir
+        _TEMP_FOLDERS[request.node] = request.getfixturevalue("tmp_path_factory")
     return oracle
 
 
@@ -168,6 +175,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle) -> None:
     from clusckpt.files.secondary_output import secondary_output
+    from clusckpt.pytest_plugin.oracle import TRACE_SECTION
     from clusckpt.pytest_plugin.summary import verdict_property
 
     item.user_properties += [
@@ -175,10 +183,24 @@ def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle) -> None:
     ]
     if oracle.is_broken:
         with secondary_output("attach the trace to the test report") as attempt:
-            item.add_report_section("call", "trace for clusckpt check", oracle.text())
+            item.add_report_section("call", TRACE_SECTION, _trace_section(item, oracle.text()))
         if attempt.failed:
             item.add_report_section("call", "clusckpt error", attempt.error)
             item.user_properties.append(("clusckpt_error", attempt.error))
+
+
+def _trace_section(item: pytest.Item, trace: str) -> str:
+    """Return a short trace, or save a long one and return the command that checks it."""
+    from clusckpt.files.messages import shell_command
+
+    if len(trace) > _MAX_PRINTED_TRACE and item in _TEMP_FOLDERS:
+        with suppress(OSError):  # then it is printed after all
+            path = _TEMP_FOLDERS[item].mktemp("clusckpt") / "trace.jsonl"
+            path.write_bytes(trace.encode())
+            return (
+                f"The trace is saved in a file: {shell_command(['clusckpt', 'check', str(path)])}"
+            )
+    return trace
 
 
 def _is_on(config: pytest.Config, name: str) -> bool:

@@ -43,6 +43,9 @@ Verdict = tuple[JudgementKind, tuple[RuleID, ...]]
 DEFAULT_READINGS: Final = (WINDOWS_OBSERVED,)
 
 _REJECTED: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
+TRACE_SECTION: Final = "trace for clusckpt check"
+"""The section of a failed test's report that has the full trace, or its path."""
+
 _FIXTURE_NAME = "checkpoint_oracle"
 _NOTHING_TESTED = (
     "nothing was tested because no result was recorded; pass saw() a return value "
@@ -370,7 +373,8 @@ class CheckpointOracle:
         run = ", in the ordinary run" if self._options.strict and not self._is_rejected else ""
         other = or_other_rule(report.violation)
         head = f"{report.violation.rule} is violated under {names}{run}{other}:"
-        return "\n".join((head, *counterexample_lines(self.trace, report.violation)))
+        pointer = f'   trace    in the report section "{TRACE_SECTION}", and from text()'
+        return "\n".join((head, *counterexample_lines(self.trace, report.violation), pointer))
 
 
 def _header_of(cluster: SmallCluster | Header | Cluster | str | PathLike[str]) -> Header:

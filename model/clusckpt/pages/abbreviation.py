@@ -1,0 +1,63 @@
+"""Shorten escaped text to a number of characters, and keep the parts that a reader needs."""
+
+from collections.abc import Iterator, Sequence
+from os.path import commonprefix
+
+from clusckpt.files.messages import escaped
+
+
+def without_middle(text: str, width: int) -> str:
+    r"""Escape text and keep its two ends, where names and paths usually differ.
+
+    >>> print(without_middle("Software\\Example\\Settings", 17), without_middle("a\nb", 17))
+    Software…Settings a\u000ab
+    """
+    text = escaped(text)
+    if len(text) <= width:
+        return text
+    head = (width - 1) // 2
+    return f"{text[:head]}…{text[head + 1 - width :]}"
+
+
+def around_difference(text: str, other: str, width: int) -> str:
+    """Escape text, and keep its start and the place where it first differs from another text.
+
+    >>> around_difference(f"v = {'0' * 50}1{'0' * 50}", f"v = {'0' * 101}", 20)
+    'v = …00000100000000…'
+    """
+    text = escaped(text)
+    if len(text) <= width:
+        return text
+    shared = len(commonprefix((text, escaped(other))))  # noqa: RUF071 - these are not paths
+    start = without_middle(text[:shared], max(width // 2, width - len(text) + shared))
+    shown = start + text[shared:]
+    return shown if len(shown) <= width else f"{shown[: width - 1]}…"
+
+
+def first_items(items: Sequence[str], total: int, width: int) -> str:
+    """Join as many items as fit, and count the rest of a list of `total` items.
+
+    >>> first_items(["one", "two", "three"], 3, 30), first_items(["one", "two", "three"], 9, 22)
+    ('one, two, three', 'one, two and 7 more')
+    """
+    room = width - len(f" and {total} more")
+    text, count = without_middle(items[0], room), 1
+    while count < len(items) and len(longer := f"{text}, {escaped(items[count])}") <= room:
+        text, count = longer, count + 1
+    return text if count == total else f"{text} and {total - count} more"
+
+
+def wrapped_items(lead: str, items: Sequence[str], width: int) -> Iterator[str]:
+    """Yield a sentence that lists all items, with indented continuation lines.
+
+    >>> list(wrapped_items("Keys: ", ["one", "two", "three"], 16))
+    ['Keys: one, two,', '  three.']
+    """
+    line = lead
+    for index, item in enumerate(items):
+        text = without_middle(item, width - len("  ,"))
+        if len(line) + len(text) >= width:
+            yield line.rstrip()
+            line = "  "
+        line += text + (", " if index + 1 < len(items) else "")
+    yield f"{line}."
