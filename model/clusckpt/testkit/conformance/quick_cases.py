@@ -121,7 +121,7 @@ class Case:
         )
 
     def code(
-        self, resource: str, code: str, text: str | None = None, size: int = LARGE_BUFFER
+        self, resource: str, code: str, text: str | None = None, *, size: int = LARGE_BUFFER
     ) -> None:
         """Send a control code, with an input or else with an output buffer of `size` bytes."""
         self.do(
