@@ -28,7 +28,6 @@ QUICK = ("conform", "--model", "mscs-page", "--suite", "quick", "--artifacts", "
 PROVE = ("prove", "--only", "CKPT-NOT-PASSED-TO-DLL", "--reading", "mscs-page", "--jobs", "1")
 EXPLAIN = ("explain", "--setting", "Port", "--online", "no", "--then", "start")
 STORED = ("--file", str(DATA / "exports" / "sql-key-management"), "--reg", "copy.reg")
-PROGRESS = Path("out") / quick.PROGRESS_FILE
 WARNING = "clusckpt: warning: could not "
 
 
@@ -99,7 +98,7 @@ def test_the_verdict_survives_a_full_disk(command, status, verdict):
         (SLICE, "testkit.regression_files.regression_vector", "violates"),
         (SLICE, "testkit.regression_files.dump_trace", "violates"),
         (ARTIFACTS, "testkit.conformance.artifacts.replay_script", "violates"),
-        (ARTIFACTS, "cli.conform_runner.minimize_trace", "violates"),
+        (ARTIFACTS, "testkit.conformance.artifacts.minimize_trace", "violates"),
         (CONFORM, "testkit.conformance.program._shrink", "violates"),
         (REVIEW, "design.review.findings.repair_design", "1 finding"),
         ((*REVIEW, "--witness"), "design.review.document._witness", "1 finding"),
@@ -142,20 +141,6 @@ def test_an_unusable_path_is_rejected_before_the_run(monkeypatch, option):
 
     assert done.returncode == 2
     assert f"choose another {option}" in done.stderr
-
-
-def test_quick_progress_stays_until_the_report_is_delivered(monkeypatch):
-    """Neither the trace files nor the report can cost it."""
-    with monkeypatch.context() as patch:
-        _break(patch, "clusckpt.testkit.conformance.quick.session_header")
-        _break(patch, "clusckpt.cli.conform_runner.report")
-        assert run(*QUICK).returncode == 2
-    assert len(json.loads(PROGRESS.read_bytes())["traces"]) == 2
-    resumed = run(*QUICK)
-
-    assert resumed.returncode == 0
-    assert "resuming after 2 cases" in resumed.stderr
-    assert not PROGRESS.exists()
 
 
 def test_proofs_continue_after_a_certificate_fails(monkeypatch):

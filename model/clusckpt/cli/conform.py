@@ -10,6 +10,7 @@ from typing import Annotated
 import typer
 
 from clusckpt.cli.options import OutputOption, ReportFormat
+from clusckpt.testkit import MAX_SHRINKS
 from clusckpt_spec.readings import READINGS
 
 
@@ -142,6 +143,34 @@ ShrinkOption = Annotated[
         rich_help_panel=_PROGRAMS,
     ),
 ]
+MaxShrinksOption = Annotated[
+    int,
+    typer.Option(
+        "--max-shrinks",
+        min=0,
+        metavar="N",
+        help="Use at most this many resets to shrink a failure.",
+        rich_help_panel=_PROGRAMS,
+    ),
+]
+CaseOption = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--case",
+        metavar="NAME",
+        help="Run only this case of the quick suite; --dry-run lists the cases. Repeatable.",
+        rich_help_panel=_PROGRAMS,
+    ),
+]
+SkipOption = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--skip",
+        metavar="NAME",
+        help="Leave out this case of the quick suite, which then cannot pass. Repeatable.",
+        rich_help_panel=_PROGRAMS,
+    ),
+]
 TimeoutOption = Annotated[
     float,
     typer.Option(
@@ -227,6 +256,9 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     suite: SuiteOption = Suite.RANDOM,
     allow: AllowOption = None,
     shrink: ShrinkOption = None,
+    max_shrinks: MaxShrinksOption = MAX_SHRINKS,
+    case: CaseOption = None,
+    skip: SkipOption = None,
     key_prefix: KeyPrefixOption = None,
     dry_run: DryRunOption = False,
     require: RequireOption = None,
@@ -276,5 +308,8 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         dry_run=dry_run,
         required=tuple(require or ()),
         coverage=coverage,
+        max_shrinks=max_shrinks,
+        cases=frozenset(case or ()),
+        skip=frozenset(skip or ()),
     )
     raise typer.Exit(run_conformance(options))

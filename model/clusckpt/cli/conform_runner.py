@@ -24,16 +24,13 @@ from clusckpt.cli.output import (
     write_rendered,
 )
 from clusckpt.cli.progress import progress
-from clusckpt.core.rules import rulebook
 from clusckpt.files.atomic_write import make_folder
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_line import CALLS
-from clusckpt.oracle import PRODUCT_READINGS, VerdictKind, replay
-from clusckpt.oracle.minimization import minimize_trace
-from clusckpt.oracle.saved_by_conform import rulebook_for
-from clusckpt.testkit.conformance.artifacts import named_findings, write_artifacts
-from clusckpt.testkit.conformance.quick import QuickOptions, discard_progress, run_quick
+from clusckpt.oracle import PRODUCT_READINGS, VerdictKind
+from clusckpt.testkit import MAX_SHRINKS
+from clusckpt.testkit.conformance.artifacts import write_artifacts, write_slices
+from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
 from clusckpt.testkit.conformance.report import (
     compare_reports,
@@ -45,18 +42,14 @@ from clusckpt.testkit.conformance.report import (
 from clusckpt.testkit.conformance.result import Plan, Result
 from clusckpt.testkit.conformance.run import run
 from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS, Sandbox
-from clusckpt.testkit.conformance.saved_traces import saved_trace
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
 from clusckpt.testkit.conformance.text import junit, text
-from clusckpt.testkit.regression_files import write_slice
 from clusckpt.testkit.systems.console import ConsoleSystem
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.prompts import Dialogue
 from clusckpt.testkit.systems.system import SystemFault, SystemUnderTest
 from clusckpt_spec.formats.adapter import Capabilities
-from clusckpt_spec.formats.trace import Trace
-from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import rule
 
 EXIT_STATUS: Final = {VerdictKind.CONFORMS: 0, VerdictKind.VIOLATES: 1, VerdictKind.UNDECIDED: 3}
@@ -96,6 +89,17 @@ class RunOptions:
     dry_run: bool
     required: tuple[str, ...]
     coverage: bool = False
+    max_shrinks: int = MAX_SHRINKS
+    cases: frozenset[str] = frozenset()
+    skip: frozenset[str] = frozenset()
+
+    @property
+    def quick_options(self) -> QuickOptions:
+        """The options of the quick suite."""
+        command = self.command or (f"--model={self.model}",)
+        return QuickOptions(
+            self.allow, self.artifacts, bool(self.shrink), self.cases, self.skip, command
+        )
 
 
 def run_conformance(options: RunOptions) -> int:
@@ -108,24 +112,28 @@ def run_conformance(options: RunOptions) -> int:
     """
     plan = _plan(options)
     _reject_ignored_options(options)
-    if options.dry_run:
-        with open_output(options.output) as console:
-            console.out("\n".join(_dry_run(options, plan)), highlight=False)
-        return 0
-    _require_one_system(options.command, options.model, options.console)
     if options.quick and options.artifacts is None:
         options = replace(options, artifacts=QUICK_FOLDER)
+    quick = options.quick_options if options.quick else None
+    if options.dry_run:
+        with open_output(options.output) as console:
+            console.out("\n".join(_dry_run(plan, quick)), highlight=False)
+        return 0
+    _require_one_system(options.command, options.model, options.console)
     if options.artifacts is not None:
         make_folder(options.artifacts, "--artifacts")
     has_answers = _has_saved_answers(options.console)
-    result = _run_suite(_system(options), plan, options)
+    result = _run_suite(_system(options), plan, quick)
     result = replace(result, resumed=result.resumed or has_answers)
-    saved = () if options.artifacts is None else write_artifacts(result, options.artifacts)
-    _write_report(result, options, saved)
+    saved: Sequence[Path] = ()
     if options.artifacts is not None:
-        write_vectors(result, options.artifacts)  # After the report, because it can take long.
-        if options.quick:
-            discard_progress(result, options.artifacts)
+        try:
+            saved = write_artifacts(result, options.artifacts)
+            if not result.interrupted:
+                write_slices(result, options.artifacts, stderr_console().print)
+        except KeyboardInterrupt:
+            result = replace(result, interrupted=True)
+    _write_report(result, options, saved)
     return INTERRUPTED if result.interrupted else EXIT_STATUS[result.verdict]
 
 
@@ -162,7 +170,11 @@ def _require_one_system(*systems: object) -> None:
 
 def _reject_ignored_options(options: RunOptions) -> None:
     """Reject options that the chosen suite would ignore."""
-    ignored: dict[str, object] = {"--allow": options.allow}
+    ignored: dict[str, object] = {
+        "--allow": options.allow,
+        "--case": options.cases,
+        "--skip": options.skip,
+    }
     if options.quick:
         ignored = {
             "--budget": options.budgets,
@@ -175,12 +187,12 @@ def _reject_ignored_options(options: RunOptions) -> None:
             raise typer.BadParameter(message, param_hint=option)
 
 
-def _dry_run(options: RunOptions, plan: Plan) -> Iterator[str]:
+def _dry_run(plan: Plan, quick: QuickOptions | None) -> Iterator[str]:
     """Yield the lines that describe what a real run may change."""
     keys, containers, disruptive = plan.sandbox.keys, TEST_CONTAINERS, list(_DISRUPTIVE)
     yield "Dry run: nothing was changed. A real run sends only calls that the adapter declares."
-    if options.quick:
-        cases = [case for case in CASES if case.disruption in {"", *options.allow}]
+    cases = [case for case in CASES if quick and not quick.why_left_out(case)]
+    if quick:
         calls = Counter(type(event).__name__ for case in cases for event in case.events)
         disruptive = [name for name in disruptive if calls[name]]
         keys = tuple(key for key in keys if key.endswith("\\App"))
@@ -190,6 +202,7 @@ def _dry_run(options: RunOptions, plan: Plan) -> Iterator[str]:
             f"moves {calls['MoveClusterGroup']}, capture delays {calls['CaptureDelayPasses']}."
         )
     sections = {
+        **({"Cases": [case.name for case in cases]} if quick else {}),
         "Keys written and deleted on every node, with their subkeys": [
             f"HKLM\\{key}" for key in keys
         ],
@@ -215,6 +228,7 @@ def _plan(options: RunOptions) -> Plan:
         sandbox=Sandbox.under(options.key_prefix),
         required=frozenset(rule(name).id for name in options.required),
         shrink=options.shrink is not False,
+        max_shrinks=options.max_shrinks,
     )
 
 
@@ -233,28 +247,30 @@ def _budget(texts: Sequence[str]) -> Budget:
         raise typer.BadParameter(str(error), param_hint="--budget") from None
 
 
-def _run_suite(system: SystemUnderTest, plan: Plan, options: RunOptions) -> Result:
+def _run_suite(system: SystemUnderTest, plan: Plan, quick: QuickOptions | None) -> Result:
     """Run the tests, and close the implementation even if they fail."""
+    log, result = stderr_console().print, None
     try:
         capabilities = _initialize(system)
         with temporary_hypothesis_home(), ExitStack() as stack:
             work = partial(run, system, capabilities, plan)
-            if options.quick:
-                quick_options = QuickOptions(options.allow, options.artifacts, bool(options.shrink))
-                stderr_console().print(f"traces and progress are saved in {quick_options.folder}")
-                work = partial(
-                    run_quick, system, capabilities, plan, quick_options, stderr_console().print
-                )
+            if quick:
+                log(f"traces and progress are saved in {quick.folder}")
+                work = partial(run_quick, system, capabilities, plan, quick, log)
             elif not plan.by_hand:
                 work = partial(
                     work, stack.enter_context(progress("programs", plan.budget.programs))
                 )
-            return system.run_with_undo(work) if isinstance(system, ConsoleSystem) else work()
+            result = system.run_with_undo(work) if isinstance(system, ConsoleSystem) else work()
     finally:
+        # Neither a fault nor Ctrl-C affects the verdict now, so still write the report.
         try:
+            if result and result.interrupted and isinstance(system, ProcessSystem):
+                log("interrupted; waiting for the adapter to clean up (Ctrl-C ends it)")
             system.close()
-        except SystemFault as error:  # The verdict is unaffected, so still write the report.
-            stderr_console().print(f"warning: the adapter may not have cleaned up: {error}")
+        except (SystemFault, KeyboardInterrupt) as error:
+            log(f"warning: the adapter may not have cleaned up: {str(error) or 'interrupted'}")
+    return result
 
 
 def _initialize(system: SystemUnderTest) -> Capabilities:
@@ -295,24 +311,3 @@ def _write_report(result: Result, options: RunOptions, saved: Sequence[Path]) ->
             write_json_text(console, dump_report(document))
         else:
             as_text(console)
-
-
-def write_vectors(result: Result, directory: Path) -> None:
-    """Write `RULE.slice.jsonl` and `RULE.vector.json` for each finding, or print why not."""
-    console = stderr_console()
-    readings = {reading.name: reading for reading in result.plan.readings}
-    for stem, finding in named_findings(result):
-        with secondary_output(f"write the slice of {stem}"):
-            trace = saved_trace(finding, result)
-            if reason := _write_vector(trace, readings[finding.shown_reading], directory, stem):
-                console.print(f"no test vector written for {stem}: {reason}")
-
-
-def _write_vector(trace: Trace, reading: Reading, directory: Path, stem: str) -> str:
-    """Write a finding's slice and vector. Return why there is no vector, or an empty string."""
-    rules = rulebook_for(trace.header, reading)
-    violation = replay(trace.header, trace.lines, rules).violation
-    if violation is None:
-        return f"the trace alone does not violate {reading.name}"
-    minimized = minimize_trace(trace.header, trace.lines, rules, violation)
-    return write_slice(directory, stem, minimized, rulebook(reading)).why_no_vector

@@ -55,7 +55,8 @@ class Violation:
     `got` is what the trace recorded, `allowed` lists what the model would have accepted, and `rule`
     is the violated rule. `or_else` is a second rule, if the observations cannot distinguish the
     two. `mismatch` is the observation that `got` describes, if it is about one.
-    `is_about_status` is true if `got` is the status that the call returned.
+    `is_about_status` is true if `got` is the status that the call returned. `has_unlisted` is true
+    if there were too many states to list everything that is allowed.
     """
 
     line: int
@@ -66,6 +67,16 @@ class Violation:
     or_else: OtherRule | None = field(default=None, compare=False)
     mismatch: Mismatch | None = field(default=None, compare=False, repr=False)
     is_about_status: bool = field(default=False, compare=False, repr=False)
+    has_unlisted: bool = field(default=False, compare=False, repr=False)
+
+    def is_reproduced_by(self, other: "Violation | None") -> bool:
+        """Return whether a violation in a shorter trace is this one.
+
+        A shorter trace has fewer states, so it may list all of what this one lists only in part.
+        """
+        if other is None or not self.has_unlisted:
+            return other == self
+        return replace(other, allowed=self.allowed) == self and other.allowed[0] in self.allowed
 
 
 @dataclass(frozen=True, slots=True)

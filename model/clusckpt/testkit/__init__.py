@@ -5,3 +5,8 @@ on an implementation. `vectors` generates the test vectors. `planted` defines de
 models, and `gallery` checks that a conformance run detects them. `predictions` has the verdicts
 for the bundled traces, and `rule_table` lists what tests each rule.
 """
+
+from typing import Final
+
+MAX_SHRINKS: Final = 100
+"""The default limit on the resets that shrink one failure."""

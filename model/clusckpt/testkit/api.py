@@ -2,13 +2,17 @@
 
 from collections.abc import Iterable, Sequence
 from contextlib import closing
-from typing import Literal, cast
+from typing import Annotated, Literal, cast
+
+from msgspec import Meta
 
 from clusckpt.files.conversion import to_struct
+from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.api import named_reading, require_iterable
+from clusckpt.testkit import MAX_SHRINKS
 from clusckpt.testkit.conformance import Plan, run, search
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.report import report
@@ -36,6 +40,9 @@ def conform(  # noqa: PLR0913 - the options of the command
     key_prefix: str | None = None,
     timeout: float = 60.0,
     shrink: bool | None = None,
+    max_shrinks: int = MAX_SHRINKS,
+    cases: Iterable[str] = (),
+    skip: Iterable[str] = (),
 ) -> ConformanceReport:
     """Test an implementation and return the report. The options are those of `clusckpt conform`.
 
@@ -52,12 +59,21 @@ def conform(  # noqa: PLR0913 - the options of the command
         UnusableInput: if an argument cannot be used.
         SystemFault: if an adapter does not start or shut down.
     """
-    for name, value in {"readings": readings, "allow": allow, "require": require}.items():
+    lists = {"readings": readings, "allow": allow, "require": require, "cases": cases, "skip": skip}
+    for name, value in lists.items():
         require_iterable("conform", value, "a list", f"use {name}=[...]")
-    suite, allowed, shrink = to_struct(
-        [suite, list(allow), shrink],
-        tuple[Suite, list[Disruption], bool | None],
+    suite, allowed, shrink, max_shrinks, cases, skip = to_struct(
+        [suite, list(allow), shrink, max_shrinks, list(cases), list(skip)],
+        tuple[
+            Suite, list[Disruption], bool | None, Annotated[int, Meta(ge=0)], list[str], list[str]
+        ],
         FileLine("conform"),
+    )
+    if (cases or skip) and suite != "quick":
+        place, came = "conform", "names of cases for the random suite"
+        raise UnusableInput(place, None, came, "the quick suite", 'add suite="quick"')
+    options = QuickOptions(
+        frozenset(allowed), None, bool(shrink), frozenset(cases), frozenset(skip)
     )
     plan = Plan(
         tuple(named_reading("conform", reading) for reading in readings) or PRODUCT_READINGS,
@@ -66,10 +82,10 @@ def conform(  # noqa: PLR0913 - the options of the command
         sandbox=Sandbox.under(key_prefix),
         required=frozenset(rule(name).id for name in require),
         shrink=shrink is not False,
+        max_shrinks=max_shrinks,
     )
     with failed_outputs(), closing(_open_system(system, timeout)) as opened:
         if suite == "quick":
-            options = QuickOptions(frozenset(allowed), shrink=bool(shrink))
             result = run_quick(opened, opened.initialize(), plan, options)
         else:
             result = run(opened, opened.initialize(), plan)

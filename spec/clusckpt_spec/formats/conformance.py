@@ -12,6 +12,9 @@ from clusckpt_spec.register import RuleID
 
 CONFORMANCE_FORMAT: Final = "clusckpt-conformance/1"
 
+NOT_SELECTED: Final = "not selected by --case"
+"""The `detail` of a case that is skipped because the user named other cases."""
+
 Verdict = Literal["conforms", "violates", "undecided"]
 
 
@@ -35,7 +38,8 @@ class FindingRecord(_Part, frozen=True):
     requested rules whose violation is reported as a violation of this rule.
     `steady` is false if rerunning the program gave a different result. `check` is the command that
     checks the saved trace, if it was saved. `or_else` is a second rule that may be the violated
-    one, if the observations do not show which.
+    one, if the observations do not show which. `partly_shrunk` is true if shrinking was stopped.
+    `case` names the case of a fixed suite.
     """
 
     rule: str
@@ -48,6 +52,8 @@ class FindingRecord(_Part, frozen=True):
     steady: bool = True
     check: str = ""
     or_else: str = ""
+    partly_shrunk: bool = False
+    case: str = ""
 
 
 class ReadingResult(_Part, frozen=True):
@@ -78,11 +84,15 @@ class TriedRecord(_Part, frozen=True):
 
 
 class CaseRecord(_Part, frozen=True):
-    """One test case of a fixed suite. `detail` is the counterexample or the reason."""
+    """One test case of a fixed suite. `detail` is the counterexample or the reason.
+
+    If the result comes from an earlier run, `earlier` is its time, in UTC and ISO 8601.
+    """
 
     name: str
     verdict: Literal["conforms", "violates", "undecided", "skipped"]
     detail: str = ""
+    earlier: str = ""
 
 
 class DecidedRecord(_Part, frozen=True):
@@ -171,19 +181,16 @@ class ConformanceReport(_Part, frozen=True):
 
     def lines(self, *, coverage: bool = False) -> tuple[str, ...]:
         """Return the lines of the plain-text report. `coverage` adds what was tested."""
-        return _text(self, coverage=coverage)
+        return tuple(map(_escaped, _text(self, coverage=coverage)))
 
     def caveats(self) -> tuple[str, ...]:
         """Return the lines that qualify the verdict: what was not tested, and any errors."""
-        resumed = [_RESUMED] if self.resumed else []
+        resumed = [_resumed(self)] if self.resumed else []
         return (*resumed, *_not_tested_lines(self), *_warning_lines(self))
 
 
 _RARELY_TRIED = 5
 """Coverage items with fewer programs than this are listed as rarely tried."""
-
-
-_RESUMED = "resumed: some results come from an earlier, unfinished run"
 
 _ESSENTIAL_RULES = {"capture": RuleID.CAPTURE_ONLINE, "restore": RuleID.RESTORE_BEFORE_ONLINE}
 """A pass that did not test one of these means little, so it gets a warning."""
@@ -206,6 +213,19 @@ def _text(document: ConformanceReport, *, coverage: bool = False) -> tuple[str, 
         f'{_summary(document)} ("clusckpt rules" lists all {len(document.rules)})'
         + ("" if coverage else "; --coverage lists what was tested"),
     )
+
+
+def _escaped(line: str) -> str:
+    """Escape unprintable characters: names and messages come from the implementation."""
+    return "".join(char if char.isprintable() else f"\\u{ord(char):04x}" for char in line)
+
+
+def _resumed(document: ConformanceReport) -> str:
+    times = [case.earlier for case in document.cases if case.earlier]
+    if not times:
+        return "resumed: some results come from an earlier, unfinished run"
+    count = f"{len(times)} of {_plural(document.programs, 'result')}"
+    return f"resumed: an earlier, unfinished run gave {count}, the first at {min(times)}"
 
 
 def _headline(document: ConformanceReport) -> str:
@@ -251,6 +271,8 @@ def _warning_lines(document: ConformanceReport) -> Iterator[str]:
 def _summary(document: ConformanceReport) -> str:
     broken = ", ".join(dict.fromkeys(finding.rule for finding in document.findings))
     size = _plural(document.programs, "case" if document.suite else "program")
+    if skipped := sum(case.verdict == "skipped" for case in document.cases):
+        size += f" ({skipped} skipped)"
     return (
         f"{document.verdict} {broken}".rstrip()
         + " (resumed)" * document.resumed
@@ -265,7 +287,7 @@ def _rules_tested(document: ConformanceReport) -> str:
 
 def _details(document: ConformanceReport) -> Iterator[str]:
     if document.resumed:
-        yield f"  {_RESUMED}"
+        yield f"  {_resumed(document)}"
     if document.required_not_tested:
         yield f"  required, but not tested: {', '.join(document.required_not_tested)}"
     if document.consistent:
@@ -312,8 +334,12 @@ def _cases(document: ConformanceReport) -> Iterator[str]:
         return
     yield from ("", f"suite {document.suite}")
     for case in document.cases:
-        reason = case.detail.partition("\n")[0]
-        yield f"  {case.verdict:10} {case.name}" + (reason and f": {reason}")
+        if case.detail != NOT_SELECTED:
+            reason = case.detail.partition("\n")[0]
+            earlier = case.earlier and f" (ran at {case.earlier})"
+            yield f"  {case.verdict:10} {case.name}{earlier}" + (reason and f": {reason}")
+    if count := sum(case.detail == NOT_SELECTED for case in document.cases):
+        yield f"  {'skipped':10} {_plural(count, 'case')}: {NOT_SELECTED}"
     yield ""
     for entry in document.decided:
         if entry.refuted:
@@ -349,12 +375,18 @@ def _pairs(document: ConformanceReport) -> Iterator[str]:
 
 
 def _findings(document: ConformanceReport) -> Iterator[str]:
-    for finding in document.findings:
+    findings = document.findings
+    # One bug usually fails many cases of a suite, and the list of cases names them all.
+    shown = (
+        sorted(findings, key=lambda finding: len(finding.trace))[:1] if document.suite else findings
+    )
+    for finding in shown:
         whole = len(document.readings) > len(finding.readings)
         what = "the closest reading does not allow" if whole else "no reading allows"
         yield ""
         named = ", or else ".join(filter(None, (finding.rule, finding.or_else)))
-        yield f"violates {named}: {what} the result of this program ({_calls(finding)})"
+        program = f"the case {finding.case}" if finding.case else "this program"
+        yield f"violates {named}: {what} the result of {program} ({_calls(finding)})"
         yield from finding.story
         if finding.instead_of:
             rules = ", ".join(finding.instead_of)
@@ -363,8 +395,21 @@ def _findings(document: ConformanceReport) -> Iterator[str]:
             )
         if not finding.steady:
             yield "   Not reproducible: the implementation behaved differently on a rerun."
+        if finding.partly_shrunk:
+            yield f"   Shrinking was stopped early. To go on, {_how_to_shrink(finding)}."
         if finding.check:
             yield f"   check    {finding.check}"
+        else:
+            yield "   trace    --artifacts FOLDER saves the full trace; the JSON report has it too"
+    if more := len(findings) - len(shown):
+        yield ""
+        yield f"{_plural(more, 'more case')} failed; to see one, run it alone with --case NAME"
+
+
+def _how_to_shrink(finding: FindingRecord) -> str:
+    if finding.case:
+        return f"use --case {finding.case} --shrink with a higher --max-shrinks"
+    return "raise --max-shrinks, or use --database FOLDER: each run continues from the last one"
 
 
 def _calls(finding: FindingRecord) -> str:

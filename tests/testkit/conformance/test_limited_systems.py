@@ -11,7 +11,7 @@ import pytest
 from msgspec.structs import replace
 
 import clusckpt
-from clusckpt.testkit.conformance import Budget, Plan, quick, session
+from clusckpt.testkit.conformance import Budget, Plan, quick, shrinking
 from clusckpt.testkit.conformance import run as run_random
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES
@@ -166,17 +166,17 @@ def test_larger_budget_is_not_advised_for_rules_that_a_class_cannot_test():
 
 @pytest.mark.parametrize("is_terminal", [False, True])
 @pytest.mark.parametrize("shrink", [None, False])
-def test_shrinking_is_optional_and_shows_progress_on_a_terminal(shrink, is_terminal, monkeypatch):
+def test_shrinking_is_optional_and_shows_progress(shrink, is_terminal, monkeypatch):
     """Without shrinking, the failure is run once more, to check that it is reproducible."""
     stderr = io.StringIO()
     monkeypatch.setattr(stderr, "isatty", lambda: is_terminal)
     monkeypatch.setattr(sys, "stderr", stderr)
-    monkeypatch.setattr(session, "SHRINK_PROGRESS_INTERVAL", 0)
+    monkeypatch.setattr(shrinking, "TERMINAL_INTERVAL" if is_terminal else "LOG_INTERVAL", 0)
     document = clusckpt.conform(NoRestore, shrink=shrink, readings=["windows-observed"])
 
     assert document.verdict == "violates"
     assert (document.executions == document.programs + 1) is (shrink is False)
-    assert ("shrinking CKPT-" in stderr.getvalue()) is is_terminal
+    assert ("shrinking CKPT-" in stderr.getvalue()) is (shrink is None)
 
 
 def test_no_shrink_option():

@@ -75,8 +75,6 @@ def test_resumed_suite_skips_finished_cases(only, tmp_path):
     assert (first.verdict, second.verdict) == (VerdictKind.UNDECIDED, VerdictKind.CONFORMS)
     assert [case.verdict for case in second.cases] == ["conforms", "conforms", "skipped"]
     assert system.call.call_count == 1
-    assert (tmp_path / quick.PROGRESS_FILE).exists()
-    quick.discard_progress(second, tmp_path)
     assert Counter(path.suffix for path in tmp_path.iterdir()) == {".jsonl": 2}
     assert run("check", str(tmp_path / "trace-01.jsonl")).returncode == 0
 

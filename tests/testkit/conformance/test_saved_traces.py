@@ -199,10 +199,11 @@ def test_resumed_quick_suite_is_marked_in_every_format(only, tmp_path):
     second = report(run_quick(system, system.initialize(), Plan(), options))
 
     assert "resumed" not in "".join((*text(first), junit(first), dump_report(first)))
-    assert "  resumed: some results come from an earlier, unfinished run" in text(second)
+    assert "  resumed: an earlier, unfinished run gave 1 of 2 results" in str(second)
     assert text(second)[-1].startswith("conforms (resumed): 2 cases")
     assert json.loads(dump_report(second))["resumed"] is True
     assert '<property name="resumed" value="true" />' in junit(second)
+    assert junit(second).count('<property name="earlier"') == 1
 
 
 def test_passing_run_warns_about_coverage_gaps(only):

@@ -26,6 +26,7 @@ from clusckpt.oracle.factored.follower import FactoredProgress, ProductFollower
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, LineApplier
 from clusckpt.oracle.factored.upper_bound import UpperBound
 from clusckpt.oracle.histories.expansion import History
+from clusckpt.oracle.line import is_settled
 from clusckpt.oracle.missing.impossible import TraceFacts
 from clusckpt.oracle.replay import UNDECIDED_ERRORS, Follower, RunSearch
 from clusckpt.oracle.verdict import Report, Violation
@@ -240,7 +241,7 @@ class FactoredFollower(ProductFollower):
             violation = self._nearest(structs.replace(line, returned=None, observed=part))[1]
             if violation is not None:
                 allowed = (*violation.allowed, "possibly others; too many states remain to list")
-                return replace(violation, allowed=allowed)
+                return replace(violation, allowed=allowed, has_unlisted=True)
         return None
 
     def violation_if_next(self, line: TraceLine) -> Violation | None:
@@ -267,4 +268,6 @@ def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Repor
     reference follower.
     """
     is_standard = replace(rules, of_product=False) == rulebook(rules.reading)
-    return (FactoredFollower if is_standard else Follower)(header, rules).follow_all(lines)
+    if not is_standard:
+        return Follower(header, rules).follow_all(lines)
+    return FactoredFollower(header, rules, settled=is_settled(header)).follow_all(lines)

@@ -152,7 +152,8 @@ class Diagnosis:
         )
         if is_truncated:
             more = f"{first.what}: other values from earlier writes"
-            return replace(violation, allowed=(*violation.allowed[:MAX_ALLOWED_VALUES], more))
+            allowed = (*violation.allowed[:MAX_ALLOWED_VALUES], more)
+            return replace(violation, allowed=allowed, has_unlisted=True)
         return violation
 
     def repaired(self) -> Component:

@@ -87,12 +87,15 @@ def coarse_subtraces(
         lines: the last `RECENT_OCCURRENCES` occurrences of each event up to the violation.
     """
     violating, occurrences = violating_part(lines[-1], violation), 1
-    while len(lines) > MAX_SHORT_TRACE_LINES and len(
-        kept := latest_occurrences(lines, occurrences)
-    ) < len(lines):
-        for subset in (*_single_value_subsets(kept, violating), kept):
+    while len(lines) > MAX_SHORT_TRACE_LINES:
+        kept = latest_occurrences(lines, occurrences)
+        for subset in (*_wrong_value_subsets(kept, violating), kept):
+            if len(subset) == len(lines):
+                continue
             for smaller_header, (*earlier, last) in connected_subtraces(header, subset, violating):
                 yield smaller_header, (*map(without_contents, earlier), last)
+        if len(kept) == len(lines):
+            break
         occurrences *= GROWTH_FACTOR
         if occurrences == RECENT_OCCURRENCES:
             lines = tuple(_lines_through(trace, violation.line))
@@ -103,22 +106,28 @@ def coarse_subtraces(
         yield smaller_header, subtrace
 
 
-def _single_value_subsets(lines: Lines, violating: TraceLine) -> Iterator[Lines]:
-    """If a single value is wrong, drop writes to other values: keep its last writes, then all."""
-    match list(result_paths(violating)):
-        case [("registry", _, _, name) | ("stored", _, _, _, name) as part]:
-            *earlier, last = lines
-            last = keep_results(last, [part, *filter(is_lifecycle, result_paths(last))])
-            writes = {
-                index: line.event
-                for index, line in enumerate(earlier)
-                if isinstance(line.event, RegSetValueEx)
-            }
-            own = [index for index, write in writes.items() if fold(write.name) == fold(name)]
-            last_by_key = {writes[index].key: index for index in own}
-            for kept in (last_by_key.values(), own):
-                left_out = writes.keys() - kept
-                yield (*(line for index, line in enumerate(earlier) if index not in left_out), last)
+def _wrong_value_subsets(lines: Lines, violating: TraceLine) -> Iterator[Lines]:
+    """If only values are wrong, drop writes to other values: keep their last writes, then all."""
+    parts = list(result_paths(violating))
+    if not parts or not all(map(_is_value, parts)):
+        return
+    *earlier, last = lines
+    last = keep_results(last, [*parts, *filter(is_lifecycle, result_paths(last))])
+    names = {fold(part[-1]) for part in parts}
+    writes = {
+        index: line.event
+        for index, line in enumerate(earlier)
+        if isinstance(line.event, RegSetValueEx)
+    }
+    own = [index for index, write in writes.items() if fold(write.name) in names]
+    last_by_value = {(writes[index].key, fold(writes[index].name)): index for index in own}
+    for kept in (last_by_value.values(), own):
+        left_out = writes.keys() - kept
+        yield (*(line for index, line in enumerate(earlier) if index not in left_out), last)
+
+
+def _is_value(part: ResultPath) -> bool:
+    return (part[0], len(part)) in {("registry", 4), ("stored", 5)}
 
 
 def latest_occurrences(lines: Iterable[TraceLine], count: int) -> Lines:
@@ -153,6 +162,13 @@ def violating_part(line: TraceLine, violation: Violation) -> TraceLine:
     """
     if violation.is_about_status:
         return keep_results(line, [RETURNED])
+    if (wrong := violation.mismatch) and len(names := wrong.seen or ()) > 1:
+        values = [
+            part
+            for part in filter(_is_value, result_paths(line))
+            if part[: len(wrong.place)] == wrong.place and part[-1] in names
+        ]
+        return keep_results(line, values) if values else line
     # Only a part whose names all appear in the message can match; a line may have thousands.
     named = (
         part for part in result_paths(line) if all(name in violation.got for name in part[1:3])
@@ -208,7 +224,7 @@ def minimize_trace(
     is_shortest = slicer.shrink()
     if (
         slicer.header != start
-        and _violation(start, slicer.lines, trials) != violation
+        and not violation.is_reproduced_by(_violation(start, slicer.lines, trials))
         and not is_out_of_work()
     ):
         # A line became unnecessary only because the header was simplified.
@@ -245,9 +261,8 @@ def _related_trace(header: Header, trace: Iterable[TraceLine], trials: TrialRunn
     for smaller_header, fewer in islice(
         connected_subtraces(header, lines, violating_part(lines[-1], wanted)), 2
     ):
-        if (
-            is_well_formed(smaller_header, fewer)
-            and _violation(smaller_header, fewer, trials) == wanted
+        if is_well_formed(smaller_header, fewer) and wanted.is_reproduced_by(
+            _violation(smaller_header, fewer, trials)
         ):
             return Trace(smaller_header, fewer)
     return None
@@ -342,7 +357,9 @@ class _Slicer:
 
         def still_violates(kept: Iterable[ResultPath]) -> bool:
             with suppress(*UNDECIDED_ERRORS):
-                return follower.violation_if_next(keep_results(last, [*kept])) == wanted
+                return wanted.is_reproduced_by(
+                    follower.violation_if_next(keep_results(last, [*kept]))
+                )
             return False
 
         if follower.has_ended or not still_violates(result_paths(last)):
@@ -414,7 +431,8 @@ class _Slicer:
         if not results:
             return True
         trial = self._trials.outcome(self.header, remove_results(self.lines, results))
-        return trial.violation == self._trials.wanted or trial.kind is VerdictKind.UNDECIDED
+        is_same = self._trials.wanted.is_reproduced_by(trial.violation)
+        return is_same or trial.kind is VerdictKind.UNDECIDED
 
     def _accept_if(self, is_slice: bool, lines: Lines) -> bool:  # noqa: FBT001 - a test result
         """Keep the lines if they are a slice, so that it is available when the budget runs out."""

@@ -170,7 +170,7 @@ class TrialRunner:
         if not (self.is_faithful(header, lines) and is_well_formed(header, lines)):
             return False
         budget = self._budget
-        is_same = self.outcome(header, lines).violation == self.wanted
+        is_same = self.wanted.is_reproduced_by(self.outcome(header, lines).violation)
         if is_same:
             self.last_work = budget - self._budget
         return is_same

@@ -1,19 +1,35 @@
-"""Write each violating program as a trace and as a standalone replay script (`--artifacts`)."""
+"""Write violating programs as traces, replay scripts, slices and test vectors (`--artifacts`)."""
 
 from collections import Counter
+from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
 import msgspec
 
+from clusckpt.core.rules import rulebook
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace
+from clusckpt.oracle import replay
+from clusckpt.oracle.budget import BASE_UNITS, work_budget
+from clusckpt.oracle.minimization import minimize_trace
+from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst
-from clusckpt.testkit.conformance.result import Finding, Result
+from clusckpt.testkit.conformance.result import Finding, Result, shortest_by_rule
 from clusckpt.testkit.conformance.saved_traces import saved_trace
+from clusckpt.testkit.conformance.shrinking import progress_lines
+from clusckpt.testkit.regression_files import write_slice
 from clusckpt_spec.formats.adapter import ADAPTER_PROTOCOL, Capabilities
+from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.readings import Reading
+
+SLICE_UNITS: Final = BASE_UNITS // 4
+"""The work budget for all slices of a run."""
+
+MAX_VECTOR_LINES: Final = 50
+"""A vector lists every allowed result of every line, so a longer slice gets none."""
 
 _SCRIPT: Final = '''\
 """Replay a test program against a clusckpt-adapter/1 adapter and print its responses.
@@ -105,6 +121,42 @@ def write_artifacts(result: Result, directory: Path) -> tuple[Path, ...]:
                 write_file(path, content(result, finding, path.name).encode(), "--artifacts")
                 written.append(path)
     return tuple(written)
+
+
+def write_slices(result: Result, directory: Path, log: Callable[[str], None]) -> None:
+    """Write `RULE.slice.jsonl` and `RULE.vector.json` for the shortest violation of each rule.
+
+    The violations share one work budget. When it runs out, a slice is the best one so far.
+    """
+    readings = {reading.name: reading for reading in result.plan.readings}
+    stems = {id(finding): stem for stem, finding in named_findings(result)}
+    findings = shortest_by_rule(result.violations)
+    for finding in findings:
+        stem = stems[id(finding)]
+        log(f"slicing the trace of {stem}")
+        with secondary_output(f"write the slice of {stem}"):
+            trace, reading = saved_trace(finding, result), readings[finding.shown_reading]
+            if reason := slice_trace(trace, reading, directory, stem, SLICE_UNITS // len(findings)):
+                log(f"no test vector written for {stem}: {reason}")
+
+
+def slice_trace(trace: Trace, reading: Reading, directory: Path, stem: str, units: int) -> str:
+    """Write a trace's slice and vector. Return why there is no vector, or an empty string."""
+    rules, show = rulebook_for(trace.header, reading), progress_lines()
+    violation = replay(trace.header, trace.lines, rules).violation
+    if violation is None:
+        return f"the trace alone does not violate {reading.name}"
+    with work_budget(units):
+        minimized = minimize_trace(
+            trace.header,
+            trace.lines,
+            rules,
+            violation,
+            progress=lambda trials, lines: show(f"slicing {stem}: trial {trials}, {lines} lines"),
+        )
+    too_long = "the slice is too long; clusckpt check --slice FOLDER TRACE shortens it further"
+    why_not = too_long if len(minimized.lines) > MAX_VECTOR_LINES else ""
+    return write_slice(directory, stem, minimized, rulebook(reading), why_not).why_no_vector
 
 
 def named_findings(result: Result) -> list[tuple[str, Finding]]:

@@ -5,17 +5,18 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from itertools import groupby
 from operator import attrgetter
 from pathlib import Path
 from typing import Final
 
-import msgspec
 from msgspec.structs import replace
 
 from clusckpt.core.rules import rulebook
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace, parse_trace
 from clusckpt.oracle.evidence import with_choice
@@ -23,40 +24,69 @@ from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.pages.descriptions import or_other_rule
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.clusters import node_names
-from clusckpt.testkit.conformance.program import Program, shrink_program
-from clusckpt.testkit.conformance.quick_cases import CASES, EARLIER_SUITES, SUITE, Case
-from clusckpt.testkit.conformance.result import Finding, Plan, Result, result_of, session_for
+from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.conformance.quick_cases import CASES, SUITE, Case
+from clusckpt.testkit.conformance.result import (
+    Finding,
+    Plan,
+    Result,
+    result_of,
+    session_for,
+    shortest_by_rule,
+)
+from clusckpt.testkit.conformance.saved_progress import (
+    PROGRESS_FILE,
+    Progress,
+    file_stamps,
+    load_progress,
+    ran_in,
+)
 from clusckpt.testkit.conformance.saved_traces import session_header
-from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule, shrink_progress
-from clusckpt.testkit.systems.system import SystemUnderTest
+from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule
+from clusckpt.testkit.conformance.shrinking import Shrinker
+from clusckpt.testkit.systems.system import Fault, SystemUnderTest
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities, ResetParams
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
-from clusckpt_spec.formats.conformance import CaseRecord, DecidedRecord
+from clusckpt_spec.formats.conformance import NOT_SELECTED, CaseRecord, DecidedRecord
 from clusckpt_spec.formats.trace import Trace, TraceLine
 from clusckpt_spec.formats.values import WrittenTree
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
-PROGRESS_FILE: Final = "progress.json"
-_NOT_RUN: Final = "not run"
-
 
 @dataclass(frozen=True, slots=True)
 class QuickOptions:
-    """The allowed disruptions, the folder for traces and progress, and whether to shrink."""
+    """The allowed disruptions, the folder for traces and progress, and whether to shrink.
+
+    `cases` names the cases to run, or is empty for all, and `skip` those to leave out. `command`
+    starts the implementation; only a run with the same one is resumed.
+    """
 
     allow: frozenset[str] = frozenset()
     folder: Path | None = None
     shrink: bool = False
+    cases: frozenset[str] = frozenset()
+    skip: frozenset[str] = frozenset()
+    command: tuple[str, ...] = ()
 
+    def __post_init__(self) -> None:
+        """Reject an unknown name: a misspelled one would run or skip nothing."""
+        known = [case.name for case in CASES]
+        for option, names in (("--case", self.cases), ("--skip", self.skip)):
+            for name in sorted(names.difference(known)):
+                advice = did_you_mean(name, known, "--dry-run lists the cases")
+                came = f"unknown case {quoted(name)}"
+                raise UnusableInput(option, None, came, f"a case of {SUITE}", advice)
 
-class _Progress(msgspec.Struct):
-    """The saved state of an interrupted run: each finished case's trace and refused calls."""
-
-    run: str
-    traces: dict[str, str] = {}
-    refused: dict[str, dict[str, int]] = {}
-    refusals: dict[str, dict[str, str]] = {}
+    def why_left_out(self, case: Case) -> str:
+        """Return which option excludes a case, or an empty string."""
+        if self.cases and case.name not in self.cases:
+            return NOT_SELECTED
+        if case.name in self.skip:
+            return "left out by --skip, so the suite cannot pass"
+        if case.disruption and case.disruption not in self.allow:
+            return f"needs --allow {case.disruption}"
+        return ""
 
 
 def start_of(cases: Sequence[Case], capabilities: Capabilities) -> ResetParams:
@@ -85,27 +115,24 @@ def run_quick(
     options: QuickOptions,
     log: Callable[[str], None] = lambda _: None,
 ) -> Result:
-    """Run every case that the adapter supports. A fault or Ctrl-C ends the run early.
+    """Run every selected case that the adapter supports. Ctrl-C ends the run early.
 
-    The progress file stays until the caller calls `discard_progress`.
+    A run that does not finish every case leaves a progress file in the folder.
 
     Raises:
-        UnusableInput: if the folder cannot be written, or has the progress of another run.
+        UnusableInput: if the folder cannot be written, or its progress file cannot be read.
     """
     return _QuickRun(session_for(system, capabilities, plan), plan, options, log).result()
-
-
-def discard_progress(result: Result, folder: Path) -> None:
-    """Delete the progress of a run that finished every case. Deliver its report first."""
-    if all(case.detail != _NOT_RUN for case in result.cases):
-        with secondary_output("delete the progress file, so the next run will resume from it"):
-            (folder / PROGRESS_FILE).unlink(missing_ok=True)
 
 
 def _is_optional(case: Case) -> bool:
     """Return whether a case's cluster has a feature that the other cases do not need."""
     roots = [root.key for resource in case.resources for root in resource.registry_checkpoints]
     return case.optional or len(set(roots)) < len(roots)
+
+
+class _CaseFailed(Exception):
+    """The adapter had a fault in a case, and has been restarted."""
 
 
 class _QuickRun:
@@ -116,82 +143,105 @@ class _QuickRun:
         self._skipped = {case.name: reason for case in CASES if (reason := self._why_skipped(case))}
         self._done: dict[str, Execution] = {}
         self._progress = self._load()
-        self._resumed = bool(self._progress.traces)
+        self._earlier = dict(self._progress.times)
+        self._faults: dict[str, Fault] = {}
         self._traces: set[Path] = set()
         self._refused_resets: dict[tuple[str, ...], str] = {}
 
     def _why_skipped(self, case: Case) -> str:
+        if reason := self._options.why_left_out(case):
+            return reason
         needs = {"RegSetValueEx", "OnlineClusterResource", *case.needs}
         if missing := sorted(needs.difference(self._session.capabilities.calls)):
             return f"the adapter does not support {', '.join(missing)}"
         if self._plan.by_hand and not case.by_hand:
             return "its data is too large to enter by hand"
-        if case.disruption and case.disruption not in self._options.allow:
-            return f"needs --allow {case.disruption}"
         observes = self._session.capabilities.observes
         needed = {"backup-files": "backup_files", "key-container": "containers"}.get(
             case.name, "registry"
         )
         return "" if needed in observes else f"the adapter does not observe {needed}"
 
-    def _load(self) -> _Progress:
-        tested, folder = self._session.capabilities.implementation, self._options.folder
-        fresh = _Progress(
-            f"{SUITE} on {tested.name} {tested.version} under {self._plan.sandbox.prefix}"
+    def _load(self) -> Progress:
+        """Return the saved progress if this run continues it, and otherwise none."""
+        capabilities, options = self._session.capabilities, self._options
+        tested = capabilities.implementation
+        fresh = Progress(
+            f"{SUITE} on {tested.name} {tested.version} under {self._plan.sandbox.prefix}",
+            capabilities=capabilities,
+            command=(
+                *options.command,
+                f"--seed={self._plan.seed}",
+                *(f"--reading={reading.name}" for reading in self._plan.readings),
+                *(f"--case={case.name}" for case in CASES if not options.why_left_out(case)),
+            ),
+            files=file_stamps(options.command),
         )
-        if folder is None:
+        if options.folder is None:
             return fresh
-        make_folder(folder, "--artifacts")
-        path, advice = (
-            folder / PROGRESS_FILE,
-            "delete it to start again, or use another --artifacts",
-        )
+        make_folder(options.folder, "--artifacts")
+        path = options.folder / PROGRESS_FILE
         # A console session resumes by replaying its own answers.
         if not path.exists() or self._plan.by_hand:
             return fresh
-        try:
-            saved = msgspec.json.decode(path.read_bytes(), type=_Progress)
-        except (OSError, ValueError, RecursionError, msgspec.DecodeError) as error:
-            raise UnusableInput(
-                str(path), None, f"an unreadable file ({error})", "saved progress", advice
-            ) from error
-        if saved.run not in {
-            fresh.run.replace(SUITE, name, 1) for name in (SUITE, *EARLIER_SUITES)
-        }:
-            raise UnusableInput(
-                str(path),
-                None,
-                f"saved progress of a different run: {saved.run}",
-                fresh.run,
-                advice,
-            )
+        saved = load_progress(path)
+        selects = bool(options.cases or options.skip)
+        if reason := saved.difference(fresh, selects=selects) or self._why_finished(saved):
+            self._log(f"starting again: {reason}")
+            self._discard_progress()
+            return fresh
         self._log(f"resuming after {len(saved.traces)} cases; delete {path} to start again")
-        return saved
+        # From now on, the progress of an earlier release identifies its run as well.
+        return replace(
+            saved,
+            capabilities=capabilities,
+            command=fresh.command,
+            files=saved.files if saved.capabilities else fresh.files,
+        )
+
+    def _why_finished(self, saved: Progress) -> str:
+        """Detect a finished run. Releases up to 0.5.0 kept its progress until they exited."""
+        rest = [case for case in CASES if case.name not in {*saved.traces, *self._skipped}]
+        if saved.capabilities is None:
+            last = max(
+                (CASES.index(case) for case in CASES if case.name in saved.traces), default=-1
+            )
+            calls = self._session.capabilities.calls
+            rest = [
+                case
+                for case in rest
+                if CASES.index(case) > last and ran_in(saved.suite, case, calls)
+            ]
+        return "" if rest else "the saved run was finished"
+
+    def _discard_progress(self) -> None:
+        if folder := self._options.folder:
+            with secondary_output("delete the progress file"):
+                (folder / PROGRESS_FILE).unlink(missing_ok=True)
 
     def result(self) -> Result:
-        began, interrupted, session = time.monotonic(), False, self._session
-        for name, text in self._progress.traces.items():
-            self._done[name] = session.recheck(
-                parse_trace(text, PROGRESS_FILE),
-                self._progress.refused.get(name, {}),
-                self._progress.refusals.get(name, {}),
-            )
+        began, session = time.monotonic(), self._session
+        shrinker = Shrinker(self._plan.max_shrinks)
+        decided: tuple[DecidedRecord, ...] = ()
         try:
-            for _, cases in groupby(CASES, attrgetter("stage")):
-                self._run_stage(
-                    [case for case in cases if case.name not in {*self._skipped, *self._done}]
-                )
+            self._run_all()
+            decided = tuple(self._decided())
         except KeyboardInterrupt:
-            interrupted = True
+            shrinker.interrupted = True
         except SystemLost:
+            shrinker.lost = True
+            decided = tuple(self._decided())
+        if self._faults or shrinker.lost:
             self._log("the adapter failed; run the same command again to resume")
-        is_complete = all(case.name in {*self._done, *self._skipped} for case in CASES)
         # One reading has to explain every case, so failures are those of the nearest reading.
         failures = {reading.name: self._failures(reading.name) for reading in self._plan.readings}
         nearest = min(reversed(failures), key=lambda name: len(failures[name]))
         failed = failures.pop(nearest)
-        if self._options.shrink and is_complete:
-            failed = {name: self._shrunk(finding) for name, finding in failed.items()}
+        if self._options.shrink and self._is_complete:
+            run = partial(session.run_under_reading, name=nearest)
+            for finding in shortest_by_rule(failed.values()):
+                self._log(f"shrinking the violation of {finding.rule} in {finding.case}")
+                failed[finding.case] = shrinker.shrunk(finding, run)
         refuted = {name: next(iter(found.values())) for name, found in failures.items() if found}
         result = result_of(
             session,
@@ -201,16 +251,49 @@ class _QuickRun:
             tuple(failed.values()),
             refuted,
         )
-        records = tuple(self._record(case, failed.get(case.name), nearest) for case in CASES)
+        records = tuple(
+            replace(
+                self._record(case, failed.get(case.name), nearest),
+                earlier=self._earlier.get(case.name, "") if case.name in self._done else "",
+            )
+            for case in CASES
+        )
+        wanted = self._options.cases or self._options.skip
         return dataclasses.replace(
             result,
-            interrupted=interrupted,
-            suite=self._progress.run.split()[0],  # a resumed run claims the suite that it began
+            interrupted=shrinker.interrupted,
+            suite=self._progress.suite,
             cases=records,
-            decided=tuple(self._decided()),
-            resumed=self._resumed,
+            decided=decided,
+            resumed=bool(self._earlier),
             traces=tuple(sorted(self._traces)),
+            omits_cases=any(case.verdict == "skipped" and case.name in wanted for case in records),
         )
+
+    @property
+    def _is_complete(self) -> bool:
+        return all(case.name in self._done or case.name in self._skipped for case in CASES)
+
+    def _run_all(self) -> None:
+        progress = self._progress
+        for name, text in progress.traces.items():
+            self._done[name] = self._session.recheck(
+                parse_trace(text, PROGRESS_FILE),
+                progress.refused.get(name, {}),
+                progress.refusals.get(name, {}),
+            )
+        for _, group in groupby(CASES, attrgetter("stage")):
+            stage = list(group)
+            # After a fault the state is unknown, so the other cases of the stage need a new reset.
+            while cases := [
+                case
+                for case in stage
+                if case.name not in {*self._skipped, *self._done, *self._faults}
+            ]:
+                with suppress(_CaseFailed):
+                    self._run_stage(cases)
+        if self._is_complete:
+            self._discard_progress()
 
     def _run_stage(self, cases: list[Case]) -> None:
         """Run cases with one reset, and skip only those that the adapter cannot set up.
@@ -257,7 +340,8 @@ class _QuickRun:
             )
             execution = session.run_program(Program(start, calls), reset=False)
             if execution.fault:
-                raise SystemLost
+                self._faults[case.name] = execution.fault
+                raise _CaseFailed
             self._done[case.name] = execution
             lines += execution.trace.lines
             if folder := self._options.folder:
@@ -267,10 +351,8 @@ class _QuickRun:
 
     def _save_progress(self, folder: Path, case: Case, execution: Execution) -> None:
         with secondary_output(f"save the progress after {case.name}"):
-            self._progress.traces[case.name] = dump_trace(execution.trace)
-            self._progress.refused[case.name] = dict(+execution.unsupported)
-            self._progress.refusals[case.name] = dict(execution.refusals)
-            write_file(folder / PROGRESS_FILE, msgspec.json.encode(self._progress), "--artifacts")
+            self._progress.add(case.name, execution)
+            self._progress.save(folder / PROGRESS_FILE)
 
     def _save_trace(self, path: Path, start: ResetParams, lines: Sequence[TraceLine]) -> None:
         with secondary_output(f"write the trace {path.name}"):
@@ -281,28 +363,10 @@ class _QuickRun:
 
     def _failures(self, reading: str) -> dict[str, Finding]:
         return {
-            name: Finding(rule, (reading,), execution, steady=True)
+            name: Finding(rule, (reading,), execution, steady=True, case=name)
             for name, execution in self._done.items()
             if (rule := broken_rule(execution.judgement.reports[reading]))
         }
-
-    def _shrunk(self, finding: Finding) -> Finding:
-        self._log(f"shrinking a violation of {finding.rule}")
-        smallest, show = [finding.execution], shrink_progress(finding.rule)
-
-        def still_fails(program: Program) -> bool:
-            show(smallest[0])
-            execution = self._session.run_under_reading(program, finding.readings[0])
-            if fails := broken_rule(execution.violation) is finding.rule:
-                smallest[0] = execution
-            return fails
-
-        with (
-            secondary_output("shrink a violation", requested=False),
-            suppress(SystemLost, KeyboardInterrupt),
-        ):
-            shrink_program(finding.execution.program, still_fails)
-        return dataclasses.replace(finding, execution=smallest[0])
 
     def _record(self, case: Case, failure: Finding | None, reading: str) -> CaseRecord:
         if failure is not None:
@@ -312,9 +376,13 @@ class _QuickRun:
                 *counterexample_lines(trace, violation),
             )
             return CaseRecord(case.name, "violates", "\n".join(lines))
+        if fault := self._faults.get(case.name):
+            return CaseRecord(
+                case.name, "undecided", f"adapter fault: {fault.kind} at {fault.method}"
+            )
         if (execution := self._done.get(case.name)) is None:
             reason = self._skipped.get(case.name)
-            return CaseRecord(case.name, "skipped" if reason else "undecided", reason or _NOT_RUN)
+            return CaseRecord(case.name, "skipped" if reason else "undecided", reason or "not run")
         if decisive := execution.judgement.reports[reading].decisive:
             return CaseRecord(case.name, "undecided", decisive)
         refused = ", ".join(

@@ -50,7 +50,7 @@ class Case:
 
     `disruption` is the `--allow` value that enables it. Cases with the same `stage` share a reset.
     An `optional` case is skipped if the adapter cannot set it up, and one that cannot be run
-    `by_hand` is skipped in a console session.
+    `by_hand` is skipped in a console session. `since` is the version of the suite that added it.
     """
 
     name: str
@@ -61,6 +61,7 @@ class Case:
     optional: bool = False
     needs_one_of: tuple[str, ...] = ()
     by_hand: bool = True
+    since: int = 1
     groups: list[Group] = field(default_factory=list)
     resources: list[Resource] = field(default_factory=list)
     registry: dict[str, WrittenTree] = field(default_factory=dict)
@@ -240,6 +241,7 @@ _CAPTURES: Final = 11
         ("CaptureDelayPasses",),
         ("A1",),
         needs_one_of=("FailClusterResource", _STORED),
+        since=2,
     )
 )
 def _captured_while_online(case: Case) -> None:
@@ -273,7 +275,7 @@ def _captured_while_online(case: Case) -> None:
         case.probe(resource, group, target)
 
 
-@_case(Case("unusual-names", (_MOVE,)))
+@_case(Case("unusual-names", (_MOVE,), since=3))
 def _unusual_names(case: Case) -> None:
     """Use each token as a whole text, and inside one or at its ends."""
     resource, group = case.resource(roots := case.keys(2))
@@ -306,7 +308,7 @@ def _on(node: str, calls: Iterable[AnyEvent]) -> list[AnyEvent]:
     return [replace(call, node=node) for call in calls if isinstance(call, events.RegistryWrite)]
 
 
-@_case(Case("edits-of-a-known-tree", (_MOVE,)))
+@_case(Case("edits-of-a-known-tree", (_MOVE,), since=3))
 def _edits_of_a_known_tree(case: Case) -> None:
     """Give each edit a root, and move to a node that has the tree from just before the edit."""
     kinds = [*product(_EDITS, ("alone", "both twins", "one twin", "used again"))]
@@ -329,7 +331,7 @@ def _edits_of_a_known_tree(case: Case) -> None:
     case.probe(resource, group, "N1")
 
 
-@_case(Case("equal-roots", (_MOVE,)))
+@_case(Case("equal-roots", (_MOVE,), since=3))
 def _equal_roots(case: Case) -> None:
     """Roots have the same data and pending changes. One changes or is removed, and not the rest."""
     (first,) = case.keys(1)
@@ -351,7 +353,7 @@ def _equal_roots(case: Case) -> None:
     case.probe(other, other_group, "N1")
 
 
-@_case(Case("blocked-restore", ("RegSetKeySecurity", _OFFLINE)))
+@_case(Case("blocked-restore", ("RegSetKeySecurity", _OFFLINE), since=3))
 def _blocked_restore(case: Case) -> None:
     """The key stays protected after a restore that it blocked."""
     resource, _ = case.resource(roots := case.keys(1))
@@ -362,7 +364,7 @@ def _blocked_restore(case: Case) -> None:
         case.do(OnlineClusterResource(resource), OfflineClusterResource(resource))
 
 
-@_case(Case("many-roots", (_MOVE,), optional=True))
+@_case(Case("many-roots", (_MOVE,), optional=True, since=2))
 def _many_roots(case: Case) -> None:
     resource, group = case.resource(roots := case.keys(MANY_ROOTS))
     case.do(OnlineClusterResource(resource))
@@ -480,7 +482,7 @@ _LARGE: Final = 2**16
 """More than a 16-bit length can hold, and a multiple of the usual block sizes."""
 
 
-@_case(Case("large-values", (_MOVE,), by_hand=False))
+@_case(Case("large-values", (_MOVE,), by_hand=False, since=4))
 def _large_values(case: Case) -> None:
     """Random bytes do not compress, and zeros are a run of equal blocks. Then one byte changes."""
     resource, group = case.resource(roots := case.keys(1))
@@ -494,7 +496,9 @@ def _large_values(case: Case) -> None:
         case.do(WAIT, MoveClusterGroup(group, target))
 
 
-@_case(Case("blocked-subkeys", (_MOVE,), needs_one_of=("RegSetKeySecurity", "RegOpenKeyEx")))
+@_case(
+    Case("blocked-subkeys", (_MOVE,), needs_one_of=("RegSetKeySecurity", "RegOpenKeyEx"), since=4)
+)
 def _blocked_subkeys(case: Case) -> None:
     """A denied subkey and an open one are captured and saved like any other."""
     resource, group = case.resource(roots := case.keys(2))

@@ -300,6 +300,8 @@ def _finding_record(finding: Finding, result: Result, check: str) -> FindingReco
         instead_of=tuple(sorted(instead_of - {finding.rule})),
         steady=finding.steady,
         check=check,
+        partly_shrunk=finding.is_partly_shrunk,
+        case=finding.case,
         or_else=violation.or_else.rule if violation.or_else else "",
     )
 

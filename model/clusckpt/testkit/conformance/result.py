@@ -1,13 +1,14 @@
 """The settings (`Plan`) and the outcome (`Result`) of a conformance run."""
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
 from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind, Violation
+from clusckpt.testkit import MAX_SHRINKS
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.feature_coverage import CoverageItem
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
@@ -53,6 +54,7 @@ class Plan:
     """The run is undecided if it does not test each of these rules."""
     shrink: bool = True
     """Whether the random suite shrinks its failures."""
+    max_shrinks: int = MAX_SHRINKS
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,12 +62,15 @@ class Finding:
     """A violated rule, the readings concerned, and the shortest execution that shows it.
 
     `steady` is true if the violation was reproduced when the program was run again.
+    `is_partly_shrunk` is true if shrinking was stopped. `case` names a case of the quick suite.
     """
 
     rule: RuleID
     readings: tuple[str, ...]
     execution: Execution
     steady: bool
+    is_partly_shrunk: bool = False
+    case: str = ""
 
     @property
     def shown_reading(self) -> str:
@@ -88,6 +93,14 @@ class Finding:
         return Trace(trace.header, lines), violation
 
 
+def shortest_by_rule(findings: Iterable[Finding]) -> list[Finding]:
+    """Return the finding with the fewest calls for each rule. Many cases can show the same bug."""
+    shortest: dict[RuleID, Finding] = {}
+    for finding in sorted(findings, key=lambda finding: len(finding.counterexample[0].lines)):
+        shortest.setdefault(finding.rule, finding)
+    return list(shortest.values())
+
+
 @dataclass(frozen=True, slots=True)
 class Result:
     """The outcome of a conformance run.
@@ -100,7 +113,8 @@ class Result:
     implementation chose differently. `interrupted` is true if the user stopped the run.
     `resumed` is true if it continued an earlier run. `traces` are the quick suite's trace files.
     `refusals` has the first message for each refused call. `has_statuses` is true if the Cluster
-    service returned any status.
+    service returned any status. `omits_cases` is true if a case that the user named, to run it or
+    to skip it, did not run.
     """
 
     plan: Plan
@@ -130,6 +144,7 @@ class Result:
     decided: tuple[DecidedRecord, ...] = ()
     resumed: bool = False
     traces: tuple[Path, ...] = ()
+    omits_cases: bool = False
 
     @property
     def required_not_tested(self) -> list[RuleID]:
@@ -175,7 +190,7 @@ class Result:
         """
         in_part = self.undecided > self.executions * MAX_PARTLY_CHECKED
         in_part |= any(case.verdict == "undecided" for case in self.cases)
-        return bool(self.faults) or in_part or not self.calls
+        return bool(self.faults) or in_part or self.omits_cases or not self.calls
 
 
 def session_for(system: SystemUnderTest, capabilities: Capabilities, plan: Plan) -> Session:

@@ -10,13 +10,12 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.blame import blame_substitutes, reportable_rules
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.clusters import walk_start
 from clusckpt.testkit.conformance.execution import MoreCalls
 from clusckpt.testkit.conformance.manual_programs import select_manual_programs
-from clusckpt.testkit.conformance.program import Program, shrink_program
+from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.programs import callable_events, scenarios_for
 from clusckpt.testkit.conformance.result import Finding, Plan, Result, result_of, session_for
 from clusckpt.testkit.conformance.search import BATCH_SIZE, Batch, StopSearch, search
@@ -26,8 +25,8 @@ from clusckpt.testkit.conformance.session import (
     broken_rule,
     save_program,
     saved_programs,
-    shrink_progress,
 )
+from clusckpt.testkit.conformance.shrinking import Shrinker
 from clusckpt.testkit.conformance.swarm import Swarm
 from clusckpt.testkit.conformance.walk import WALK_RULES, random_walk
 from clusckpt.testkit.systems.objects import operations_of
@@ -75,7 +74,7 @@ def run(
     )
     return replace(
         result,
-        interrupted=loop.interrupted,
+        interrupted=loop.shrinker.interrupted,
         programs_not_run=loop.not_run,
         pairs=frozenset(loop.swarm.covered),
     )
@@ -89,7 +88,8 @@ class _SearchLoop:
         self.programs = self.not_run = self._consecutive_not_run = 0
         self.swarm = Swarm(session.capabilities, plan.seed)
         self._latest: Execution | None = None
-        self.lost = self.ended = self.interrupted = False
+        self.ended = False
+        self.shrinker = Shrinker(plan.max_shrinks if plan.shrink else 0, lambda: self._is_late)
         self.findings: list[Finding] = []
         self.refuted: dict[str, Finding] = {}
         self.known_rules: set[RuleID] = set()
@@ -114,7 +114,7 @@ class _SearchLoop:
             else:
                 self._search()
         except KeyboardInterrupt:
-            self.interrupted = True
+            self.shrinker.interrupted = True
         self._search_refutations()
 
     def _search(self) -> None:
@@ -220,7 +220,7 @@ class _SearchLoop:
         programs = self.plan.budget.programs
         used_up = programs is not None and self.programs - self.not_run >= programs
         late = self.programs > 0 and self._is_late
-        return self.lost or self.ended or self.interrupted or used_up or late
+        return self.shrinker.lost or self.shrinker.interrupted or self.ended or used_up or late
 
     @property
     def _is_late(self) -> bool:
@@ -264,7 +264,7 @@ class _SearchLoop:
         try:
             return self.session.run_program(program, more=more)
         except SystemLost:
-            self.lost = True
+            self.shrinker.lost = True
             raise StopSearch from None
 
     def _matters(self, rule: RuleID) -> bool:
@@ -290,8 +290,6 @@ class _SearchLoop:
         return self._shrink(rule, names, execution, self.session.run_program)
 
     def _refutation(self, name: str, rule: RuleID, execution: Execution) -> Finding:
-        if self.lost or self.interrupted:
-            return Finding(rule, (name,), execution, steady=self.interrupted)
         again = partial(self.session.run_under_reading, name=name)
         return self._shrink(rule, (name,), execution, again)
 
@@ -306,28 +304,5 @@ class _SearchLoop:
 
         Manual runs are never repeated. Shrinking counts against the time budget.
         """
-        if self.plan.by_hand:
-            return Finding(rule, readings, first, steady=True)
-        seen, program, show = [first], first.program, shrink_progress(rule)
-
-        def still(candidate: Program) -> bool:
-            if self._is_late and len(seen) > 1:
-                return False
-            show(seen[-1])
-            execution = again(candidate)
-            if broken_rule(execution.violation) is not rule:
-                return False
-            seen.append(execution)
-            return True
-
-        try:
-            steady = still(program)
-            with secondary_output("shrink a violation", requested=False, reraise=(SystemLost,)):
-                if steady and self.plan.shrink:
-                    shorter = shrink_program(program, still)
-                    steady = self._is_late or still(shorter)
-        except SystemLost:
-            self.lost, steady = True, False
-        except KeyboardInterrupt:  # still report what was found so far
-            self.interrupted, steady = True, len(seen) > 1
-        return Finding(rule, readings, seen[-1], steady)
+        finding = Finding(rule, readings, first, steady=True)
+        return finding if self.plan.by_hand else self.shrinker.shrunk(finding, again)

@@ -1,10 +1,7 @@
 """Run a series of programs on one system, with statistics, fault recovery and saved failures."""
 
-import sys
-import time
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final, Protocol, runtime_checkable
@@ -324,26 +321,6 @@ def broken_rule(report: Report | None) -> RuleID | None:
     if report is None or report.kind is not VerdictKind.VIOLATES or report.violation is None:
         return None
     return report.violation.rule
-
-
-SHRINK_PROGRESS_INTERVAL: Final = 2.0
-"""The minimum number of seconds between two lines of progress while shrinking."""
-
-
-def shrink_progress(rule: RuleID) -> Callable[[Execution], None]:
-    """Return a function that prints the size of the smallest failure so far, on a terminal."""
-    began = last = time.monotonic()
-
-    def show(smallest: Execution) -> None:
-        nonlocal last
-        with suppress(AttributeError, OSError, ValueError):  # standard error is closed
-            # A progress bar replaces standard error with a proxy.
-            is_terminal = getattr(sys.stderr, "rich_proxied_file", sys.stderr).isatty()
-            if is_terminal and time.monotonic() - last >= SHRINK_PROGRESS_INTERVAL:
-                last, calls = time.monotonic(), len(smallest.trace.lines)
-                sys.stderr.write(f"shrinking {rule}: {calls} calls left, {last - began:.0f} s\n")
-
-    return show
 
 
 MAX_SAVED_PROGRAM_BYTES: Final = 2**20

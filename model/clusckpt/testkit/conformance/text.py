@@ -3,7 +3,7 @@
 from xml.etree import ElementTree as ET
 
 from clusckpt.pages.junit import replace_invalid_xml
-from clusckpt_spec.formats.conformance import ConformanceReport, RuleResult
+from clusckpt_spec.formats.conformance import CaseRecord, ConformanceReport, RuleResult
 
 text = ConformanceReport.lines
 
@@ -21,17 +21,7 @@ def junit(document: ConformanceReport) -> str:
     for rule in rules:
         _add_rule_case(suite, rule, document)
     for record in document.cases:
-        case = ET.SubElement(
-            suite, "testcase", classname=f"clusckpt.{document.suite}", name=record.name
-        )
-        if tag := {"violates": "failure", "undecided": "error", "skipped": "skipped"}.get(
-            record.verdict
-        ):
-            ET.SubElement(
-                case, tag, message=replace_invalid_xml(record.detail.partition("\n")[0])
-            ).text = replace_invalid_xml(record.detail)
-        elif record.detail:
-            ET.SubElement(case, "system-out").text = replace_invalid_xml(record.detail)
+        _add_suite_case(suite, record, document.suite)
     for required in document.required_not_tested:
         case = ET.SubElement(suite, "testcase", classname="clusckpt", name=f"--require {required}")
         ET.SubElement(case, "error", message="the rule was not tested")
@@ -57,6 +47,20 @@ def junit(document: ConformanceReport) -> str:
         suite.set(count, str(len(suite.findall(f".//{tag}"))))
     ET.indent(suite)
     return ET.tostring(suite, encoding="unicode", xml_declaration=True) + "\n"
+
+
+def _add_suite_case(suite: ET.Element, record: CaseRecord, name: str) -> None:
+    case = ET.SubElement(suite, "testcase", classname=f"clusckpt.{name}", name=record.name)
+    detail = replace_invalid_xml(record.detail)
+    if record.earlier:
+        properties = ET.SubElement(case, "properties")
+        ET.SubElement(properties, "property", name="earlier", value=record.earlier)
+    if tag := {"violates": "failure", "undecided": "error", "skipped": "skipped"}.get(
+        record.verdict
+    ):
+        ET.SubElement(case, tag, message=detail.partition("\n")[0]).text = detail
+    elif detail:
+        ET.SubElement(case, "system-out").text = detail
 
 
 def _add_rule_case(suite: ET.Element, rule: RuleResult, document: ConformanceReport) -> None:
