@@ -114,5 +114,5 @@ def test_pytest_prints_the_report_and_the_warning(tmp_path):
 
     assert done.returncode == 0
     assert "ReplicatorMachine: 3 examples with " in done.stdout
-    assert "remove_checkpoint. Implement each in your system." in done.stdout
+    assert "set_writable. Implement each in your system." in done.stdout
     assert "CoverageWarning: ReplicatorMachine does not test capture" in done.stdout

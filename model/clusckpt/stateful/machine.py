@@ -396,6 +396,18 @@ class CheckpointMachine(PrintingMachine):
         """Restart a crashed node."""
         self.perform(events.NodeJoin(node))
 
+    def open_handle(self, node: str, key: str) -> None:
+        """Open a key and keep it open."""
+        self.perform(events.RegOpenKeyEx(node, key))
+
+    def close_handles(self, node: str, key: str) -> None:
+        """Close every handle to a key."""
+        self.perform(events.RegCloseKey(node, key))
+
+    def set_writable(self, node: str, key: str, writable: bool) -> None:  # noqa: FBT001 - as the event
+        """Allow or deny the Cluster service write access to a key."""
+        self.perform(events.RegSetKeySecurity(node, key, writable))
+
     def add_checkpoint(self, resource: str, root: str) -> None:
         """Add a registry checkpoint."""
         self.perform(

@@ -10,6 +10,8 @@
 3. An *exit*, which makes the cluster restore the tree. An orderly move saves the tree first and so
    hides a missed capture. Most exits therefore wait, and then crash the owner or fail the resource.
 
+Before the edit or the exit, a step may open, deny or release a key on any node (see `walk_blocks`).
+
 Each walk switches a random subset of these off (swarm testing). All randomness comes in as bytes
 of a fixed length, so what is drawn never depends on what the system under test did.
 """
@@ -26,6 +28,7 @@ from clusckpt.core.names import SEPARATOR, fold, is_under, parse_path
 from clusckpt.core.registry import key_fits, value_name_fits
 from clusckpt.testkit.conformance.alphabets import draw_key_name
 from clusckpt.testkit.conformance.checked_run import CheckedRun
+from clusckpt.testkit.conformance.walk_blocks import Blocker
 from clusckpt.testkit.conformance.walk_edits import (
     EDITS,
     WAIT,
@@ -84,8 +87,9 @@ class Walk:
             operations: the methods that the system has, named as in `objects.OPERATIONS`.
             swarm: `SWARM_BYTES` random bytes. Zeros leave everything switched on.
         """
-        self._cluster, self._operations = KnownCluster(run), operations
-        self._cluster.update()
+        self._run, self._read, self._operations = run, 0, operations
+        self._cluster = KnownCluster(run.program.start.cluster)
+        self._update()
         is_off = iter([one_in(3, byte) for byte in swarm])
         self._one_value = next(is_off)
         self._keeps_roots_equal = all([next(is_off), next(is_off)])
@@ -107,6 +111,9 @@ class Walk:
                 if any(is_under(root, key) for root in roots)
             }
         )
+        # A blocked restore need not happen, which hides other bugs, so half of the walks have none.
+        blocks_with = () if one_in(2, swarm[0] * 128 % 256) else operations
+        self._blocker = Blocker(cluster, self._tree, blocks_with)
         self._pairs = [(name, root) for name, roots in cluster.roots.items() for root in roots]
         self._pairs += [
             (name, self._first_root) for name in cluster.roots if not cluster.roots[name]
@@ -131,11 +138,17 @@ class Walk:
         """
         self._choices, self._only_value = Choices(*choices), only_value
         self._random.seed(~self._choices.seed)
-        self._cluster.update()
+        self._update()
         for burst in self._calls() if self._resource else ():
             if supported := [event for event in burst if self._can_call(event)]:
                 yield supported
-                self._cluster.update()
+                self._update()
+
+    def _update(self) -> None:
+        """Read the lines that are new, including those of calls that the walk did not choose."""
+        for line in self._run.lines[self._read :]:
+            self._cluster.follow(line)
+        self._read = len(self._run.lines)
 
     def _can_call(self, event: AnyEvent) -> bool:
         """Leave out a write that must fail, because a changed name has grown past a limit."""
@@ -258,7 +271,20 @@ class Walk:
         owner = cluster.owners[cluster.groups[getattr(event, "node", "") or self._resource]]
         return owner if owner in cluster.up else self._owner
 
+    def _block(self, byte: int, change: Iterable[_Burst] = ()) -> Bursts:
+        """Sometimes open, deny or release a key."""
+        if not one_in(2, byte) or self._owner in self._cluster.down:
+            return
+        random = Random(f"{self._choices.seed} {byte}")  # noqa: S311 - not used for security
+        near = [event.key for event in chain(*change) if isinstance(event, events.RegistryWrite)]
+        value = self._serial if self._only_value is None else self._only_value
+        for call in self._blocker.calls(random, self._owner, self._root, near, value):
+            if getattr(call, "node", "") == self._owner:
+                self._tree.apply(call)
+            yield [call]
+
     def _change(self, change: Sequence[_Burst], node: str = "", *, lasts: bool = True) -> Bursts:
+        yield from self._block(self._choices.focus * 64 % 256, change)
         yield from self._made(change, node, lasts=lasts)
         if lasts and one_in(3, self._choices.timing * 8 % 256) and _has_deletion(change):
             # The first write recreates what was deleted, and the second must be noticed there.
@@ -291,6 +317,7 @@ class Walk:
         yield from self._start()
 
     def _exit(self) -> Bursts:
+        yield from self._block(self._choices.node * 96 % 256)
         goes_back = self._stale_node and one_in(2, self._choices.handover * 16 % 256)
         yield from (Walk.move if goes_back else pick(self._exits, self._choices.exit))(self)
         yield from self._start()

@@ -1,25 +1,45 @@
 """What a random walk knows: the state of the cluster, and the data that it has written."""
 
+from typing import NamedTuple
+
 from clusckpt.core.names import SEPARATOR, Folded, fold, is_under
 from clusckpt.files.trace_line import status_number
-from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.systems.objects import method_of
 from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent, RegDeleteTree, RegDeleteValue, RegSetValueEx
 from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 
 
+class Block(NamedTuple):
+    """A key that is open on a node, or to which the Cluster service is denied write access."""
+
+    node: str
+    key: str
+    is_denial: bool
+
+    def call(self, *, release: bool = False) -> AnyEvent:
+        """Return the call that begins or ends it."""
+        if self.is_denial:
+            return events.RegSetKeySecurity(self.node, self.key, writable=release)
+        return (events.RegCloseKey if release else events.RegOpenKeyEx)(self.node, self.key)
+
+
+def has_succeeded(line: TraceLine) -> bool:
+    """Return whether a call returned success, ERROR_IO_PENDING or no status."""
+    return line.returned is None or status_number(line.returned) in {0, 997}
+
+
 class KnownCluster:
     """The state of the cluster, as far as the calls and observations of a run show it."""
 
-    def __init__(self, run: CheckedRun) -> None:
-        """Start with the initial state of the run's program."""
-        self._run, self._read = run, 0
-        cluster = run.program.start.cluster
+    def __init__(self, cluster: Cluster) -> None:
+        """Start with the state after a reset."""
         self.nodes = cluster.nodes
         self.down: list[str] = []
         self.online: set[str] = set()
+        self.blocks: list[Block] = []
         self.groups = {resource.name: resource.group for resource in cluster.resources}
         self.owners = {group.name: group.owner or self.nodes[0] for group in cluster.groups}
         self.roots = {
@@ -32,23 +52,47 @@ class KnownCluster:
         """The nodes that have not crashed."""
         return [node for node in self.nodes if node not in self.down]
 
-    def update(self) -> None:
-        """Read the lines that are new, including those of calls that the walk did not choose."""
-        for line in self._run.lines[self._read :]:
-            if line.returned is None or status_number(line.returned) in {0, 997}:
-                self._apply(line)
-            seen = line.observed or Observation()
-            self.owners |= seen.owners
-            self.online -= seen.states.keys()
-            self.online |= {name for name, state in seen.states.items() if state == "Online"}
-        self._read = len(self._run.lines)
+    def hosted_roots(self, node: str, *, online: bool = True) -> set[tuple[str, str]]:
+        """Return each online, or each stopped, resource of a node with each of its roots."""
+        return {
+            (resource, root)
+            for resource, roots in self.roots.items()
+            if self.owners[self.groups[resource]] == node and (resource in self.online) is online
+            for root in roots
+        }
 
-    def _apply(self, line: TraceLine) -> None:
-        match event := line.event:
+    def follow(self, line: TraceLine) -> None:
+        """Apply a call and its observation."""
+        if has_succeeded(line):
+            self._apply(line.event)
+            self._apply_to_blocks(line.event)
+        seen = line.observed or Observation()
+        self.owners |= seen.owners
+        self.online -= seen.states.keys()
+        self.online |= {name for name, state in seen.states.items() if state == "Online"}
+
+    def _apply_to_blocks(self, event: AnyEvent) -> None:
+        match event:
+            case events.RegOpenKeyEx() | events.RegCloseKey() | events.RegSetKeySecurity():
+                block = Block(event.node, event.key, isinstance(event, events.RegSetKeySecurity))
+                self.blocks = [other for other in self.blocks if other != block]
+                if event == block.call():
+                    self.blocks.append(block)
+            case events.NodeCrash(node=node):
+                self.blocks = [kept for kept in self.blocks if kept.is_denial or kept.node != node]
+            case RegDeleteTree(node=node, key=key, view="native"):
+                self.blocks = [
+                    kept for kept in self.blocks if kept.node != node or not is_under(key, kept.key)
+                ]
+
+    def _apply(self, event: AnyEvent) -> None:
+        match event:
             case events.OnlineClusterResource():
                 self.online.add(event.resource)
             case events.OfflineClusterResource() | events.FailClusterResource():
                 self.online.discard(event.resource)
+            case events.DeleteClusterResource(resource=resource) if resource in self.roots:
+                self.roots[resource] = []
             case events.MoveClusterGroup(group=group, node=str(node)):
                 self.owners[group] = node
             case events.NodeJoin(node=node) if node in self.down:

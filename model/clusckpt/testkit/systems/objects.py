@@ -58,6 +58,9 @@ OPERATIONS: Final[Mapping[str, tuple[type[AnyEvent], tuple[str, ...]]]] = {
     "join": (events.NodeJoin, ("node",)),
     "add_checkpoint": (events.ClusterResourceControl, ("resource", "input")),
     "remove_checkpoint": (events.ClusterResourceControl, ("resource", "input")),
+    "open_handle": (events.RegOpenKeyEx, ("node", "key")),
+    "close_handles": (events.RegCloseKey, ("node", "key")),
+    "set_writable": (events.RegSetKeySecurity, ("node", "key", "writable")),
 }
 """For each method: its event, and the event's fields that are its arguments."""
 
@@ -194,9 +197,11 @@ class ObjectSystem:
                 )
                 return is_listed if method == "remove_checkpoint" else exists and not is_listed
             case _:
-                return getattr(event, "view", "native") == "native" and getattr(
-                    event, "node", ""
-                ) not in {None, *self._down}
+                is_native = getattr(event, "view", "native") == "native"
+                is_plain = is_native and getattr(event, "node", "") not in {None, *self._down}
+                if is_plain and isinstance(event, events.RegOpenKeyEx | events.RegSetKeySecurity):
+                    return self.target.read_key(event.node, event.key) is not None
+                return is_plain
 
     def _may_have_failed(self, resource: str) -> bool:
         if self.has("state"):
