@@ -26,6 +26,7 @@ class Replicator(patch_replicator.Replicator):
     """Skips the restore of a root that has an open or denied key, and starts the resource."""
 
     def __init__(self, cluster, registry, bug=None, variant=None):
+        """Start with no open or denied key."""
         self.flaw, self.policy = bug, variant
         self.opened, self.denied = set(), set()  # (node, key)
         super().__init__(cluster, registry)
@@ -56,7 +57,7 @@ class Replicator(patch_replicator.Replicator):
         """Delete a key with its handles and permissions."""
         if fold(key) in self.hives[node] and self.flaw != "deleted_key_stays_blocked":
             for blocks in (self.opened, self.denied):
-                blocks -= {at for at in blocks if at[0] == node and is_under(at[1], fold(key))}  # noqa: PLW2901 - in place
+                blocks -= {at for at in blocks if at[0] == node and is_under(at[1], fold(key))}
         super().delete_key(node, key)
 
     def crash(self, node):
@@ -69,7 +70,9 @@ class Replicator(patch_replicator.Replicator):
         return any(key in roots for roots in self.roots.values())
 
     def _watching(self, node, key):
-        return [at for at, watch in self.watches.items() if watch.node == node and is_under(key, at[1])]
+        return [
+            at for at, watch in self.watches.items() if watch.node == node and is_under(key, at[1])
+        ]
 
     def _subtrees(self, blocks, node, root):
         """Return the keys of a node that are at or below a blocked subkey of a root."""
@@ -105,7 +108,8 @@ class Replicator(patch_replicator.Replicator):
         blocks = {"forced": set(), "only_denials_block": self.denied}
         covers = str.startswith if self.flaw == "blocked_by_prefix" else is_under
         if not any(
-            covers(key, root) and (at == node or (self.flaw == "blocked_on_any_node" and key != root))
+            covers(key, root)
+            and (at == node or (self.flaw == "blocked_on_any_node" and key != root))
             for at, key in blocks.get(self.policy, self.opened | self.denied)
         ):
             super()._restore(resource, root)

@@ -1,21 +1,26 @@
 """Track which kinds of data, keys and life cycles the executed programs covered.
 
 A verdict is only as strong as its coverage, so the report lists every kind, including those that no
-program covered.
+program covered. A kind counts only where it could have changed a response: data must be observed
+after a capture or restore has transferred it, and calls must come before such an observation.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import combinations, product
 from typing import Final
 
-from clusckpt.core.names import FoldedPath, fold, fold_path, lies_under, parse_path
-from clusckpt.core.registry import canonical
+from clusckpt.core.names import FoldedPath, fold, is_under, lies_under
+from clusckpt.core.registry import key_path
 from clusckpt.testkit.conformance.observations import named_roots
 from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.conformance.transfers import Transfer, transfers
+from clusckpt.testkit.conformance.walk_state import KnownCluster, has_succeeded
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.formats.values import RawValue, WrittenValue
 
 Event = type[AnyEvent]
@@ -30,20 +35,23 @@ class CoverageItem:
     calls: frozenset[Event] = frozenset()
 
 
-def covered_items(start: ResetParams, called: Sequence[AnyEvent]) -> frozenset[CoverageItem]:
-    """Return the coverage items that a sequence of calls covers from an initial state.
-
-    Data and keys count only if they are under a root and some resource was brought online.
-    """
-    covered = {kind for kind, happened in _LIFECYCLES.items() if happened(called)}
-    if any(isinstance(event, events.OnlineClusterResource) for event in called):
-        data = _CheckpointedData.of(Program(start, tuple(called)))
-        covered |= {kind for kind, is_among in _DATA.items() if any(map(is_among, data.values))}
-        covered |= {kind for kind, is_so in _KEYS.items() if is_so(data)}
-    dependents = {fold(entry.name) for entry in start.cluster.resources if entry.dependencies}
-    if any(isinstance(event, _ONLINE) and fold(event.resource) in dependents for event in called):
-        covered.add(_DEPENDENCIES)
-    return frozenset(covered)
+def covered_items(start: ResetParams, lines: Sequence[TraceLine]) -> frozenset[CoverageItem]:
+    """Return the coverage items that the lines of a trace cover from an initial state."""
+    program = Program(start, tuple(line.event for line in lines if has_succeeded(line)))
+    moved = list(transfers(start, lines))
+    data = _CheckpointedData.of(program, moved)
+    covered = {kind for kind, is_among in _DATA.items() if any(map(is_among, data.values))}
+    covered |= {kind for kind, is_so in _KEYS.items() if is_so(data)}
+    cluster, called = KnownCluster(start.cluster), list[AnyEvent]()
+    for index, line in enumerate(lines[: moved[-1].line + 1] if moved else ()):
+        if has_succeeded(line) and _has_effect(line.event, cluster, data):
+            called.append(line.event)
+        if isinstance(line.event, events.RegSetValueEx) and has_succeeded(line):
+            later = (transfer for transfer in moved if transfer.line >= index)
+            covered.update(_at_write(line.event, cluster, called, later))
+        cluster.follow(line)
+    covered |= {kind for kind, happened in _LIFECYCLES.items() if happened(called)}
+    return frozenset(covered | {*_at_starts(start, lines)})
 
 
 _NamedValue = tuple[str, WrittenValue]
@@ -51,42 +59,103 @@ _NamedValue = tuple[str, WrittenValue]
 
 @dataclass(frozen=True, slots=True)
 class _CheckpointedData:
-    """The roots of a program, and the keys and values under them."""
+    """The keys and values that were transferred, and the roots above them."""
 
     values: tuple[_NamedValue, ...]
     keys: dict[FoldedPath, int]
-    """Each key with the number of its values at the start."""
+    """Each key with the largest number of values that were transferred at once."""
+    empty: frozenset[FoldedPath]
     roots: tuple[tuple[str, FoldedPath], ...]
     """Each root with its resource."""
     beside: tuple[FoldedPath, ...]
-    """The keys that are not under any root."""
+    """The written keys that are not under any root."""
 
     @staticmethod
-    def of(program: Program) -> "_CheckpointedData":
+    def of(program: Program, moved: Sequence[Transfer]) -> "_CheckpointedData":
         platform = program.start.cluster.platform
-        roots = tuple(
-            (fold(resource), fold_path(canonical(parse_path(key), view, platform=platform)))
+        roots = dict.fromkeys(
+            (fold(resource), key_path(key, view, platform))
             for resource, key, view in named_roots(program)
         )
-        values: list[_NamedValue] = []
         keys: dict[FoldedPath, int] = {}
-        beside: list[FoldedPath] = []
-        for key, contents in _written_keys(program):
-            place = fold_path(canonical(parse_path(key), platform=platform))
-            if any(lies_under(root, place) for _, root in roots):
-                values += contents.items()
-                keys[place] = max(len(contents), keys.get(place, 0))
-            else:
-                beside.append(place)
-        return _CheckpointedData(tuple(values), keys, roots, tuple(beside))
+        for transfer in moved:
+            if transfer.values or transfer.is_empty:
+                keys[transfer.key] = max(len(transfer.values), keys.get(transfer.key, 0))
+        above = {key[:length] for key in keys for length in range(len(key))}
+        written = {key_path(key, platform=platform) for key in _written_keys(program)}
+        return _CheckpointedData(
+            tuple(named for transfer in moved for named in transfer.values.items()),
+            keys,
+            frozenset(transfer.key for transfer in moved if transfer.is_empty) - above,
+            tuple((name, root) for name, root in roots if root in keys or root in above),
+            tuple(key for key in written if not any(lies_under(root, key) for _, root in roots)),
+        )
 
 
-def _written_keys(program: Program) -> Iterator[tuple[str, dict[str, WrittenValue]]]:
+def _written_keys(program: Program) -> Iterator[str]:
     for tree in program.start.registry.values():
-        yield from tree.items()
-    for event in program.events:
-        if isinstance(event, events.RegSetValueEx):
-            yield event.key, {event.name: event.value}
+        yield from tree
+    yield from (event.key for event in program.events if isinstance(event, events.RegSetValueEx))
+
+
+def _has_effect(event: AnyEvent, cluster: KnownCluster, data: _CheckpointedData) -> bool:
+    """Return False for a write outside the roots, and for a move to the present owner."""
+    if isinstance(event, events.RegistryWrite):
+        path = key_path(event.key, event.view)
+        return any(lies_under(root, path) for _, root in data.roots)
+    if isinstance(event, events.MoveClusterGroup):
+        return event.node != cluster.owners.get(event.group)
+    return True
+
+
+def _at_write(
+    write: events.RegSetValueEx,
+    cluster: KnownCluster,
+    called: Sequence[AnyEvent],
+    later: Iterable[Transfer],
+) -> Iterator[CoverageItem]:
+    """Yield the circumstances of a write that was later seen to be captured or overwritten."""
+    key = key_path(write.key, write.view)
+    watched, stopped = (
+        [root for _, root in hosted if lies_under(key_path(root), key)]
+        for hosted in (cluster.hosted_roots(write.node, online=online) for online in (True, False))
+    )
+    seen = [transfer.values.get(fold(write.name)) for transfer in later if transfer.key == key]
+    if stopped and not watched and seen and seen[0] != write.value:
+        yield _CHANGE_OFFLINE
+    if not watched or write.value not in seen:
+        return
+    yield _CHANGE_ONLINE
+    quorums = [event.quorum for event in called if isinstance(event, events.QuorumChange)]
+    if quorums[-1:] == ["full"]:
+        yield _UNWRITABLE_QUORUM
+    for block, root in product(cluster.blocks, watched):
+        if block.node == write.node and is_under(root, block.key):
+            yield _BLOCKED["capture", block.is_denial, is_under(block.key, root)]
+
+
+def _at_starts(start: ResetParams, lines: Sequence[TraceLine]) -> Iterator[CoverageItem]:
+    """Yield the circumstances of each call that starts a resource, if its result was observed."""
+    cluster = KnownCluster(start.cluster)
+    dependents = {entry.name for entry in start.cluster.resources if entry.dependencies}
+    for line in lines:
+        event, seen = line.event, line.observed
+        running = {block.node: cluster.hosted_roots(block.node) for block in cluster.blocks}
+        stopped = dependents - cluster.online
+        cluster.follow(line)
+        if seen is None:
+            continue
+        if stopped & cluster.online and (seen.states or seen.registry):
+            yield _DEPENDENCIES
+        asked = event.resource if isinstance(event, events.OnlineClusterResource) else None
+        for block in cluster.blocks:
+            if block.node not in running or block.node not in seen.registry:
+                continue
+            # A resource that was asked to start counts even if the block has made it fail.
+            failed = {at for at in cluster.hosted_roots(block.node, online=False) if at[0] == asked}
+            for _, root in (cluster.hosted_roots(block.node) | failed) - running[block.node]:
+                if is_under(root, block.key) and not isinstance(event, _CONTROL):
+                    yield _BLOCKED["restore", block.is_denial, is_under(block.key, root)]
 
 
 def _of_type(*names: str) -> Callable[[_NamedValue], bool]:
@@ -124,12 +193,8 @@ _MANY: Final = 10
 
 
 def _pairs_of_roots(data: _CheckpointedData) -> Iterator[tuple[FoldedPath, FoldedPath]]:
-    return (
-        (first, other)
-        for index, (resource, first) in enumerate(data.roots)
-        for owner, other in data.roots[index + 1 :]
-        if resource == owner
-    )
+    pairs = combinations(data.roots, 2)
+    return ((first, other) for (resource, first), (owner, other) in pairs if resource == owner)
 
 
 def _has_prefix_sibling(data: _CheckpointedData) -> bool:
@@ -142,7 +207,7 @@ def _has_prefix_sibling(data: _CheckpointedData) -> bool:
 
 
 _KEYS: Final[dict[CoverageItem, Callable[[_CheckpointedData], bool]]] = {
-    CoverageItem("keys", "empty keys"): lambda held: 0 in held.keys.values(),
+    CoverageItem("keys", "empty keys"): lambda held: bool(held.empty),
     CoverageItem("keys", f"{_DEEP} levels below a root"): lambda held: any(
         len(place) >= len(root) + _DEEP
         for place in held.keys
@@ -166,8 +231,7 @@ _KEYS: Final[dict[CoverageItem, Callable[[_CheckpointedData], bool]]] = {
     ),
     CoverageItem("keys", "a key shared by two resources"): lambda held: any(
         resource != owner and first == other
-        for at, (resource, first) in enumerate(held.roots)
-        for owner, other in held.roots[at + 1 :]
+        for (resource, first), (owner, other) in combinations(held.roots, 2)
     ),
 }
 
@@ -211,11 +275,10 @@ def _lifecycle_item(name: str, *kinds: Event) -> tuple[CoverageItem, _EventPredi
 
 
 _ONLINE, _WRITE = events.OnlineClusterResource, events.RegSetValueEx
+_CONTROL = events.ClusterResourceControl
 
 _LIFECYCLES: Final[dict[CoverageItem, _EventPredicate]] = dict(
     [
-        _lifecycle_item("a change while online", _ONLINE, _WRITE),
-        _lifecycle_item("a change while offline", events.OfflineClusterResource, _WRITE, _ONLINE),
         _lifecycle_item("a crash after a change", _ONLINE, _WRITE, events.NodeCrash),
         _lifecycle_item("a move", _ONLINE, events.MoveClusterGroup),
         _lifecycle_item("two moves", _ONLINE, events.MoveClusterGroup, events.MoveClusterGroup),
@@ -245,12 +308,33 @@ _LIFECYCLES: Final[dict[CoverageItem, _EventPredicate]] = dict(
         _lifecycle_item(
             "a restored backup", events.BackupClusterDatabase, events.RestoreClusterDatabase
         ),
-        _lifecycle_item("a key in use during its restore", events.RegOpenKeyEx, _ONLINE),
-        _lifecycle_item("an unwritable quorum", events.QuorumChange),
     ]
 )
 
 _DEPENDENCIES: Final = CoverageItem("life cycles", "dependencies", frozenset({_ONLINE}))
+_CHANGE_ONLINE: Final = CoverageItem(
+    "life cycles", "a change while online", frozenset({_ONLINE, _WRITE})
+)
+_CHANGE_OFFLINE: Final = CoverageItem(
+    "life cycles", "a change while offline", frozenset({_ONLINE, _WRITE})
+)
+_UNWRITABLE_QUORUM: Final = CoverageItem(
+    "life cycles", "an unwritable quorum", frozenset({events.QuorumChange})
+)
+_BLOCKED: Final = {
+    (step, is_denial, is_root): CoverageItem(
+        "open and denied keys",
+        f"{'a denied' if is_denial else 'an open'} {'root' if is_root else 'subkey'} at a {step}",
+        frozenset({events.RegSetKeySecurity if is_denial else events.RegOpenKeyEx}),
+    )
+    for step in ("capture", "restore")
+    for is_denial in (False, True)
+    for is_root in (True, False)
+}
 
-COVERAGE_ITEMS: Final[tuple[CoverageItem, ...]] = (*_DATA, *_KEYS, _DEPENDENCIES, *_LIFECYCLES)
+COVERAGE_ITEMS: Final[tuple[CoverageItem, ...]] = (
+    *(*_DATA, *_KEYS),
+    *(_DEPENDENCIES, _CHANGE_ONLINE, _CHANGE_OFFLINE, *_LIFECYCLES, _UNWRITABLE_QUORUM),
+    *_BLOCKED.values(),
+)
 """All coverage items, in report order."""

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from clusckpt.core.rules import rulebook
-from clusckpt.oracle.blame import reportable_rules
+from clusckpt.oracle.blame import blame_substitutes, reportable_rules
 from clusckpt.testkit.conformance.execution import execute
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.programs import callable_events, scenarios_for
@@ -38,7 +38,8 @@ def select_manual_programs(
     tested = [_tested_rules(program, capabilities, reading) for program in programs]
     known: frozenset[RuleID] = frozenset()
     wanted = reportable_rules(rules, capabilities.observes) or frozenset(RuleID)
-    for rule in (rule for rule in RuleID if rule in wanted):
+    # A person's time is short, so a rule that only refines another gets no program of its own.
+    for rule in (rule for rule in RuleID if rule in wanted - {*blame_substitutes(["stored"])}):
         candidates = [
             index for index, rules_tested in enumerate(tested) if rule in rules_tested - known
         ]

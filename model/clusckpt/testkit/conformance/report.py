@@ -97,21 +97,12 @@ def _missing_results(rule: RuleID, result: Result) -> str:
 
 
 def _why_not_observed(rule: RuleID, result: Result) -> str:
-    if rule is RuleID.CAPTURE_ONLINE and not result.findings:
+    if rule in {RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE} and not result.findings:
         return (
             "no test distinguished a capture from the save at offline; this needs "
             "CaptureDelayPasses and either observable stored copies, a resource failure or "
             "a node crash"
         )
-    seen, shown = (
-        blame_substitutes(["stored"]).get(rule),
-        blame_substitutes(result.capabilities.observes).get(rule),
-    )
-    if shown is not None:
-        unseen = (
-            "" if shown is seen else "the implementation does not expose its stored copies, so "
-        )
-        return f"{unseen}a violation is reported as {shown}"
     if result.suite:
         return "no executed case could detect a violation"
     if result.findings and not result.plan.keep_going:

@@ -12,7 +12,7 @@ from typing import Any, Final, cast
 from msgspec.structs import replace
 
 from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, fold, lies_under
+from clusckpt.core.names import Folded, fold, is_under, lies_under
 from clusckpt.core.registry import key_path
 from clusckpt.core.rules import Part, Rulebook
 from clusckpt.core.rules.clause import Where
@@ -20,6 +20,8 @@ from clusckpt.oracle.blame import Mismatch, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.rule_coverage import has_service_status, last_change, observed_places
+from clusckpt.testkit.conformance.walk_state import KnownCluster, has_succeeded
+from clusckpt.testkit.systems.objects import method_of
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
@@ -32,6 +34,11 @@ _DATA: Final = ("registry", "containers", "stored")
 REFUTABLE_BY: Final[Mapping[RuleID, tuple[str, ...]]] = {
     **{code.rule: (STATUS, "checkpoints", "stored") for code in ControlCode},
     RuleID.CAPTURE_ONLINE: _DATA,
+    RuleID.KB_CAPTURE_ONLINE: _DATA,
+    RuleID.ROOT_DELETED: ("registry", "stored"),
+    RuleID.KB_RESTORE_AT_ONLINE: ("registry", "containers"),
+    RuleID.TREE_REPLACED: ("registry",),
+    RuleID.NAMES_CASELESS: (STATUS, "checkpoints"),
     RuleID.OFFLINE_OVERWRITTEN: _DATA,
     RuleID.RESTORE_BEFORE_ONLINE: ("registry", "containers"),
     RuleID.DELETED_WITH_RESOURCE: ("checkpoints", "stored"),
@@ -48,10 +55,13 @@ REFUTABLE_BY: Final[Mapping[RuleID, tuple[str, ...]]] = {
     RuleID.FAILOVER: ("states", "owners"),
     RuleID.RESTORE_DATABASE: (STATUS, *_DATA, "checkpoints"),
 }
-"""The results that can test each rule: a status, or a part of an observation.
+"""The results that can test each rule: a status, or a part of an observation."""
 
-The other rules refine one of these, and their violations are reported under its name.
-"""
+_RESTATED: Final = {
+    RuleID.CAPTURE_ONLINE: RuleID.KB_CAPTURE_ONLINE,
+    RuleID.RESTORE_BEFORE_ONLINE: RuleID.KB_RESTORE_AT_ONLINE,
+}
+"""The rules that KB174070 states again. What tests one tests the other."""
 
 _OBSERVED_AS: Final = {
     Part.COPY: "stored",
@@ -76,6 +86,11 @@ class RuleCoverage:
         self.rules: set[RuleID] = set()
         self._values: dict[tuple[Folded, Where, Folded], object] = {}
         self._has_waited = False
+        self._cluster = KnownCluster(start.cluster)
+        self._deleted_roots: set[str] = set()
+        """The roots that were deleted while online, and have not been written since."""
+        self._shrunk: set[tuple[Folded, Where]] = set()
+        """The keys that lost a value in the latest observation."""
         self._roots = {
             (resource.name, key_path(root.key, root.view))
             for resource in start.cluster.resources
@@ -98,6 +113,7 @@ class RuleCoverage:
             self._values[fold(event.node), container_id(event.container), fold("")] = event.keys
         if isinstance(event, events.RegistryWrite | events.CaptureDelayPasses):
             self._has_waited = isinstance(event, events.CaptureDelayPasses)
+        self._note_deleted_roots(line)
         changed = self._changed(line.observed or Observation())
         per_reading = []
         for follower, rules in followers:
@@ -108,12 +124,39 @@ class RuleCoverage:
                     *({*self._tested(candidate, news, changed)} for candidate in candidates)
                 )
             if rules.delays_captures and not self._has_waited:
-                tested.discard(RuleID.CAPTURE_ONLINE)
+                tested -= {RuleID.CAPTURE_ONLINE, RuleID.ROOT_DELETED}
             per_reading.append(tested)
         if per_reading:
             self.rules |= set.intersection(*per_reading)
             if _could_reach_dll(line):
                 self.rules.add(RuleID.NOT_PASSED_TO_DLL)
+            if self._respells_root(line):
+                self.rules.add(RuleID.NAMES_CASELESS)
+            self.rules |= {same for rule, same in _RESTATED.items() if rule in self.rules}
+        self._cluster.follow(line)
+
+    def _note_deleted_roots(self, line: TraceLine) -> None:
+        event = line.event
+        if not isinstance(event, events.RegistryWrite) or not has_succeeded(line):
+            return
+        if isinstance(event, events.RegDeleteTree) and event.view == "native":
+            watched = self._cluster.hosted_roots(event.node)
+            self._deleted_roots |= {root for _, root in watched if is_under(event.key, root)}
+        else:
+            self._deleted_roots -= {
+                root for root in self._deleted_roots if is_under(root, event.key)
+            }
+
+    def _respells_root(self, line: TraceLine) -> bool:
+        """Return whether a line shows the result of adding or removing a root in another case."""
+        event = line.event
+        if not isinstance(event, events.ClusterResourceControl) or not method_of(event):
+            return False
+        is_shown = has_service_status(line) or bool(line.observed and line.observed.checkpoints)
+        return is_shown and any(
+            root != event.input and fold(root) == fold(event.input or "")
+            for root in self._cluster.roots.get(event.resource, ())
+        )
 
     def _changed(self, seen: Observation) -> set[tuple[Folded, Where]]:
         """Record observed values, and return the keys and containers that differ from before."""
@@ -123,14 +166,22 @@ class RuleCoverage:
             for key, named in tree.items()
             for name, value in (named or {}).items()
         }
+        missing = {
+            (fold(node), key_path(key))
+            for node, tree in seen.registry.items()
+            for key, named in tree.items()
+            if named is None
+        }
+        values |= {place: None for place in self._values if place[:2] in missing}
         for node, containers in seen.containers.items():
             values |= {
                 (fold(node), container_id(name), fold("")): keys
                 for name, keys in containers.items()
             }
-        changed = {place[:2] for place, value in values.items() if self._values.get(place) != value}
+        changed = [place for place, value in values.items() if self._values.get(place) != value]
+        self._shrunk = {place[:2] for place in changed if values[place] is None}
         self._values |= values
-        return changed
+        return {place[:2] for place in changed}
 
     def _tested(
         self, candidate: Candidate, line: TraceLine, changed: Container[tuple[Folded, Where]]
@@ -153,6 +204,12 @@ class RuleCoverage:
             name.upper().endswith((".CPT", ".CPR")) for name in chain(*seen.backup_files.values())
         ):
             yield "backup_files", RuleID.IN_BACKUP
+        if any(
+            tree and root in self._deleted_roots
+            for copies in seen.stored.values()
+            for root, tree in copies.items()
+        ):
+            yield "stored", RuleID.ROOT_DELETED
         for place in observed_places(seen):
             rules = []
             if place.part in {Part.COPY, Part.LIST}:
@@ -172,6 +229,10 @@ class RuleCoverage:
         if not isinstance(place.where, tuple):
             yield RuleID.CRYPTO_CONTAINERS
             return
+        if (place.subject, place.where) in self._shrunk:
+            yield RuleID.TREE_REPLACED
+        if any(lies_under(key_path(root), place.where) for root in self._deleted_roots):
+            yield RuleID.ROOT_DELETED
         owners = {name for name, root in self._roots if lies_under(root, place.where)}
         if len(owners) > 1:
             yield RuleID.INSTANCES

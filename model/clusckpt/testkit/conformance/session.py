@@ -192,8 +192,7 @@ class Session:
         self.refusals = {**execution.refusals, **self.refusals}
         self.actions |= execution.actions
         self.tested.update(execution.tested)
-        called = [line.event for line in execution.trace.lines]
-        self.tried.update(covered_items(execution.program.start, called))
+        self.tried.update(covered_items(execution.program.start, execution.trace.lines))
         self.undecided += is_undecided(execution)
         self._note_observed(execution)
         self._note_fault(execution)

@@ -2,20 +2,25 @@
 
 A feature changes the cluster, the way that data is written, or adds an operation. After each
 operation the program writes again, so that a watcher which the operation broke is noticed.
+
+A pair counts as covered if both features were in effect at a write, and that write or a later one
+was observed in a stored copy or on another node.
 """
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from enum import StrEnum
 from itertools import combinations, count
 from random import Random
 from typing import Final
 
-from clusckpt.core.names import join_path, parse_path
+from clusckpt.core.names import fold, join_path, parse_path
 from clusckpt.core.registry import canonical
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.clusters import node_names
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import BACKUP
+from clusckpt.testkit.conformance.transfers import transfers
+from clusckpt.testkit.conformance.walk_state import Block, has_succeeded
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Capabilities, ResetParams
 from clusckpt_spec.formats.cluster import (
@@ -92,6 +97,12 @@ PER_PROGRAM: Final = 6
 MANY_ROOTS: Final = 66
 """More than the 64 handles that one Windows wait call can watch."""
 
+_BLOCKS: Final = frozenset({Feature.OPEN_KEY, Feature.DENIED_KEY})
+_OF_RESOURCES: Final = frozenset(
+    {Feature.NESTED, Feature.SHARED, Feature.DEPENDENCY, Feature.MANY_ROOTS, Feature.CONTAINER}
+)
+"""The features that end when the resources are deleted."""
+
 _ROOT: Final = "Software\\App"
 _BOX: Final = "1\\\\Box"
 
@@ -112,6 +123,12 @@ def pairs_of(features: Iterable[Feature]) -> set[Pair]:
     return set(combinations(sorted(features), 2))
 
 
+def _testable_pairs(features: Collection[Feature]) -> set[Pair]:
+    """Return the pairs that features test together. A blocked restore tests no other pair."""
+    has_block = not _BLOCKS.isdisjoint(features)
+    return {pair for pair in pairs_of(features) if not has_block or not _BLOCKS.isdisjoint(pair)}
+
+
 class Swarm:
     """Generates programs, and records which pairs of features ran."""
 
@@ -122,6 +139,7 @@ class Swarm:
         self._features = supported(capabilities)
         self._untried = pairs_of(self._features)
         self._current: list[Feature] = []
+        self._pairs_by_value: dict[int, set[Pair]] = {}
         self.covered: set[Pair] = set()
 
     @property
@@ -137,23 +155,26 @@ class Swarm:
         """Return a program for an untried pair, with the features that add most other pairs."""
         chosen = list(self._random.choice(sorted(self._untried)))
         while len(chosen) < min(PER_PROGRAM, len(self._features)):
+            present = _testable_pairs(chosen) & self._untried
             others = [feature for feature in self._features if feature not in chosen]
             self._random.shuffle(others)
-            best = max(
-                others, key=lambda feature: len(pairs_of([*chosen, feature]) & self._untried)
-            )
-            if not (pairs_of([*chosen, best]) - pairs_of(chosen)) & self._untried:
+            tested = {other: _testable_pairs([*chosen, other]) & self._untried for other in others}
+            better = [other for other in others if tested[other] > present]
+            if not better:
                 break
-            chosen.append(best)
-        self._untried -= pairs_of(chosen)
-        self._current = chosen
-        return _Builder(chosen, self._capabilities, self._random).program()
+            chosen.append(max(better, key=lambda feature: len(tested[feature])))
+        builder = _Builder(chosen, self._capabilities, self._random)
+        program = builder.program()
+        self._current, self._pairs_by_value = chosen, builder.pairs_by_value
+        self._untried = self._untried.difference(*builder.pairs_by_value.values())
+        return program
 
     def record(self, execution: Execution) -> None:
         """Count the latest program's pairs, except for features that were refused or not judged."""
         if not execution.trace.lines or execution.fault or not execution.judgement.consistent:
             return
-        called = {type(line.event).__name__ for line in execution.trace.lines}
+        lines = execution.trace.lines
+        called = {type(line.event).__name__ for line in lines if has_succeeded(line)}
         refused = " ".join(+execution.unsupported)
         ran = {feature for feature in self._current if NEEDS.get(feature, set()) <= called}
         ran -= {feature for word, feature in _REFUSED_CODES.items() if word in refused}
@@ -164,7 +185,13 @@ class Swarm:
             self._features.remove(Feature.VIEW_32)
             self._untried = (self._untried | pairs_of(ran)) & pairs_of(self._features)
         else:
-            self.covered |= pairs_of(ran)
+            ports = (
+                transfer.values.get(fold("Port"))
+                for transfer in transfers(execution.program.start, lines)
+            )
+            last = max((port for port in ports if isinstance(port, int)), default=0)
+            for value, pairs in self._pairs_by_value.items():
+                self.covered |= pairs & pairs_of(ran) if value <= last else set()
 
 
 _REFUSED_CODES: Final = {
@@ -192,18 +219,30 @@ class _Builder:
         self._added_later = Feature.VIEW_32 in features or Feature.ADDED_ONLINE in features
         self._values = count(100)
         self._events: list[AnyEvent] = []
+        self._in_effect = {*features} - {*_OPERATIONS, Feature.TWICE}
+        self._blocks: list[Block] = []
+        self.pairs_by_value: dict[int, set[Pair]] = {}
+        """The pairs that a change tests, by a number that only its values and later ones reach."""
 
     def program(self) -> Program:
         self._set_up()
         self._change()
-        operations = [_OPERATIONS[feature] for feature in self._features if feature in _OPERATIONS]
+        operations = [feature for feature in self._features if feature in _OPERATIONS]
         self._random.shuffle(operations)
-        for operation in operations:
-            for _ in range(2 if Feature.TWICE in self._features else 1):
-                operation(self)
+        # From its operation on, a block stays on a subkey, where the other operations meet it.
+        operations.sort(key=lambda feature: feature not in _BLOCKS)
+        twice = {Feature.TWICE}.intersection(self._features)
+        for feature in operations or [Feature.MOVE] * len(twice):
+            self._in_effect |= {feature, *twice}
+            for _ in range(2 if twice else 1):
+                _OPERATIONS[feature](self)
                 self._change()
+            self._in_effect -= _OF_RESOURCES if feature is Feature.RECREATE else set()
         if Feature.CONTAINER in self._features or Feature.READD in self._features:
             self._checkpoint_what_was_restored()
+        elif self._blocks:  # after a failed restore, captures may wait for one that succeeds
+            self.move()
+            self._change()
         # An orderly move saves the tree, so only a crash shows a watcher to a black-box adapter.
         if "stored" in self._capabilities.observes or "NodeCrash" not in self._capabilities.calls:
             self.move()
@@ -296,6 +335,9 @@ class _Builder:
     def _change(self) -> None:
         """Change data in every enabled way, waiting each time so no later capture hides a miss."""
         features, wait = self._features, events.CaptureDelayPasses()
+        pairs = pairs_of(self._in_effect) & _testable_pairs(features)
+        self.pairs_by_value[next(self._values)] = pairs
+        self._block_subkeys()
         key = _ROOT + "\\Sub" * (Feature.NESTED in features)
         if Feature.SUBKEY in features:
             key += f"\\New{next(self._values)}"
@@ -314,6 +356,21 @@ class _Builder:
             name = "pORT" if Feature.OTHER_CASE in features else "Port"
             self._do(wait, events.RegDeleteValue(self._owner, f"{key}\\Old", name, self._view))
             self._do(wait, events.RegDeleteTree(self._owner, f"{key}\\Old", self._view), wait)
+
+    def _release(self) -> None:
+        self._do(*(block.call(release=True) for block in self._blocks))
+        self._blocks = []
+
+    def _block_subkeys(self) -> None:
+        """Move the blocks to the owner, and start a resource that they have made fail."""
+        self._release()
+        for feature in sorted(_BLOCKS & self._in_effect):
+            key = join_path(canonical(parse_path(f"{_ROOT}\\Sub"), self._view))
+            self._blocks.append(Block(self._owner, key, feature is Feature.DENIED_KEY))
+        if self._blocks:
+            self._online()
+            self._write(f"{_ROOT}\\Sub")
+            self._do(*(block.call() for block in self._blocks))
 
     def _checkpoint_what_was_restored(self) -> None:
         """A restored tree or container must be as usable as one that was created on its node."""
@@ -385,6 +442,7 @@ class _Builder:
 
     def _blocked(self, block: AnyEvent, unblock: AnyEvent) -> None:
         """Start twice while a key is blocked: the first restore must leave the block as it is."""
+        self._release()
         for before, after in (([block], []), ([], [unblock])):
             self._offline()
             self._write()

@@ -52,4 +52,6 @@ class Blocker:
         below = below or [f"{root}{SEPARATOR}Sub"]
         edited = [key for key in below if any(is_under(key, other) for other in near)]
         others = [key for key, _ in self._tree.values.values() if not is_under(root, key)]
-        return random.choice(random.choice(([root], below, below, edited or below, others or [root])))
+        return random.choice(
+            random.choice(([root], below, below, edited or below, others or [root]))
+        )

@@ -199,9 +199,13 @@ class ObjectSystem:
             case _:
                 is_native = getattr(event, "view", "native") == "native"
                 is_plain = is_native and getattr(event, "node", "") not in {None, *self._down}
-                if is_plain and isinstance(event, events.RegOpenKeyEx | events.RegSetKeySecurity):
-                    return self.target.read_key(event.node, event.key) is not None
-                return is_plain
+                return is_plain and not self._blocks_missing_key(event)
+
+    def _blocks_missing_key(self, event: AnyEvent) -> bool:
+        return (
+            isinstance(event, events.RegOpenKeyEx | events.RegSetKeySecurity)
+            and self.target.read_key(event.node, event.key) is None
+        )
 
     def _may_have_failed(self, resource: str) -> bool:
         if self.has("state"):
