@@ -1,12 +1,16 @@
 """Test how a run reports its coverage, interruptions and capabilities that were never provided."""
 
 import pytest
+from msgspec.structs import replace
 
+from clusckpt.core.rules import rulebook
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.conformance import Budget, Plan, report, run
 from clusckpt.testkit.conformance.clusters import application_names
 from clusckpt.testkit.conformance.contents import sample_tree
+from clusckpt.testkit.conformance.execution import execute
 from clusckpt.testkit.conformance.feature_coverage import COVERAGE_ITEMS, covered_items
+from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
@@ -53,12 +57,16 @@ class Promising(ModelSystem):
         return super().call(event)
 
 
-def test_data_under_a_root_is_covered_only_after_online() -> None:
-    """A tree with every kind of data covers them all once the resource is online."""
+def test_data_under_a_root_is_covered_only_after_its_restore() -> None:
+    """A tree with every kind of data covers them all once it is observed on another node."""
     data = {kind for kind in COVERAGE_ITEMS if kind.group == "data"}
+    system = ModelSystem(WINDOWS_OBSERVED)
+    black_box = replace(system.initialize(), observes=("registry",))
+    program = Program(START, (OnlineClusterResource("R"), MoveClusterGroup("G", "N2")))
+    lines = execute(system, black_box, program, [rulebook(WINDOWS_OBSERVED)]).trace.lines
 
-    assert data <= covered_items(START, [OnlineClusterResource("R")])
-    assert not data & covered_items(START, [])
+    assert data <= covered_items(START, lines)
+    assert not covered_items(START, lines[:1])
 
 
 def test_interrupt_gives_a_partial_report() -> None:

@@ -204,9 +204,7 @@ def test_coverage_explains_untested_rules() -> None:
     assert found["CKPT-CAPTURE-ONLINE"].verdict == "conforms"
     assert found["CKPT-CAPTURE-ONLINE"].executions > 0
     assert found["CKPT-ROOT-DELETED"].reason == "the implementation does not support RegDeleteTree"
-    assert found["CKPT-TREE-REPLACED"].reason == (
-        "a violation is reported as CKPT-RESTORE-BEFORE-ONLINE"
-    )
+    assert found["CKPT-KB-CAPTURE-ONLINE"].executions == found["CKPT-CAPTURE-ONLINE"].executions
     assert set(report(result).calls) == {"OnlineClusterResource", "RegSetValueEx"}
 
 

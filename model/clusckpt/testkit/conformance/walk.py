@@ -10,7 +10,7 @@
 3. An *exit*, which makes the cluster restore the tree. An orderly move saves the tree first and so
    hides a missed capture. Most exits therefore wait, and then crash the owner or fail the resource.
 
-Before the edit or the exit, a step may open, deny or release a key on any node (see `walk_blocks`).
+Around the edit or before the exit, a step may open, deny or release a key on any node (see `walk_blocks`).
 
 Each walk switches a random subset of these off (swarm testing). All randomness comes in as bytes
 of a fixed length, so what is drawn never depends on what the system under test did.
@@ -126,6 +126,7 @@ class Walk:
         self._random = Random(0)  # noqa: S311 - not used for security
         self._only_value: WrittenValue | None = None
         self._stale_node: str | None = None
+        self._must_crash = False
 
     @property
     def _first_root(self) -> str:
@@ -271,21 +272,27 @@ class Walk:
         owner = cluster.owners[cluster.groups[getattr(event, "node", "") or self._resource]]
         return owner if owner in cluster.up else self._owner
 
-    def _block(self, byte: int, change: Iterable[_Burst] = ()) -> Bursts:
-        """Sometimes open, deny or release a key."""
-        if not one_in(2, byte) or self._owner in self._cluster.down:
+    def _block(self, change: Iterable[_Burst] = ()) -> Bursts:
+        """Open, deny or release a key, and aim the step's exit at the effect of that."""
+        if self._owner in self._cluster.down:
             return
-        random = Random(f"{self._choices.seed} {byte}")  # noqa: S311 - not used for security
+        random = Random(f"{self._choices.seed} {bool(change)}")  # noqa: S311 - not used for security
         near = [event.key for event in chain(*change) if isinstance(event, events.RegistryWrite)]
         value = self._serial if self._only_value is None else self._only_value
         for call in self._blocker.calls(random, self._owner, self._root, near, value):
-            if getattr(call, "node", "") == self._owner:
+            if (node := getattr(call, "node", "")) == self._owner:
                 self._tree.apply(call)
+                # Only a restore elsewhere must succeed, and only a crash saves nothing before it.
+                self._must_crash = "crash" in self._operations and bool(random.getrandbits(1))
+            else:
+                self._stale_node = node
             yield [call]
 
     def _change(self, change: Sequence[_Burst], node: str = "", *, lasts: bool = True) -> Bursts:
-        yield from self._block(self._choices.focus * 64 % 256, change)
+        moment = pick(("never", "never", "before", "after"), self._choices.focus * 64 % 256)
+        yield from self._block(change) if moment == "before" else ()
         yield from self._made(change, node, lasts=lasts)
+        yield from self._block(change) if moment == "after" else ()
         if lasts and one_in(3, self._choices.timing * 8 % 256) and _has_deletion(change):
             # The first write recreates what was deleted, and the second must be noticed there.
             for _ in range(2):
@@ -317,9 +324,11 @@ class Walk:
         yield from self._start()
 
     def _exit(self) -> Bursts:
-        yield from self._block(self._choices.node * 96 % 256)
+        yield from self._block() if one_in(3, self._choices.node * 96 % 256) else ()
         goes_back = self._stale_node and one_in(2, self._choices.handover * 16 % 256)
-        yield from (Walk.move if goes_back else pick(self._exits, self._choices.exit))(self)
+        leave = Walk.move if goes_back else pick(self._exits, self._choices.exit)
+        yield from (Walk.crash_owner if self._must_crash else leave)(self)
+        self._must_crash = False
         yield from self._start()
         # Only a restore of the other root shows what was captured there.
         partner = self._partner()
