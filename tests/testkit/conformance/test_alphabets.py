@@ -132,6 +132,10 @@ def test_a_restored_container_is_used_again():
     """The programs that cover the pairs of features show the bug."""
     system = ModelSystem(WINDOWS_OBSERVED, behaviour=restored_keys_not_exportable)
     session = session_for(system, system.initialize(), Plan((WINDOWS_OBSERVED,), DEFAULT_BUDGET))
-    swarm = Swarm(session.capabilities, seed=0)
+    swarm, programs = Swarm(session.capabilities, seed=0), []
+    while swarm.has_untried_pairs:
+        programs.append(swarm.program())
+    programs = [program for program in programs if "CryptGenKey" in repr(program.events)]
+    programs.sort(key=lambda program: len(repr(program)))  # the cheapest first
 
-    assert any(session.run_program(swarm.program()).violation for _ in range(15))
+    assert any(session.run_program(program).violation for program in programs)

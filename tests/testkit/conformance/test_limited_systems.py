@@ -161,6 +161,10 @@ def test_larger_budget_is_not_advised_for_rules_that_a_class_cannot_test():
         RuleID.RESTORE_BEFORE_ONLINE,
         RuleID.MOVE_GROUP,
         RuleID.INSTANCES,
+        RuleID.KB_RESTORE_AT_ONLINE,
+        RuleID.KB_CAPTURE_AT_ADD,
+        RuleID.KB_SAVE_AT_OFFLINE,
+        RuleID.TREE_REPLACED,
     }
 
 

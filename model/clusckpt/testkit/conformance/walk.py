@@ -10,7 +10,7 @@
 3. An *exit*, which makes the cluster restore the tree. An orderly move saves the tree first and so
    hides a missed capture. Most exits therefore wait, and then crash the owner or fail the resource.
 
-Around the edit or before the exit, a step may open, deny or release a key on any node (see `walk_blocks`).
+Around its edit or before its exit, a step may open, deny or release a key (see `walk_blocks`).
 
 Each walk switches a random subset of these off (swarm testing). All randomness comes in as bytes
 of a fixed length, so what is drawn never depends on what the system under test did.
