@@ -28,7 +28,7 @@ from clusckpt.core.names import SEPARATOR, fold, is_under, parse_path
 from clusckpt.core.registry import key_fits, value_name_fits
 from clusckpt.testkit.conformance.alphabets import draw_key_name
 from clusckpt.testkit.conformance.checked_run import CheckedRun
-from clusckpt.testkit.conformance.walk_blocks import Blocker
+from clusckpt.testkit.conformance.walk_blocks import MAX_BLOCKS, Blocker
 from clusckpt.testkit.conformance.walk_edits import (
     EDITS,
     WAIT,
@@ -279,7 +279,10 @@ class Walk:
         random = Random(f"{self._choices.seed} {bool(change)}")  # noqa: S311 - not used for security
         near = [event.key for event in chain(*change) if isinstance(event, events.RegistryWrite)]
         value = self._serial if self._only_value is None else self._only_value
-        for call in self._blocker.calls(random, self._owner, self._root, near, value):
+        calls = self._blocker.release(random)
+        if not calls and len(self._cluster.blocks) < (1 if self._has_overlap else MAX_BLOCKS):
+            calls = self._blocker.block(random, self._owner, self._root, near, value)
+        for call in calls:
             if (node := getattr(call, "node", "")) == self._owner:
                 self._tree.apply(call)
                 # Only a restore elsewhere must succeed, and only a crash saves nothing before it.

@@ -14,8 +14,11 @@ from clusckpt.testkit.systems.objects import method_of
 from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
 from clusckpt_spec.formats.values import WrittenValue
 
-_MAX_BLOCKS: Final = 3
-"""A blocked restore may fail, so each block multiplies the states that the oracle follows."""
+MAX_BLOCKS: Final = 3
+"""A blocked restore may fail, so each block multiplies the states that the oracle follows.
+
+Overlapping roots multiply them too, and get one block at a time.
+"""
 
 
 class Blocker:
@@ -27,20 +30,22 @@ class Blocker:
         kinds = Block("", "", is_denial=False), Block("", "", is_denial=True)
         self._kinds = [kind.is_denial for kind in kinds if method_of(kind.call()) in operations]
 
-    def calls(
+    def release(self, random: Random) -> list[AnyEvent]:
+        """Sometimes return a call that releases a key, more often if several are blocked."""
+        present = [block for block in self._cluster.blocks if block.node in self._cluster.up]
+        is_due = random.randrange(MAX_BLOCKS) < len(present)
+        return [random.choice(present).call(release=True)] if is_due else []
+
+    def block(
         self, random: Random, owner: str, root: str, near: Sequence[str], value: WrittenValue
     ) -> list[AnyEvent]:
-        """Return calls that release a key, or block one, often at or above a key in `near`.
+        """Return calls that block a key, often at or above a key in `near`.
 
         Where the key may not exist, they begin by writing `value` to it.
         """
-        cluster = self._cluster
-        present = [block for block in cluster.blocks if block.node in cluster.up]
-        if random.randrange(_MAX_BLOCKS) < len(present):
-            return [random.choice(present).call(release=True)]
-        if not self._kinds or len(cluster.blocks) >= _MAX_BLOCKS:
+        if not self._kinds:
             return []
-        node = random.choice((owner, owner, random.choice(cluster.up)))
+        node = random.choice((owner, owner, random.choice(self._cluster.up)))
         key = self._key(random, root, near)
         is_there = fold(key) in self._tree.keys and (node == owner or random.getrandbits(1))
         creation = [] if is_there else [RegSetValueEx(node, key, "Port", value)]
