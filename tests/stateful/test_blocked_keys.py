@@ -14,6 +14,7 @@ from clusckpt.testkit.conformance.clusters import walk_start
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX
 from clusckpt.testkit.conformance.walk import random_walk
+from clusckpt.testkit.conformance.walk_blocks import Blocker
 from clusckpt.testkit.conformance.walk_state import KnownCluster
 from clusckpt.testkit.systems.objects import OPERATIONS
 from clusckpt_spec.formats import events
@@ -64,6 +65,17 @@ def test_blocks_last_on_every_kind_of_key_and_stay_in_the_sandbox():
             *(events.MoveClusterGroup, events.NodeCrash),
         )
     }
+
+
+def test_a_key_whose_name_is_too_long_is_not_blocked(monkeypatch):
+    """A trace cannot name it, so a correct adapter would be blamed for the line."""
+    key = "Software\\App\\" + "a" * 256
+    monkeypatch.setattr(Blocker, "_key", lambda *_: key)
+    random = Random(0)  # noqa: S311 - seeded
+    lines = [line for _ in range(10) for line in UncheckedRun(random).lines]
+
+    assert lines
+    assert key not in {getattr(line.event, "key", "") for line in lines}
 
 
 def test_conform_finds_a_denied_subkey_that_is_not_read():

@@ -152,8 +152,8 @@ class Walk:
         self._read = len(self._run.lines)
 
     def _can_call(self, event: AnyEvent) -> bool:
-        """Leave out a write that must fail, because a changed name has grown past a limit."""
-        if isinstance(event, events.RegistryWrite):
+        """Leave out a call that must fail, because a changed name has grown past a limit."""
+        if isinstance(event, events.KeyEvent):
             path = parse_path(event.key)
             fits = key_fits(path) and value_name_fits(getattr(event, "name", ""))
             if not fits or len(path) > _MAX_LEVELS:
