@@ -14,6 +14,7 @@ from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.testkit.conformance import Budget, Plan, quick
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES
+from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.values import RawValue
@@ -69,6 +70,13 @@ def test_correct_systems_pass(run_case, name, reading):
     record = run_case(name, ModelSystem(reading, seed=1), reading=reading)
 
     assert (record.verdict, record.detail) == ("conforms", "")
+
+
+def test_system_that_captures_late_still_saves_at_offline(run_case):
+    """The dependent's restore has changed the provider's tree, so a missing save would show."""
+    system = GALLERY_CASES["captures as late as it may"].system()
+
+    assert run_case("dependency-order", system).verdict == "conforms"
 
 
 def blocked_subkeys_not_read(blocked_as, during):

@@ -10,7 +10,6 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import Checkpoint, ClusterState, Copies, Quorum
 from clusckpt.core.steps import Outcome, step
 from clusckpt.testkit.planted.clauses import merged
-from clusckpt.testkit.systems.model import Behaviour
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import (
     AnyEvent,
@@ -74,15 +73,6 @@ def captured_without_room(state: ClusterState, event: AnyEvent, rules: Rulebook)
     return frozenset(
         replace(outcome, state=replace(outcome.state, quorum=Quorum.FULL)) for outcome in outcomes
     )
-
-
-def without(*kinds: type[AnyEvent]) -> Behaviour:
-    """Return a step function that never takes the given internal steps."""
-
-    def behave(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-        return frozenset() if isinstance(event, kinds) else step(state, event, rules)
-
-    return behave
 
 
 def _merged(before: ClusterState, after: ClusterState) -> ClusterState:

@@ -24,7 +24,6 @@ from clusckpt.core.steps import Outcome, step
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.testkit.planted.clauses import captured
 from clusckpt.testkit.planted.definitions import ValidVariant
-from clusckpt.testkit.planted.delays import without
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import (
@@ -73,6 +72,15 @@ def recaptured_at_offline(state: ClusterState, event: AnyEvent, rules: Rulebook)
     resource = state.resources.get(name)
     if resource is not None and resource.state is ResourceState.ONLINE:
         state = recaptured(state, name, resource.checkpoints)
+    return step(state, event, rules)
+
+
+def never_captured_early(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
+    """Take no capture step, except for the save that an orderly offline requires."""
+    if isinstance(event, CaptureCheckpoint | TakeSnapshot) and (
+        state.resources[fold(event.resource)].state is not ResourceState.OFFLINE_PENDING
+    ):
+        return frozenset()
     return step(state, event, rules)
 
 
@@ -173,7 +181,7 @@ VALID_VARIANTS: tuple[ValidVariant, ...] = (
         "Nothing is captured until the delay has passed; one capture then covers all changes.",
         WINDOWS_OBSERVED_RULES,
         WINDOWS_OBSERVED,
-        without(CaptureCheckpoint, TakeSnapshot),
+        never_captured_early,
     ),
     ValidVariant(
         "follows a root that was made anew",
