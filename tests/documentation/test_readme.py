@@ -91,6 +91,7 @@ def test_the_demo_shows_a_collision_and_a_shrunk_bug(tmp_path, monkeypatch):
     assert "are expected" in lines[0]
     assert "A[0] and A[1] both checkpoint Software\\A" in done.stdout
     assert "CKPT-OFFLINE-OVERWRITTEN is violated, as expected" in done.stdout
+    assert done.stdout.count("a process writes") == 1
     assert lines[-1].startswith("Next: clusckpt review")
     assert str(Path(clusckpt.__file__).parent) not in done.stdout
     assert len(lines) <= 38

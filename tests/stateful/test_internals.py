@@ -6,6 +6,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import hypothesis.control
+import hypothesis.reporting
 import hypothesis.stateful
 import pytest
 from hypothesis import Phase, settings
@@ -22,6 +23,7 @@ pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarni
 
 PRIVATE = re.compile(
     r"_repr_step|RULE_MARKER|build_context|\.data\.choices|wrapped_test|_initialize_rules_to_run"
+    r"|\.is_final|with_reporter|ConjectureRunner"
     r"|conjecture|_hypothesis_internal|hypothesis\.(internal|control|core|vendor|\w+\._)"
 )
 
@@ -38,6 +40,8 @@ CHANGES = {
     "constants": (hypothesis.control, "current_build_context", context((), "test")),
     "unhashable": (hypothesis.control, "current_build_context", context(([],), None)),
     "no printing hook": (internals.PrintingMachine, "_repr_step", None),
+    "no reporter": (hypothesis.reporting, "with_reporter", None),
+    "no engine": (internals, "walk_stack", lambda _: ()),
     "no marker": (internals, "rule", lambda: lambda function: function),
 }
 

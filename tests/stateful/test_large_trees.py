@@ -7,6 +7,7 @@ from hypothesis import Phase, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import run_state_machine_as_test
 
+from clusckpt.cli.demo_replicator import ReplicatorMachine
 from clusckpt.stateful import CheckpointMachine, RuleBroken, large_trees
 from clusckpt.stateful.coverage import take_reports
 from tests.machines import bounded
@@ -125,13 +126,23 @@ def starts(**members):
 
 @pytest.mark.usefixtures("always_large")
 def test_large_trees_have_only_the_users_types_of_value():
-    """With its own `values`, a machine adds only keys."""
+    """With its own `values`, a machine adds only keys, each with a string."""
     trees = starts(values=st.just("text"))
 
     assert max(map(len, trees)) > 17
     assert {value for tree in trees for key in tree.values() for value in key.values()} == {
-        "first on N1"
+        "first on N1",
+        "first",
     }
+
+
+def test_every_leaf_has_a_value():
+    """The demo's replicator creates only the initial keys that lead to a value."""
+    state = ReplicatorMachine()
+    state.reset_with_large_tree("Software\\App\\Large", ["N1"], subkeys=3, depth=2)
+    state.online("R1")
+
+    assert state.system.read_key("N1", "Software\\App\\Large\\L0\\L1")
 
 
 def _prepare(self):

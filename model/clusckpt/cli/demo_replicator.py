@@ -69,6 +69,9 @@ class MergingReplicator:
 class ReplicatorMachine(CheckpointMachine):
     """The stateful test of the replicator."""
 
+    artifacts = None
+    large_trees = False
+
     def create_system(
         self, cluster: Cluster, registry: dict[str, WrittenTree]
     ) -> MergingReplicator:

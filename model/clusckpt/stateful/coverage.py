@@ -13,7 +13,9 @@ from itertools import permutations
 from typing import Final
 
 from clusckpt.core.names import fold, is_under
+from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.internals import current_draws, current_test
+from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.systems.objects import OPERATIONS, method_of
 from clusckpt_spec.formats import events
@@ -155,15 +157,19 @@ def take_reports() -> list[str]:
 
 @atexit.register
 def _print_reports() -> None:
+    for examples in _LATEST.values():
+        if examples.coverage in UNREPORTED:  # Ctrl-C can also come between two examples
+            examples.shrinking.report_interruption()
     sys.stderr.writelines(f"{line}\n" for line in take_reports())
 
 
 @dataclass
 class Examples:
-    """The record of a run. `failures` has the error of each failed example, by what it drew."""
+    """The record of a run. `failures` has each failed example, by what it drew."""
 
     coverage: Coverage
-    failures: dict[object, Exception] = field(default_factory=dict)
+    shrinking: Shrinking
+    failures: dict[object, Failure] = field(default_factory=dict)
     _latest_swarm: bytes = b""
     _repeats: int = 0
 
@@ -177,17 +183,17 @@ class Examples:
         self._latest_swarm, self._repeats = swarm, self._repeats + 1 if is_repeat else 0
         return 0 < self._repeats <= _MUTATIONS
 
-    def failure(self, error: Exception | None) -> Exception | None:
-        """Return the error of the present example, or that of an earlier one with the same draws.
+    def failure(self, failure: Failure | None) -> Failure | None:
+        """Return the failure of the present example, or of an earlier one with the same draws.
 
         A background thread can make a bug show in one execution and not in the next. Hypothesis
         would stop shrinking and report a flaky test, although the violation was really observed.
         """
         draws = current_draws()
         if draws is None:
-            return error
-        if error is not None:
-            self.failures[draws] = error
+            return failure
+        if failure is not None:
+            self.failures[draws] = failure
         return self.failures.get(draws)
 
 
@@ -195,12 +201,17 @@ _LATEST: Final[dict[object, Examples]] = {}
 """The latest run only, because a failure keeps its whole example alive."""
 
 
-def current_examples(machine: type) -> Examples:
+def started_examples() -> Examples | None:
+    """Return the record of the run in progress, if it has one."""
+    return _LATEST.get(current_test())
+
+
+def current_examples(machine: type, max_resets: int, artifacts: Artifacts) -> Examples:
     """Return the record of the run in progress. Hypothesis makes a new test function for each."""
-    test = current_test()
+    test, name = current_test(), machine.__name__
     examples = _LATEST.get(test or machine)
     if examples is None or examples.coverage not in UNREPORTED:
-        examples = Examples(Coverage(machine.__name__))
+        examples = Examples(Coverage(name), Shrinking(name, max_resets, artifacts))
         UNREPORTED.append(examples.coverage)
         _LATEST.clear()
         _LATEST[test or machine] = examples

@@ -7,16 +7,21 @@
 | the attributes that `@rule` sets | Mutations of an example are not skipped. |
 | `current_build_context`, `choices` | Hypothesis reports an intermittent violation as flaky. |
 | `wrapped_test` | The same, and the runs of one machine in one test share a coverage report. |
+| `is_final`, `with_reporter` | A failure is not shortened, and its trace is not saved. |
+| `ConjectureRunner` | Only Hypothesis's own limits end shrinking. |
 """
 
 import sys
-from collections.abc import Callable, Iterable
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from inspect import getmembers, isfunction
-from typing import Any
+from traceback import walk_stack
+from typing import Any, Final
 
 import hypothesis
 from hypothesis.stateful import RuleBasedStateMachine, rule
+
+NO_CALL: Final = "# no call"
 
 
 class PrintingMachine(RuleBasedStateMachine):
@@ -28,7 +33,7 @@ class PrintingMachine(RuleBasedStateMachine):
         lines, self._printed = self._printed, None
         if lines is None:
             return super()._repr_step(*args, **kwargs)
-        *first, last = [*lines] or ["# no call"]
+        *first, last = [*lines] or [NO_CALL]
         for line in first:
             hypothesis.note(line)
         return last
@@ -68,6 +73,66 @@ def current_test() -> object | None:
     with suppress(Exception):
         return test if isfunction(test := _context().wrapped_test) else None
     return None
+
+
+def is_final_example() -> bool:
+    """Return whether Hypothesis is running a failure again in order to print it."""
+    with suppress(Exception):
+        return _context().is_final is True
+    return False
+
+
+@contextmanager
+def withheld_output() -> Iterator[list[str]]:
+    """Collect the steps and notes that Hypothesis would print."""
+    lines: list[str] = []
+    with ExitStack() as stack:
+        with suppress(Exception):
+            stack.enter_context(sys.modules["hypothesis.reporting"].with_reporter(lines.append))
+        yield lines
+
+
+class Engine:
+    """The loop that generates and shrinks the present example. No setting limits its attempts."""
+
+    def __init__(self) -> None:
+        """Find it on the stack."""
+        self.has_stopped = False
+        self._runner: Any = None
+        for frame, _ in walk_stack(sys._getframe()):  # noqa: SLF001 - documented
+            if frame.f_code.co_name == "test_function":
+                runner = frame.f_locals.get("self")
+                if type(runner).__name__ == "ConjectureRunner":
+                    self._runner = runner
+                    break
+
+    @property
+    def is_explaining(self) -> bool:
+        """Whether it has finished shrinking, and only varies arguments to comment on them."""
+        return getattr(self._runner, "_current_phase", None) == "explain"
+
+    def stop(self) -> None:
+        """Make it report its best failure in place of running another example."""
+        with suppress(Exception):
+            reason = sys.modules[type(self._runner).__module__].ExitReason.max_shrinks
+            exit_with = self._runner.exit_with
+
+            def leave(*_: object) -> None:
+                self.has_stopped = not self.is_explaining
+                exit_with(reason)
+
+            self._runner.test_function = leave
+
+    def resume_in_next_run(self) -> bool:
+        """Mark its saved failures as not fully shrunk. Return whether any are saved."""
+        with suppress(Exception):
+            runner = self._runner
+            database, key = runner.settings.database, runner.database_key
+            saved = list(database.fetch(key)) if key else []
+            for entry in saved:
+                database.move(key, runner.secondary_key, entry)
+            return bool(saved)
+        return False
 
 
 def _context() -> Any:  # noqa: ANN401 - a private type

@@ -49,11 +49,14 @@ def drawn_tree(cluster: Cluster, choices: bytes) -> dict[str, Any]:
 
 
 def large_tree(key: str, subkeys: int, values: int, depth: int, data_bytes: int) -> WrittenTree:
-    """Return a tree with the given sizes. Its data is half random bytes and half zeros."""
+    """Return a tree with the given sizes. Its data is half random bytes and half zeros.
+
+    No leaf is empty, because a system may load its initial registry with `set_value` alone.
+    """
     tree: WrittenTree = {key: {f"Value {number:04}": number for number in range(values)}}
-    tree |= {f"{key}\\Key {number:03}": {} for number in range(subkeys)}
+    tree |= {f"{key}\\Key {number:03}": {"Port": "first"} for number in range(subkeys)}
     if depth:
-        tree[SEPARATOR.join((key, *(f"L{level}" for level in range(depth))))] = {}
+        tree[SEPARATOR.join((key, *(f"L{level}" for level in range(depth))))] = {"Port": "first"}
     if data_bytes:
         data = Random(0).randbytes(data_bytes // 2)  # noqa: S311 - not used for security
         data = data[:-1].ljust(data_bytes - 1, b"\0") + b"\1"

@@ -3,9 +3,12 @@
 import sys
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from functools import lru_cache
+from contextlib import ExitStack, suppress
+from functools import cache, lru_cache
 from inspect import signature
 from itertools import starmap
+from pathlib import Path
+from random import Random
 from typing import Any, Final
 
 import hypothesis
@@ -14,16 +17,32 @@ from hypothesis import strategies as st
 from hypothesis.errors import UnsatisfiedAssumption
 from hypothesis.stateful import initialize, invariant, precondition, rule
 
+from clusckpt.files.messages import cut
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle import Judgement
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
 from clusckpt.oracle.underspecified import failure_of, with_open_choices
+from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.pages.descriptions import or_other_rule
-from clusckpt.stateful.coverage import Examples, current_examples, missing_for_capture
-from clusckpt.stateful.internals import PrintingMachine, has_one_rule, postpone_initializers
+from clusckpt.stateful.coverage import (
+    Examples,
+    current_examples,
+    missing_for_capture,
+    started_examples,
+)
+from clusckpt.stateful.failures import Artifacts, Call, Failure
+from clusckpt.stateful.internals import (
+    NO_CALL,
+    PrintingMachine,
+    has_one_rule,
+    is_final_example,
+    postpone_initializers,
+    withheld_output,
+)
 from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree, large_tree
-from clusckpt.stateful.printing import announce_shrinking, cluster_notes, literal
+from clusckpt.stateful.printing import call_text, cluster_notes
+from clusckpt.stateful.shrinking import MAX_SHRINKS_OF_A_CLASS, MAX_SHRINKS_OF_AN_ADAPTER, Shrinking
 from clusckpt.stateful.strategies import registry_values, roots_of
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution
 from clusckpt.testkit.conformance.execution import extend_run, is_black_box, settled_header
@@ -49,8 +68,9 @@ from clusckpt_spec.formats.cluster import (
     Resource,
 )
 from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
-from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
+from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
 _OWN_VALUES: Final = st.runner().flatmap(
     lambda machine: st.none() if machine.values is registry_values() else machine.values
@@ -74,6 +94,8 @@ class CheckpointMachine(PrintingMachine):
         command: an adapter command to test instead of an object.
         key_prefix: as `clusckpt conform --key-prefix`.
         timeout: seconds for each answer of the adapter.
+        max_shrinks: the most resets for shrinking. The default is 1000, or 100 with `command`.
+        artifacts: the folder for the full trace of a failure, or None to write no file.
         system: the object under test, for your own rules and invariants.
         left_out: the operations that it lacks.
     """
@@ -90,6 +112,8 @@ class CheckpointMachine(PrintingMachine):
     command: Sequence[str] = ()
     key_prefix: str | None = None
     timeout: float = 60.0
+    max_shrinks: int | None = None
+    artifacts: str | Path | None = ".hypothesis/clusckpt"
     system: Any = None
     left_out: tuple[str, ...] = ()
 
@@ -102,8 +126,17 @@ class CheckpointMachine(PrintingMachine):
         self._swarm, self._is_skipped = bytes(SWARM_BYTES), False
         self._clusters: st.SearchStrategy[Cluster | None] = st.none()
         self._release_initializers = postpone_initializers(self, "_begin_example")
-        self._has_large_tree = False
-        self._invariant_checks = 0
+        self._invariant_checks = self._own_steps = self._resets = 0
+        self._start_lines: list[str] = []
+        self._calls: list[Call] = []
+        self._withholding, self._output = ExitStack(), list[str]()
+        if self.max_shrinks is not None and not (
+            type(self.max_shrinks) is int and self.max_shrinks >= 0
+        ):
+            message = (
+                f"max_shrinks is {self.max_shrinks!r}; expected a number of resets, such as 100"
+            )
+            raise ValueError(message)
         if isinstance(self.cluster, st.SearchStrategy):
             self._clusters, self.cluster = self.cluster, _simplest(self.cluster)
         require_iterable(
@@ -116,8 +149,8 @@ class CheckpointMachine(PrintingMachine):
         )
         try:
             self.reset(self.cluster)
-        except BaseException:  # Hypothesis calls no teardown then
-            self._adapter.close()
+        except BaseException as error:  # Hypothesis calls no teardown then
+            self._close(error)
             raise
 
     def create_system(self, cluster: Cluster, registry: dict[str, WrittenTree]) -> CheckpointSystem:
@@ -144,6 +177,7 @@ class CheckpointMachine(PrintingMachine):
         )
         program = self._confined(Program(ResetParams(header.cluster, header.registry), ()))
         self.cluster, adapter = program.start.cluster, self._adapter
+        self._resets += 1
         if isinstance(adapter, ObjectSystem):
             adapter.reset(program.start)
             self._capabilities, self.system = adapter.initialize(), adapter.target
@@ -183,7 +217,7 @@ class CheckpointMachine(PrintingMachine):
         data_bytes: int = 0,
     ) -> None:
         """Start again with the same cluster. On `nodes`, a key also has a tree of these sizes."""
-        registry = _first_registry(self.cluster)
+        registry, key = _first_registry(self.cluster), Sandbox.under(self.key_prefix).key(key)
         for node in nodes:
             for path, added in large_tree(key, subkeys, values, depth, data_bytes).items():
                 registry[node][path] = registry[node].get(path, {}) | added
@@ -225,6 +259,8 @@ class CheckpointMachine(PrintingMachine):
             text = "\n".join((*lines, *cluster_notes(self.cluster)))
             error = failure_of(self._judgement(execution), broken.rule, text)
             if self._examples is None:
+                for note in self._artifacts().trace_notes(self._trace()):
+                    error.add_note(note)
                 raise error
             self._failure = error
         elif self._examples is None:
@@ -232,12 +268,24 @@ class CheckpointMachine(PrintingMachine):
 
     def _judgement(self, execution: Execution) -> Judgement:
         """Try the open choices as `clusckpt check` does, unless the user has named the reading."""
-        owners = (self, *type(self).__mro__)
-        if next(owner for owner in owners if "reading" in vars(owner)) is not CheckpointMachine:
+        if self._names_a_reading():
             return execution.judgement
         header = settled_header(execution.trace.header, self._capabilities)
         lines, settled = execution.trace.lines, WINDOWS_OBSERVED.reasons
         return with_open_choices(execution.judgement, header, lines, [WINDOWS_OBSERVED], settled)
+
+    def _names_a_reading(self) -> bool:
+        owners = (self, *type(self).__mro__)
+        return next(owner for owner in owners if "reading" in vars(owner)) is not CheckpointMachine
+
+    def _trace(self) -> Trace:
+        header = settled_header(self._run.program.header, self._capabilities)
+        return Trace(header, tuple(self._run.lines))
+
+    def _artifacts(self) -> Artifacts:
+        reading = self._rules.reading
+        name = reading.name if READINGS.get(reading.name) == reading else "READING-FILE"
+        return Artifacts(self.artifacts, ("--reading", name) if self._names_a_reading() else ())
 
     def _count_check(self) -> bool:
         self._invariant_checks += 1
@@ -252,11 +300,16 @@ class CheckpointMachine(PrintingMachine):
         cluster=_OWN_CLUSTERS, swarm=_random_bytes(SWARM_BYTES), tree=_random_bytes(TREE_BYTES)
     )
     def _begin_example(self, swarm: bytes, tree: bytes, cluster: Cluster | None = None) -> None:
-        self._swarm, self._examples = swarm, current_examples(type(self))
+        default = MAX_SHRINKS_OF_AN_ADAPTER if self.command else MAX_SHRINKS_OF_A_CLASS
+        limit = default if self.max_shrinks is None else self.max_shrinks
+        self._swarm, self._examples = swarm, current_examples(type(self), limit, self._artifacts())
+        self._own_steps += 1
+        if is_final_example():
+            self._output = self._withholding.enter_context(withheld_output())
         self._release_initializers()
         # The effects of a subclass's own rules cannot be skipped.
         self._is_skipped = self._examples.is_mutation(swarm) and has_one_rule(type(self))
-        self._printed = lines = list[str]()
+        self._printed = lines = self._start_lines
         # A reset would undo the work of an `@initialize` rule that could not be postponed.
         if self._invariant_checks <= 1:
             self._start(cluster, b"" if self._is_skipped else tree, lines)
@@ -269,23 +322,22 @@ class CheckpointMachine(PrintingMachine):
         if missing:
             self._examples.coverage.warn("capture", f"the system needs {missing}")
 
+    def _can_reset(self) -> bool:
+        """A subclass may prepare the system in `__init__`, or choose the registry in `reset`."""
+        own = type(self)
+        return own.__init__ is CheckpointMachine.__init__ and own.reset is CheckpointMachine.reset
+
     def _start(self, cluster: Cluster | None, tree: bytes, lines: list[str]) -> None:
         """Reset the system to a drawn cluster and tree, and append those calls to `lines`."""
-        own = type(self)
-        # A subclass may have prepared the system in `__init__`, or may choose the registry.
-        is_plain = (
-            own.__init__ is CheckpointMachine.__init__ and own.reset is CheckpointMachine.reset
-        )
-        has_tree = tree and self.large_trees and is_plain
+        has_tree = tree and self.large_trees and self._can_reset()
         large = drawn_tree(cluster or self.cluster, tree) if has_tree else {}
         if self.values is not registry_values():
             large = {name: large[name] for name in large if name not in {"values", "data_bytes"}}
         if cluster is not None:
-            lines.append(_call_text("reset", [cluster]))
+            lines.append(call_text("reset", {"cluster": cluster}))
             self.cluster = cluster
         if large:
-            arguments = ", ".join(f"{name}={literal(value)}" for name, value in large.items())
-            lines.append(f"state.reset_with_large_tree({arguments})")
+            lines.append(call_text("reset_with_large_tree", large))
             self.reset_with_large_tree(**large)
         elif cluster is not None:
             self.reset(cluster)
@@ -297,8 +349,9 @@ class CheckpointMachine(PrintingMachine):
         Hypothesis requires an example to draw the same every time, whenever a failure shows. A
         failure therefore only turns the remaining steps into no-ops, and `teardown` raises it.
         """
-        calls: list[tuple[str, list[Any]]] = []
-        self._printed, run = starmap(_call_text, calls), self._run
+        calls: list[Call] = []
+        self._printed, run = starmap(call_text, calls), self._run
+        self._own_steps += 1
         # The last step goes past the limit.
         is_long = len(run.lines) >= 0.8 * hypothesis.settings().stateful_step_count
         is_long |= self._has_large_tree and len(run.lines) >= CALLS_ON_A_LARGE_TREE
@@ -314,29 +367,33 @@ class CheckpointMachine(PrintingMachine):
                         return
                     name = method_of(event)
                     arguments = [getattr(event, field) for field in OPERATIONS[name][1]]
-                    calls.append((name, arguments))
+                    calls.append((name, dict(zip(_parameters(name), arguments, strict=True))))
                     self._is_in_burst = continues_burst(confined, index)
                     getattr(self, name)(*arguments)
         except Exception as error:  # noqa: BLE001 - raised again in `teardown`
             self._failure = error
         finally:
             self._is_in_burst = False
+            self._calls += calls
 
     def teardown(self) -> None:
         """Close the system, record what the example covered, and raise its failure, if any."""
         __tracebackhide__ = True
-        raised = sys.exception()
-        self._adapter.close()
-        if self._examples is None or not isinstance(raised, Exception | None):
+        raised, examples = sys.exception(), self._examples
+        self._withholding.close()
+        try:
+            failure = self._conclude(raised)
+        except KeyboardInterrupt as interrupt:
+            self._close(interrupt)
+            raise
+        self._close(failure.error if failure and isinstance(raised, Exception | None) else raised)
+        if examples is None or not isinstance(raised, Exception | None):
             return
-        coverage, failure = self._examples.coverage, self._examples.failure(self._failure)
-        if failure is None and isinstance(raised, UnsatisfiedAssumption):
-            return
-        if failure is not None and not coverage.has_failed:
-            announce_shrinking(coverage.machine, failure)
-        coverage.has_failed |= bool(failure or raised)
         if failure is not None:
-            raise failure
+            raise failure.error
+        if isinstance(raised, UnsatisfiedAssumption):
+            return
+        coverage = examples.coverage
         if raised is None and (self._run.has_ended or self._is_skipped):
             hypothesis.reject()  # undecided or skipped is not a pass: the example does not count
         coverage.add(self.cluster, self._run)
@@ -346,6 +403,67 @@ class CheckpointMachine(PrintingMachine):
             hypothesis.event(f"could have refuted {tested}")
         if self.left_out:
             hypothesis.event(f"skipped operations: {', '.join(self.left_out)}")
+        examples.shrinking.report_search(coverage.examples)
+
+    def _conclude(self, raised: BaseException | None) -> Failure | None:
+        """Record the end of an example, and return the failure that `teardown` must raise."""
+        examples = self._examples
+        if examples is None:
+            # Hypothesis can abandon an example before its first step, but after its reset.
+            if raised is not None and (started := started_examples()):
+                started.shrinking.add_example(self._resets, None, can_replay=False)
+            return None
+        failure = self._failed(self._failure)
+        if isinstance(raised, Exception | None):
+            failure = examples.failure(failure)
+        is_own_error = isinstance(raised, Exception) and not isinstance(
+            raised, UnsatisfiedAssumption
+        )
+        known = failure or self._failed(raised if is_own_error else None)
+        examples.coverage.has_failed |= known is not None
+        # The steps of a subclass's own rules are unknown, so they cannot be made again.
+        can_replay = self._can_reset() and self._invariant_checks == self._own_steps + 1
+        can_replay &= failure is not None and isinstance(failure.error, RuleBroken)
+        if not is_final_example() or isinstance(raised, KeyboardInterrupt):
+            examples.shrinking.add_example(self._resets, known, can_replay=can_replay)
+            return failure
+        steps = [line for line in self._output if line != NO_CALL]
+        if failure is not None and can_replay:
+            shortest = examples.shrinking.without_needless_calls(failure, self._replay)
+            if shortest is not failure:
+                known = failure = shortest
+                steps = steps and shortest.steps(type(self).__name__)[1:]
+        _report(examples.shrinking, known, steps)
+        return failure
+
+    def _failed(self, error: BaseException | None) -> Failure | None:
+        if not isinstance(error, Exception):
+            return None
+        return Failure(error, self._trace(), self._start_lines, tuple(self._calls))
+
+    def _replay(self, calls: Sequence[Call]) -> Failure | None:
+        """Make calls from the initial state of this example, as a user who pastes them does."""
+        start, self._failure, self._calls = self._run.program.start, None, []
+        with suppress(Exception):  # only a violation is replayed, so another error is a miss
+            self.reset(start.cluster, start.registry)
+            for name, arguments in calls:
+                if self._failure is None:
+                    self._calls.append((name, arguments))
+                    getattr(self, name)(*arguments.values())
+        return self._failed(self._failure)
+
+    def _close(self, raised: BaseException | None) -> None:
+        """Close the system. That can be slow, so after Ctrl-C first print what is known."""
+        if isinstance(raised, KeyboardInterrupt) and (
+            examples := self._examples or started_examples()
+        ):
+            examples.shrinking.report_interruption()
+        try:
+            self._adapter.close()
+        except Exception as error:
+            if not isinstance(raised, KeyboardInterrupt | RuleBroken):
+                raise
+            raised.add_note(f"Closing the system failed too: {cut(str(error), 200)}")
 
     def _confined(self, program: Program) -> Program:
         if self.command or self.key_prefix:
@@ -437,18 +555,28 @@ def _simplest(clusters: st.SearchStrategy[Cluster]) -> Cluster:
     """Return a strategy's simplest value. It takes a thread, because tests must not be nested."""
     how = hypothesis.settings(
         database=None,
-        derandomize=True,
+        derandomize=False,
         max_examples=100,
         phases=[hypothesis.Phase.generate],
         verbosity=hypothesis.Verbosity.quiet,
     )
     with ThreadPoolExecutor(1) as pool:
-        return pool.submit(hypothesis.find, clusters, lambda _: True, settings=how).result()
+        # With `derandomize`, Hypothesis would warn that `--hypothesis-seed` has no effect.
+        random = Random(0)  # noqa: S311 - not used for security
+        find = pool.submit(hypothesis.find, clusters, lambda _: True, settings=how, random=random)
+        return find.result()
 
 
-def _call_text(name: str, arguments: Sequence[object]) -> str:
-    """Return a call as Python source that needs no import."""
-    parameters = list(signature(getattr(CheckpointMachine, name)).parameters)[1:]
-    pairs = zip(parameters, msgspec.to_builtins(arguments), strict=False)
-    text = ", ".join(f"{parameter}={literal(value)}" for parameter, value in pairs)
-    return f"state.{name}({text})"
+@cache
+def _parameters(method: str) -> list[str]:
+    return list(signature(getattr(CheckpointMachine, method)).parameters)[1:]
+
+
+def _report(shrinking: Shrinking, failure: Failure | None, steps: Sequence[str]) -> None:
+    """Add the notes that Hypothesis prints below the final failure."""
+    for line in shrinking.artifacts.short_steps(steps):
+        hypothesis.note(line)
+    if failure is not None:
+        shrinking.is_reported = True
+        for note in (*shrinking.artifacts.trace_notes(failure.trace), *shrinking.limit_notes()):
+            failure.error.add_note(note)

@@ -1,23 +1,18 @@
-"""What a machine prints about a failure: a notice at once, and then calls that can be pasted."""
+"""What a machine prints: notices while it runs, and calls that can be pasted."""
 
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, redirect_stderr, redirect_stdout, suppress
 from traceback import walk_stack
 
-from hypothesis import Phase, Verbosity, settings
+import msgspec
 
-from clusckpt.oracle.verdict import RuleBroken
 from clusckpt_spec.formats.cluster import Cluster
 
 
-def announce_shrinking(machine: str, failure: Exception) -> None:
-    """Print to stderr that a failure was found, even while pytest captures the output."""
-    current = settings()
-    if Phase.shrink not in current.phases or current.verbosity == Verbosity.quiet:
-        return
-    found = f"a violation of {failure.rule}" if isinstance(failure, RuleBroken) else "an error"
+def print_uncaptured(text: str) -> None:
+    """Print to stderr at once, even while pytest captures the output."""
     # A closed stream or a change in pytest must not replace the failure.
     with suppress(Exception), ExitStack() as stack:
         stack.enter_context(redirect_stdout(sys.stdout))  # pytest would undo a redirection
@@ -29,10 +24,7 @@ def announce_shrinking(machine: str, failure: Exception) -> None:
                     capture = plugins.get_plugin("capturemanager")
                     stack.enter_context(capture.global_and_fixture_disabled())
                 break
-        sys.stderr.write(
-            f"\n{machine}: found {found}; shrinking it, which can take minutes. "
-            "To skip that, use settings(phases=[Phase.generate]).\n"
-        )
+        sys.stderr.write(f"{text}\n")
         sys.stderr.flush()
 
 
@@ -51,6 +43,13 @@ def cluster_notes(cluster: Cluster) -> Iterator[str]:
     if notes:
         notes.append("If your system does not support that, use clusters(dependencies=False).")
     return (f"   note     {note}" for note in notes)
+
+
+def call_text(name: str, arguments: Mapping[str, object]) -> str:
+    """Return a call as Python source that needs no import."""
+    plain = msgspec.to_builtins(arguments)
+    text = ", ".join(f"{parameter}={literal(value)}" for parameter, value in plain.items())
+    return f"state.{name}({text})"
 
 
 def literal(value: object) -> str:
