@@ -20,6 +20,7 @@ FAULTY = {
     "samba/traces/long-name.jsonl": "no such value",
     "samba/traces/newline.jsonl": "on N2: no such key",
     "samba/traces/nul.jsonl": "on N2: Mode = 'a'",
+    "samba/traces/retype.jsonl": "Path = REG_EXPAND_SZ",
 }
 """Each faulty trace, with a text that its `got` or `allowed` line must have."""
 MODES = pytest.mark.parametrize("options", [(), ("--strict",)], ids=["default", "strict"])

@@ -88,7 +88,13 @@ class Cluster:
 
     def settle(self):
         """Wait until Pacemaker has nothing left to do."""
-        self.command("crm_resource", "--wait")
+
+        def is_idle():
+            # In Pacemaker 2.1.5, --wait returns as soon as the last action has begun.
+            self.command("crm_resource", "--wait")
+            return self.status().find(".//resource[@pending]") is None
+
+        wait_until(is_idle, "Pacemaker to finish", interval=0.5)
 
     def wait_for_members(self):
         """Wait until Pacemaker has noticed which nodes are up, and has acted on it."""

@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import time
+from contextlib import suppress
 from pathlib import Path
 
 from agent import VARIANTS
@@ -49,8 +50,11 @@ def clusckpt(*arguments):
             return VERDICTS.get(process.wait(), "error")
         except KeyboardInterrupt:
             process.send_signal(signal.SIGINT)  # conform then ends its adapter
-            process.wait()
+            with suppress(subprocess.TimeoutExpired):
+                process.wait(timeout=20)
             raise
+        finally:
+            process.kill()
 
 
 def run_suite(lab, variant, output):

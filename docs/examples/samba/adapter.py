@@ -1,6 +1,6 @@
 """An adapter that captures with `net registry export` and restores with `net registry import`.
 
-Usage: adapter.py [nul] [long-name] [newline] [encoding]
+Usage: adapter.py [nul] [long-name] [newline] [encoding] [retype]
 It avoids Samba's known defects, except for those that are named.
 """
 
@@ -13,7 +13,7 @@ from pathlib import Path
 
 from registry import Registry
 
-DEFECTS = {"nul", "long-name", "newline", "encoding"}
+DEFECTS = {"nul", "long-name", "newline", "encoding", "retype"}
 MAX_NAME_BYTES = 255
 MAX_ROOTS = 8  # each capture and restore starts `net`, which takes a tenth of a second
 
@@ -70,7 +70,7 @@ class Cluster:
 
     def set_value(self, node, key, name, value):
         check_value(name, value, self.exposed)
-        self.nodes[node].set_value(key, name, value)
+        self.nodes[node].set_value(key, name, value, delete_first="retype" not in self.exposed)
 
     def online(self, resource):
         if resource not in self.running:

@@ -23,15 +23,18 @@ def overlap(first, second):
     )
 
 
-def value_line(name, value):
-    """Return the line of a .reg file that sets a value."""
+def quote(name):
+    return '"' + re.sub(r'["\\]', r"\\\g<0>", name) + '"' if name else "@"
+
+
+def encode(value):
+    """Return a value's type and data in the syntax of a .reg file."""
     if isinstance(value, int):
         value = {"type": "REG_DWORD", "hex": struct.pack("<I", value).hex()}
     elif isinstance(value, str):
         value = {"type": "REG_SZ", "hex": f"{value}\0".encode("utf-16-le").hex()}
-    quoted = '"' + re.sub(r'["\\]', r"\\\g<0>", name) + '"' if name else "@"
     rows = [bytes.fromhex(row).hex(",") for row in re.findall(".{1,48}", value["hex"])]
-    return f"{quoted}=hex({TYPES.index(value['type']):x}):" + ",\\\n  ".join(rows)
+    return f"hex({TYPES.index(value['type']):x}):" + ",\\\n  ".join(rows)
 
 
 def unescape(text):
@@ -80,13 +83,16 @@ class Registry:
         self.forget_exports(key)
         self.pending.append(f"[HKLM\\{key}]")
 
-    def set_value(self, key, name, value):
+    def set_value(self, key, name, value, *, delete_first):
+        """Set a value. Unless it is deleted first, Samba ignores a change of the type alone."""
         self.create_key(key)
         if re.search("[\r\n]", name):  # a .reg file cannot express this name
             self.flush()
             self.require(self.net("setvalue", f"HKLM\\{key}", name, "sz", value))
-        else:
-            self.pending.append(value_line(name, value))
+            return
+        if delete_first:  # deleting a missing value would cancel the import
+            self.pending += [f'{quote(name)}=""', f"{quote(name)}=-"]
+        self.pending.append(f"{quote(name)}={encode(value)}")
 
     def flush(self):
         """Make the pending writes. One `net` for all of them is much faster than one for each."""
