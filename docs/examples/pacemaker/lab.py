@@ -87,7 +87,7 @@ class Lab:
             # A node must outlive the adapter that starts it. conform ends the adapter's process
             # group, and every process that inherits CLUSCKPT_ADAPTER, so the node gets neither.
             process = subprocess.Popen(
-                [*network, *others, *WITHOUT_REBOOT, "bash", SOURCE / "node.sh"],
+                [*WITHOUT_REBOOT, *network, *others, "bash", SOURCE / "node.sh"],
                 env={
                     "PATH": PATH,
                     "LAB": self.folder,

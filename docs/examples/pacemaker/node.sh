@@ -10,8 +10,7 @@ refuse() {
 
 [ $$ = 1 ] || refuse "this is not the first process of a PID namespace; use run.py"
 for kind in mnt net uts ipc; do
-    [ "$(readlink /proc/self/ns/$kind)" != "$(readlink /proc/1/ns/$kind)" ] ||
-        refuse "the $kind namespace is the host's"
+    [ ! /proc/self/ns/$kind -ef /proc/1/ns/$kind ] || refuse "the $kind namespace is the host's"
 done
 folder=$LAB/$LAB_NODE
 read -r identity </proc/self/stat # /proc is still the host's, so this has the host's process ID
@@ -34,9 +33,10 @@ for file in /proc/sysrq-trigger /dev/watchdog*; do
     fi
 done
 mount --bind -o ro /proc/sys /proc/sys
-[[ $(findmnt --noheadings --output OPTIONS /proc/sys) = ro,* ]] || refuse "/proc/sys is writable"
+[ ! -w /proc/sys/kernel/panic ] || refuse "/proc/sys is writable"
 CAP_SYS_BOOT=22
-for mask in $(awk '/^Cap/ { print $2 }' /proc/self/status); do
+masks=$(grep ^Cap /proc/self/status | cut -f 2)
+for mask in $masks; do
     (((0x$mask >> CAP_SYS_BOOT & 1) == 0)) || refuse "it has CAP_SYS_BOOT"
 done
 

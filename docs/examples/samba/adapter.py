@@ -70,7 +70,7 @@ class Cluster:
 
     def set_value(self, node, key, name, value):
         check_value(name, value, self.exposed)
-        self.nodes[node].set_value(key, name, value, delete_first="retype" not in self.exposed)
+        self.nodes[node].set_value(key, name, value, overwrite_first="retype" not in self.exposed)
 
     def online(self, resource):
         if resource not in self.running:

@@ -83,15 +83,15 @@ class Registry:
         self.forget_exports(key)
         self.pending.append(f"[HKLM\\{key}]")
 
-    def set_value(self, key, name, value, *, delete_first):
-        """Set a value. Unless it is deleted first, Samba ignores a change of the type alone."""
+    def set_value(self, key, name, value, *, overwrite_first):
+        """Set a value. Without `overwrite_first`, Samba ignores a change of the type alone."""
         self.create_key(key)
         if re.search("[\r\n]", name):  # a .reg file cannot express this name
             self.flush()
             self.require(self.net("setvalue", f"HKLM\\{key}", name, "sz", value))
             return
-        if delete_first:  # deleting a missing value would cancel the import
-            self.pending += [f'{quote(name)}=""', f"{quote(name)}=-"]
+        if overwrite_first:
+            self.pending.append(f'{quote(name)}="about to be replaced"')
         self.pending.append(f"{quote(name)}={encode(value)}")
 
     def flush(self):
