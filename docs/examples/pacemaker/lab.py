@@ -83,6 +83,7 @@ class Lab:
         folder = self.folder / node
         network = ["ip", "netns", "exec", (folder / "namespace").read_text()]
         others = ["unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child"]
+        own = [str(link.readlink()) for link in Path("/proc/self/ns").iterdir()]
         with (folder / "log/console.log").open("a") as console:
             # A node must outlive the adapter that starts it. conform ends the adapter's process
             # group, and every process that inherits CLUSCKPT_ADAPTER, so the node gets neither.
@@ -91,6 +92,7 @@ class Lab:
                 env={
                     "PATH": PATH,
                     "LAB": self.folder,
+                    "LAB_HOST_NAMESPACES": " ".join(own),
                     "LAB_NODE": node,
                     "LAB_PYTHON": sys.executable,
                     "LAB_SOURCE": SOURCE,

@@ -10,7 +10,8 @@ refuse() {
 
 [ $$ = 1 ] || refuse "this is not the first process of a PID namespace; use run.py"
 for kind in mnt net uts ipc; do
-    [ ! /proc/self/ns/$kind -ef /proc/1/ns/$kind ] || refuse "the $kind namespace is the host's"
+    namespace=$(readlink /proc/self/ns/$kind)
+    [[ $LAB_HOST_NAMESPACES != *"$namespace"* ]] || refuse "the $kind namespace is the host's"
 done
 folder=$LAB/$LAB_NODE
 read -r identity </proc/self/stat # /proc is still the host's, so this has the host's process ID
