@@ -92,7 +92,10 @@ class Cluster:
         def is_idle():
             # In Pacemaker 2.1.5, --wait returns as soon as the last action has begun.
             self.command("crm_resource", "--wait")
-            return self.status().find(".//resource[@pending]") is None
+            return all(
+                resource.get("role") in {"Started", "Stopped"} and not resource.get("pending")
+                for resource in self.status().iter("resource")
+            )
 
         wait_until(is_idle, "Pacemaker to finish", interval=0.5)
 
