@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import NoReturn
 
 import pytest
+from rpds import HashTrieMap
 
 from clusckpt.cli.app import interruptible
 
@@ -63,5 +64,30 @@ def test_interrupt_is_raised_again_if_python_drops_it() -> None:
     try:
         with pytest.raises(KeyboardInterrupt), interruptible():
             wait_for(Ends())
+    finally:
+        signal.signal(signal.SIGINT, before)
+
+
+class Key:
+    """An object that is interrupted while it is hashed."""
+
+    def __hash__(self) -> int:
+        """Press Ctrl-C."""
+        signal.raise_signal(signal.SIGINT)
+        return 0
+
+
+def hash_and_wait() -> NoReturn:
+    """Use a key in a persistent map, then keep running until interrupted."""
+    HashTrieMap().insert(Key(), 1)
+    while True:
+        time.sleep(0.01)
+
+
+def test_interrupt_in_a_persistent_map_is_not_a_type_error() -> None:
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        with pytest.raises(KeyboardInterrupt), interruptible():
+            hash_and_wait()
     finally:
         signal.signal(signal.SIGINT, before)

@@ -267,8 +267,9 @@ def _is_unsafe_to_interrupt(frame: FrameType) -> bool:
     """Return whether an exception raised in this frame would be lost or misreported.
 
     Python ignores exceptions in `__del__`, and ctypes turns one in `from_param` into an argument
-    error. If `__init__` is interrupted, the object's `__del__` may fail later.
+    error, as persistent maps do with one in `__hash__` or `__eq__`. If `__init__` is interrupted,
+    the object's `__del__` may fail later.
     """
     name = frame.f_code.co_name
     is_partly_initialized = name == "__init__" and hasattr(frame.f_locals.get("self"), "__del__")
-    return is_partly_initialized or name in {"__del__", "from_param"}
+    return is_partly_initialized or name in {"__del__", "from_param", "__hash__", "__eq__"}
