@@ -174,6 +174,33 @@ def test_blamed_rules_are_those_whose_situation_occurred(name, tmp_path):
     assert (found.rule, found.or_else and found.or_else.rule) == (rule, other)
 
 
+@pytest.mark.parametrize(
+    ("on_new_owner", "is_unsure"), [(None, True), ("stale", True), ("new", False)]
+)
+def test_wrong_copy_after_a_move_can_be_a_wrong_restore(on_new_owner, is_unsure, tmp_path):
+    """A restore that merges, and is captured at once, leaves the same copy as a missed save."""
+    seen = STARTED | {"stored": {"R": {KEY: {KEY: {"v": "stale"}}}}}
+    moved = MOVE | {"observed": seen}
+    last = shows(moved, "N2", {"v": on_new_owner}) if on_new_owner else moved
+
+    found = violation_of(tmp_path, [ONLINE, write("stale"), DELAY, write("new"), last])
+
+    assert found.rule == RuleID.KB_SAVE_AT_OFFLINE
+    assert (found.or_else and found.or_else.rule) == (
+        RuleID.RESTORE_BEFORE_ONLINE if is_unsure else None
+    )
+
+
+def test_header_hint_knows_a_write_that_came_earlier_by_its_time():
+    """The logs of the two nodes follow each other in this file."""
+    path = Path(__file__).parents[2] / "docs" / "examples" / "pacemaker" / "traces" / "merge.jsonl"
+
+    done = run("check", "--strict", path)
+
+    assert done.returncode == 1
+    assert "the header has no value" not in done.stdout
+
+
 @pytest.mark.parametrize("is_read", [False, True])
 def test_backup_is_not_blamed_for_what_a_node_loses(is_read, tmp_path):
     """The verdict is the same whether or not the follower keeps the backup."""

@@ -21,7 +21,7 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, ObservedKey, TraceLine
 from clusckpt_spec.register import RuleID
 
-_CAPTURE_RULES: Final = (RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.KB_CAPTURE_AT_ADD)
+CAPTURE_RULES: Final = (RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.KB_CAPTURE_AT_ADD)
 _RESTORE: Final = RuleID.RESTORE_BEFORE_ONLINE
 
 
@@ -48,6 +48,29 @@ def blame_for_key_status(candidates: Iterable[Candidate], event: events.KeyEvent
         return RuleID.LOCAL_REGISTRY, None
     decisive = f'{event.key} on {event.node} and its stored copy ("stored") after each start'
     return _RESTORE, OtherRule(RuleID.CAPTURE_ONLINE, decisive)
+
+
+def restore_behind_copy(
+    before: Iterable[Candidate], after: Candidate, wrong: Sequence[Mismatch], line: TraceLine
+) -> OtherRule | None:
+    """Return the restore as a second suspect for a wrong copy on the line of a move or failover.
+
+    A wrong restore on the new owner that is captured at once looks the same as a wrong capture on
+    the old one. Only a correct tree on the new owner rules it out.
+    """
+    name = next(mismatch.subject for mismatch in wrong if mismatch.part is Part.COPY)
+    resource = after.state.resources.get(name)
+    if resource is None or resource.state is not ResourceState.ONLINE:
+        return None
+    owner, seen = after.state.owner_of(name), line.observed or Observation()
+    has_moved = any(
+        name in old.state.resources and old.state.owner_of(name) != owner for old in before
+    )
+    is_tree_right = owner in map(fold, seen.registry) and not any(
+        (mismatch.part, mismatch.subject) == (Part.REGISTRY, owner) for mismatch in wrong
+    )
+    decisive = f"the stored copy after {resource.name} has stopped and before it starts again"
+    return OtherRule(_RESTORE, decisive) if has_moved and not is_tree_right else None
 
 
 def _has_started(candidate: Candidate, name: Folded) -> bool:
@@ -208,7 +231,7 @@ class WrongKey:
             if self._after.state.owner_of(name) == self._node
             if lies_under(entry.folded_root, self._path) and (name, fold(entry.given)) not in shown
             for moment, where, rule in self._after.provenance.rules(Part.COPY, name)
-            if where == entry.name and rule in _CAPTURE_RULES
+            if where == entry.name and rule in CAPTURE_RULES
         ]
         if not unseen:
             return _RESTORE, None

@@ -22,19 +22,21 @@ def header_hint(header: Header, lines: Iterable[TraceLine], violation: Violation
         for key, values in tree.items()
         for name in values
     }
+    seen, is_timed = None, False
     for line in lines:
-        if line.number > violation.line:
+        # In a timed trace, a line further down can have come first.
+        if line.number > violation.line and not is_timed:
             break
         if isinstance(line.event, RegSetValueEx):
             known.add((_last_level(line.event.key), fold(line.event.name)))
-        if line.number < violation.line or line.observed is None:
-            continue
-        for key, name in _observed_values(line.observed, violation.mismatch.place):
-            if (_last_level(key), fold(name)) not in known:
-                return (
-                    f'the header has no value "{name}" in {key}, and no earlier line writes it; if '
-                    'it existed before the trace began, add it to "registry" in the header'
-                )
+        if line.number == violation.line:
+            seen, is_timed = line.observed or seen, line.at is not None
+    for key, name in _observed_values(seen, violation.mismatch.place) if seen else ():
+        if (_last_level(key), fold(name)) not in known:
+            return (
+                f'the header has no value "{name}" in {key}, and no earlier line writes it; if '
+                'it existed before the trace began, add it to "registry" in the header'
+            )
     return ""
 
 

@@ -10,11 +10,13 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import Part
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.alternative_blame import (
+    CAPTURE_RULES,
     Blame,
     OtherRule,
     WrongKey,
     blame_for_key_status,
     is_unrestored,
+    restore_behind_copy,
 )
 from clusckpt.oracle.blame import (
     NO_COPY,
@@ -220,7 +222,10 @@ def wrong_observation(
     shown = [f"{mismatch.what}: {text}" for text in values[:MAX_ALLOWED_VALUES]]
     if len(values) > MAX_ALLOWED_VALUES:
         shown.append(f"{mismatch.what}: {len(values) - MAX_ALLOWED_VALUES} more possible values")
+    before = list(before)
     rule, or_else = _blame(before, possible[index], mismatch, line, earlier)
+    if mismatch.part is Part.COPY and rule in CAPTURE_RULES:
+        or_else = restore_behind_copy(before, possible[index], [mismatch, *mismatches[index]], line)
     return Violation(
         line=line.number,
         event=type(line.event).__name__,
