@@ -60,7 +60,7 @@ class Registry:
         self.pending = ["[HKLM\\Software]"]
         self.exports = {}  # of the trees that have not changed, because `net` is slow to start
 
-    def net(self, *arguments):
+    def run_net(self, *arguments):
         """Run `net registry`, and return whether it succeeded."""
         command = ["net", "--configfile", self.folder / "smb.conf", "registry", "--", *arguments]
         return subprocess.run(command, capture_output=True, check=False).returncode == 0
@@ -74,7 +74,7 @@ class Registry:
         file = self.folder / "import.reg"
         # Samba ignores the last line of a file, so the file ends with an empty one.
         file.write_bytes(b"Windows Registry Editor Version 5.00\n\n" + text + b"\n\n")
-        return self.net("import", file, *self.import_options)
+        return self.run_net("import", file, *self.import_options)
 
     def forget_exports(self, key):
         self.exports = {root: text for root, text in self.exports.items() if not overlap(root, key)}
@@ -88,7 +88,7 @@ class Registry:
         self.create_key(key)
         if re.search("[\r\n]", name):  # a .reg file cannot express this name
             self.flush()
-            self.require(self.net("setvalue", f"HKLM\\{key}", name, "sz", value))
+            self.require(self.run_net("setvalue", f"HKLM\\{key}", name, "sz", value))
             return
         if overwrite_first:
             self.pending.append(f'{quote(name)}="about to be replaced"')
@@ -105,7 +105,7 @@ class Registry:
         if root not in self.exports:
             self.flush()
             file = self.folder / "export.reg"
-            found = self.net("export", f"HKLM\\{root}", file)
+            found = self.run_net("export", f"HKLM\\{root}", file)
             self.exports[root] = file.read_bytes().partition(b"\n")[2] if found else None
         return self.exports[root]
 

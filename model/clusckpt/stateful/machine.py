@@ -42,8 +42,9 @@ from clusckpt.stateful.internals import (
 )
 from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree, large_tree
 from clusckpt.stateful.printing import call_text, cluster_notes
-from clusckpt.stateful.shrinking import MAX_SHRINKS_OF_A_CLASS, MAX_SHRINKS_OF_AN_ADAPTER, Shrinking
+from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.stateful.strategies import registry_values, roots_of
+from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution
 from clusckpt.testkit.conformance.execution import extend_run, is_black_box, settled_header
 from clusckpt.testkit.conformance.program import Program, continues_burst
@@ -300,7 +301,7 @@ class CheckpointMachine(PrintingMachine):
         cluster=_OWN_CLUSTERS, swarm=_random_bytes(SWARM_BYTES), tree=_random_bytes(TREE_BYTES)
     )
     def _begin_example(self, swarm: bytes, tree: bytes, cluster: Cluster | None = None) -> None:
-        default = MAX_SHRINKS_OF_AN_ADAPTER if self.command else MAX_SHRINKS_OF_A_CLASS
+        default = MAX_SHRINKS if self.command else MAX_SHRINKS_OF_A_CLASS
         limit = default if self.max_shrinks is None else self.max_shrinks
         self._swarm, self._examples = swarm, current_examples(type(self), limit, self._artifacts())
         self._own_steps += 1

@@ -14,9 +14,6 @@ from clusckpt.stateful.failures import Artifacts, Call, Failure
 from clusckpt.stateful.internals import Engine
 from clusckpt.stateful.printing import print_uncaptured
 
-MAX_SHRINKS_OF_A_CLASS: Final = 1000
-MAX_SHRINKS_OF_AN_ADAPTER: Final = 100
-
 SEARCH_PROGRESS_S: Final = 60.0
 SHRINK_PROGRESS_S: Final = 10.0
 

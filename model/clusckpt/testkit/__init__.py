@@ -10,3 +10,6 @@ from typing import Final
 
 MAX_SHRINKS: Final = 100
 """The default limit on the resets that shrink one failure."""
+
+MAX_SHRINKS_OF_A_CLASS: Final = 1000
+"""The same for a Python class, whose resets are cheap."""

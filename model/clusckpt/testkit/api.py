@@ -12,7 +12,7 @@ from clusckpt.files.locations import FileLine
 from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.api import named_reading, require_iterable
-from clusckpt.testkit import MAX_SHRINKS
+from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
 from clusckpt.testkit.conformance import Plan, run, search
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.report import report
@@ -40,7 +40,7 @@ def conform(  # noqa: PLR0913 - the options of the command
     key_prefix: str | None = None,
     timeout: float = 60.0,
     shrink: bool | None = None,
-    max_shrinks: int = MAX_SHRINKS,
+    max_shrinks: int | None = None,
     cases: Iterable[str] = (),
     skip: Iterable[str] = (),
 ) -> ConformanceReport:
@@ -49,7 +49,8 @@ def conform(  # noqa: PLR0913 - the options of the command
     `system` is a class or function that takes `(cluster, registry)` and returns an object as
     `CheckpointMachine` tests it; or an object with the adapter protocol's methods (`initialize`,
     `reset`, `call`, `observe`, `close`); or an adapter command as a list of words. By default, only
-    the random suite shrinks its failures. `print(report)` prints the text report.
+    the random suite shrinks its failures, with at most 1,000 resets of a class and 100 of an
+    adapter. `print(report)` prints the text report.
 
     >>> import sys
     >>> conform([sys.executable, "-m", "clusckpt.testkit.systems"], budget=1).verdict
@@ -59,6 +60,8 @@ def conform(  # noqa: PLR0913 - the options of the command
         UnusableInput: if an argument cannot be used.
         SystemFault: if an adapter does not start or shut down.
     """
+    if max_shrinks is None:
+        max_shrinks = MAX_SHRINKS_OF_A_CLASS if callable(system) else MAX_SHRINKS
     lists = {"readings": readings, "allow": allow, "require": require, "cases": cases, "skip": skip}
     for name, value in lists.items():
         require_iterable("conform", value, "a list", f"use {name}=[...]")

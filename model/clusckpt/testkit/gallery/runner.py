@@ -6,6 +6,7 @@ from functools import partial
 from types import MappingProxyType
 from typing import Final
 
+from clusckpt.testkit import MAX_SHRINKS_OF_A_CLASS
 from clusckpt.testkit.conformance import Budget, Plan, Result, run
 from clusckpt.testkit.gallery.case import GalleryCase
 from clusckpt.testkit.gallery.cluster_cases import CLUSTER_BUGS, CLUSTER_VARIANTS
@@ -32,7 +33,8 @@ def run_case(case: GalleryCase, budget: Budget, seed: int = 0) -> Showing:
     system = case.system()
     try:
         capabilities = system.initialize()
-        result = run(system, capabilities, Plan((case.judged_by,), budget, seed))
+        plan = Plan((case.judged_by,), budget, seed, max_shrinks=MAX_SHRINKS_OF_A_CLASS)
+        result = run(system, capabilities, plan)
     except SystemFault as error:
         return _faulted_result(case, str(error))
     finally:
