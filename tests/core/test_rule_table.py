@@ -76,5 +76,6 @@ def test_violating_trace_is_listed_against_the_reading() -> None:
     cells = {(cell.rule, cell.reading): cell for cell in table()}
     cell = cells[RuleID.RESTORE_BEFORE_ONLINE, MSCS_PAGE.name]
 
-    assert "kb188674-started-outside" in cell.against
+    assert "kb188674-started-outside" in cells[RuleID.OFFLINE_OVERWRITTEN, MSCS_PAGE.name].against
+    assert "rc11-login-mode-flips" in cell.against
     assert "rc03-optimizer-edits-lost" in cell.entries[Column.INCIDENTS]
