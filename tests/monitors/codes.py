@@ -92,11 +92,15 @@ def list_changes_as_asked(
         return
     listed = _listed(before, request)
     unlisted = _refusal(reading, before, request, None)
+    refusal = _refusal(reading, before, request, listed)
     alike = listed is None or listed.given == request.given
     # A case-sensitive comparison would let this add succeed, so it does not explain the failure.
-    has_other_cause = unlisted is None and outcome.status is Status.UNSPECIFIED_FAILURE
+    has_other_cause = (
+        refusal is Status.ERROR_ALREADY_EXISTS
+        and unlisted is None
+        and outcome.status is Status.UNSPECIFIED_FAILURE
+    )
     rule = request.code.rule if alike or has_other_cause else RuleID.NAMES_CASELESS
-    refusal = _refusal(reading, before, request, listed)
     if refusal is Status.ERROR_ALREADY_EXISTS and not refusal.satisfied_by(outcome.status):
         # Another error may apply as well, and no source ranks them.
         refusal = unlisted or refusal

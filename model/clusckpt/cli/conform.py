@@ -10,7 +10,6 @@ from typing import Annotated
 import typer
 
 from clusckpt.cli.options import OutputOption, ReportFormat
-from clusckpt.testkit import MAX_SHRINKS
 from clusckpt_spec.readings import READINGS
 
 
@@ -144,12 +143,13 @@ ShrinkOption = Annotated[
     ),
 ]
 MaxShrinksOption = Annotated[
-    int,
+    int | None,
     typer.Option(
         "--max-shrinks",
         min=0,
         metavar="N",
         help="Use at most this many resets to shrink a failure.",
+        show_default="100",
         rich_help_panel=_PROGRAMS,
     ),
 ]
@@ -256,7 +256,7 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     suite: SuiteOption = Suite.RANDOM,
     allow: AllowOption = None,
     shrink: ShrinkOption = None,
-    max_shrinks: MaxShrinksOption = MAX_SHRINKS,
+    max_shrinks: MaxShrinksOption = None,
     case: CaseOption = None,
     skip: SkipOption = None,
     key_prefix: KeyPrefixOption = None,

@@ -89,7 +89,7 @@ class RunOptions:
     dry_run: bool
     required: tuple[str, ...]
     coverage: bool = False
-    max_shrinks: int = MAX_SHRINKS
+    max_shrinks: int | None = None
     cases: frozenset[str] = frozenset()
     skip: frozenset[str] = frozenset()
 
@@ -228,7 +228,7 @@ def _plan(options: RunOptions) -> Plan:
         sandbox=Sandbox.under(options.key_prefix),
         required=frozenset(rule(name).id for name in options.required),
         shrink=options.shrink is not False,
-        max_shrinks=options.max_shrinks,
+        max_shrinks=MAX_SHRINKS if options.max_shrinks is None else options.max_shrinks,
     )
 
 
