@@ -333,8 +333,13 @@ _BLOCKED: Final = {
 }
 
 COVERAGE_ITEMS: Final[tuple[CoverageItem, ...]] = (
-    *(*_DATA, *_KEYS),
-    *(_DEPENDENCIES, _CHANGE_ONLINE, _CHANGE_OFFLINE, *_LIFECYCLES, _UNWRITABLE_QUORUM),
+    *_DATA,
+    *_KEYS,
+    _DEPENDENCIES,
+    _CHANGE_ONLINE,
+    _CHANGE_OFFLINE,
+    *_LIFECYCLES,
+    _UNWRITABLE_QUORUM,
     *_BLOCKED.values(),
 )
 """All coverage items, in report order."""

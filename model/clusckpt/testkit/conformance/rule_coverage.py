@@ -89,7 +89,7 @@ class RuleCoverage:
         self._cluster = KnownCluster(start.cluster)
         self._deleted_roots: set[str] = set()
         """The roots that were deleted while online, and have not been written since."""
-        self._shrunk: set[tuple[Folded, Where]] = set()
+        self._lost_a_value: set[tuple[Folded, Where]] = set()
         """The keys that lost a value in the latest observation."""
         self._roots = {
             (resource.name, key_path(root.key, root.view))
@@ -179,7 +179,7 @@ class RuleCoverage:
                 for name, keys in containers.items()
             }
         changed = [place for place, value in values.items() if self._values.get(place) != value]
-        self._shrunk = {place[:2] for place in changed if values[place] is None}
+        self._lost_a_value = {place[:2] for place in changed if values[place] is None}
         self._values |= values
         return {place[:2] for place in changed}
 
@@ -229,7 +229,7 @@ class RuleCoverage:
         if not isinstance(place.where, tuple):
             yield RuleID.CRYPTO_CONTAINERS
             return
-        if (place.subject, place.where) in self._shrunk:
+        if (place.subject, place.where) in self._lost_a_value:
             yield RuleID.TREE_REPLACED
         if any(lies_under(key_path(root), place.where) for root in self._deleted_roots):
             yield RuleID.ROOT_DELETED
