@@ -27,6 +27,7 @@ CAUGHT = {
     "skip capture": 4,
     "capture while offline": 20,
     "restore on the wrong node": 4,
+    "restore after online": 16,
     "watch a tree once": 12,
     "small cluster captures nothing": 12,
 }

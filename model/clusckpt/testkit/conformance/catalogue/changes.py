@@ -208,10 +208,36 @@ def _failed_without_its_root(params: ScenarioParams) -> list[AnyEvent]:
     ]
 
 
+@scenario(
+    {OnlineClusterResource, RegDeleteTree, RegSetValueEx, MoveClusterGroup},
+    {*RESTORE_RULES, RuleID.ROOT_DELETED},
+)
+def _nested_copies_differ(params: ScenarioParams) -> list[AnyEvent]:
+    """Move after deleting a nested root, whose copy stays, so that the order of restores matters.
+
+    If the resource is online too early, the inner restore causes a capture of the stale outer tree.
+    That needs one particular order, so there are several moves.
+    """
+    outer, nested, *_ = params.roots
+    calls = [
+        *(control(params, "ADD_REGISTRY_CHECKPOINT", root) for root in (outer, nested)),
+        OnlineClusterResource(params.resource),
+    ]
+    there_and_back = [(params.node, params.second), (params.second, params.node)]
+    for number, (source, target) in enumerate(there_and_back * 2):
+        calls += [
+            RegDeleteTree(source, nested),
+            RegSetValueEx(source, outer, params.name, f"before move {number + 1}"),
+            MoveClusterGroup(params.group, target),
+        ]
+    return calls
+
+
 RESTORES: Final[tuple[Scenario, ...]] = (
     _offline_edit,
     _edit_before_online,
     _move_and_move_back,
     _root_deleted,
     _failed_without_its_root,
+    _nested_copies_differ,
 )
