@@ -193,6 +193,22 @@ def test_misplaced_reading_is_abbreviated_in_the_error() -> None:
     assert str(no_name.value).startswith("unknown reading 'Reading(name=")
 
 
+def test_first_outcome_with_a_status_is_the_usual_one() -> None:
+    """A released example takes the first success, although success may come before the end."""
+    state = two_nodes()
+    for event in (OnlineClusterResource("A"), MoveClusterGroup("GA", "N2")):
+        outcomes = step(state, event)
+        assert isinstance(outcomes, frozenset)
+        waiting = next(each.state for each in outcomes if each.status == 997)
+        state = next(each.state for each in outcomes if each.status == 0)
+
+        assert (waiting.resource_state("A"), state.resource_state("A")) == (
+            "OnlinePending",
+            "Online",
+        )
+    assert sum(each.status == 0 for each in outcomes) > 1
+
+
 def test_call_on_an_unknown_resource_returns_not_found() -> None:
     """It is a valid call with an error status, not an invalid argument."""
     (outcome,) = step(STATE, OnlineClusterResource("Web"))

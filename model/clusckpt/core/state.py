@@ -23,6 +23,9 @@ from clusckpt_spec.api.states import GroupState, ResourceState, state_label
 from clusckpt_spec.formats.cluster import Platform, View
 from clusckpt_spec.formats.values import WrittenTree
 
+PENDING = (ResourceState.PENDING, ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
+"""The states in which a request is still under way."""
+
 STOPPED = (ResourceState.OFFLINE, ResourceState.FAILED)
 """The states in which a resource can be brought online, moved or deleted."""
 
@@ -303,9 +306,6 @@ class ClusterState(CachedHash):
         return self.with_node(node, replace(self.nodes[node], registry=registry))
 
 
-_PENDING = {ResourceState.PENDING, ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING}
-
-
 def group_state(state: ClusterState, group: Folded) -> GroupState:
     """Return the state of a group, as GetClusterGroupState reports it.
 
@@ -320,7 +320,7 @@ def group_state(state: ClusterState, group: Folded) -> GroupState:
     states = {state.resources[name].state for name in state.members(group)}
     if ResourceState.FAILED in states:
         return GroupState.FAILED
-    if states & _PENDING:
+    if not states.isdisjoint(PENDING):
         return GroupState.PENDING
     if ResourceState.ONLINE not in states:
         return GroupState.OFFLINE

@@ -14,7 +14,7 @@ from typing import Any, Final, cast
 from clusckpt.core.initial import initial_state as unchecked_state
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt.core.rules import rulebook as unchecked_rulebook
-from clusckpt.core.state import ClusterState
+from clusckpt.core.state import PENDING, ClusterState
 from clusckpt.core.steps import Outcome
 from clusckpt.core.steps.step import step as unchecked_step
 from clusckpt.files.conversion import plain
@@ -32,6 +32,7 @@ from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.passes import counted_report
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import Report
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, RunEvent
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
@@ -39,6 +40,23 @@ from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
 class UnusableArgument(UnusableInput, KeyError, ValueError):
     """An invalid argument. It is also a KeyError and a ValueError, as in the first release."""
+
+
+class _Outcomes(frozenset[Outcome]):
+    """A set that yields the usual outcomes first, because callers often take the first match.
+
+    Usually a request returns success if it has finished, and ERROR_IO_PENDING if it has not.
+    """
+
+    __slots__ = ()
+
+    def __iter__(self) -> Iterator[Outcome]:
+        return iter(sorted(super().__iter__(), key=_is_unusual))
+
+
+def _is_unusual(outcome: Outcome) -> bool:
+    is_pending = any(resource.state in PENDING for resource in outcome.state.resources.values())
+    return is_pending != (outcome.status is Status.ERROR_IO_PENDING)
 
 
 def step(
@@ -77,7 +95,7 @@ def step(
         source = FileLine("step")
         names = _cluster_names(sorted(node.name for node in state.nodes.values()))
         event = event_of(plain(event, source), type(event), source, names)
-    return unchecked_step(state, event, rules)
+    return _Outcomes(unchecked_step(state, event, rules))
 
 
 def initial_state(header: Header) -> ClusterState:
