@@ -191,12 +191,14 @@ def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle) -> None:
 
 def _trace_section(item: pytest.Item, trace: str) -> str:
     """Return a short trace, or save a long one and return the command that checks it."""
+    from clusckpt.files.atomic_write import write_file
+    from clusckpt.files.errors import UnusableInput
     from clusckpt.files.messages import shell_command
 
     if len(trace) > _MAX_PRINTED_TRACE and item in _TEMP_FOLDERS:
-        with suppress(OSError):  # then it is printed after all
+        with suppress(OSError, UnusableInput):  # then it is printed after all
             path = _TEMP_FOLDERS[item].mktemp("clusckpt") / "trace.jsonl"
-            path.write_bytes(trace.encode())
+            write_file(path, trace.encode())
             return (
                 f"The trace is saved in a file: {shell_command(['clusckpt', 'check', str(path)])}"
             )

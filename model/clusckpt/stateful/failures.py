@@ -1,5 +1,6 @@
 """A failed example: its steps are printed within limits, and files hold the rest."""
 
+import os
 from collections.abc import Sequence
 from dataclasses import dataclass
 from hashlib import sha256
@@ -7,6 +8,8 @@ from itertools import count, starmap
 from pathlib import Path
 from typing import Final
 
+from clusckpt.files.atomic_write import make_folder, write_file
+from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut, escaped, printable, shell_command
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.stateful.printing import call_text
@@ -46,7 +49,7 @@ class Artifacts:
         """Save a trace, and return the line that points to it."""
         try:
             path = self._save(dump_trace(trace), ".jsonl")
-        except (OSError, ValueError) as error:
+        except (OSError, UnusableInput, ValueError) as error:
             return [f"The full trace could not be saved: {cut(str(error), 200)}"]
         command = shell_command(("clusckpt", "check", *self.check_options, str(path)))
         return [f"Full trace: {escaped(command)}"] if path else []
@@ -58,7 +61,7 @@ class Artifacts:
             return lines
         try:
             path = self._save("".join(f"{step}\n" for step in steps), ".py")
-        except (OSError, ValueError):  # `trace_notes` gives the reason
+        except (OSError, UnusableInput, ValueError):  # `trace_notes` gives the reason
             path = None
         if (hidden := len(lines) - _MAX_LINES) > 1:
             lines[4 : 4 + hidden] = [f"# … {hidden} more lines"]
@@ -70,15 +73,12 @@ class Artifacts:
         if self.folder is None:
             return None
         folder, content = Path(self.folder).absolute(), text.encode()
-        folder.mkdir(parents=True, exist_ok=True)
+        make_folder(folder)
         for number in count():
             digest = sha256(content + bytes(number)).hexdigest()
             path = folder / f"failure-{digest[:10]}{suffix}"
-            try:
-                with path.open("xb") as file:
-                    file.write(content)
-            except FileExistsError:
-                if not path.is_file() or path.read_bytes() != content:
-                    continue
-            break
+            if not os.path.lexists(path):
+                write_file(path, content)
+            if path.is_file() and path.read_bytes() == content:
+                break
         return path
