@@ -60,14 +60,13 @@ EDITED: Final[Schedule] = (*ADDED, ("write", (N1, KEY, NEW)))
 WRITTEN: Final[Schedule] = (*ONLINE, ("write", (N1, KEY, NEW)))
 STOPPED: Final[Schedule] = (*WRITTEN, ("capture", (R1, KEY)), ("fail", (R1,)))
 _MOVED: Final[Schedule] = (*ADDED, ("move", (R1, N2)))
-INSTANCES: Final[Schedule] = (
-    *ONLINE,
+_SECOND_INSTANCE: Final[Schedule] = (
     ("move", (R2, N2)),
     ("write", (N2, KEY, NEW)),
     ("add_checkpoint", (R2, KEY)),
     ("move", (R2, N1)),
-    *start(R2),
 )
+INSTANCES: Final[Schedule] = (*ONLINE, *_SECOND_INSTANCE, *start(R2))
 DATABASE_RESTORE: Final[Schedule] = (("crash", (N2,)), ("restore_database", (N1,)))
 MOVED_WITHOUT_A_COPY: Final[Schedule] = (("move", (R1, N2)), *start(R1)[::2])
 _CODE: Final[Schedule] = (("call_entry_point", (R1,)), ("issue_checkpoint_code", (R1, R1)))
@@ -161,6 +160,12 @@ BROKEN_CLUSTERS: Final = (
         {"crash": sets(backup_stored=lambda *_: NEVER)},
         (*ADDED, ("backup", ()), ("crash", (N2,))),
     ),
+    BrokenCluster(
+        14,
+        "starts_a_deleted_resource",
+        {"begin_online": unguarded},
+        (*ADDED, ("delete", (R1,)), start(R1)[0]),
+    ),
 )
 """Clusters that violate one formula, and perhaps others."""
 
@@ -170,9 +175,15 @@ WITHOUT_ONE_PREMISE: Final = (
     BrokenCluster(1, "captures_nothing", {"write": keeps("copy")}, STOPPED + start(R1)),
     BrokenCluster(
         2,
-        "comes_online_with_an_edit",
-        {"write": sets(status=lambda s, _, r: If(pending(s, r), symbols.ONLINE, s.status(r)))},
-        (*STOPPED, *start(R1)[:2], ("write", (N1, KEY, OLD))),
+        "comes_online_during_another_restore",
+        {
+            "restore": lambda step, s, resource, _: sets(
+                status=lambda s, _, r: If(
+                    And(pending(s, r), r != resource), symbols.ONLINE, s.status(r)
+                )
+            )(step, s)
+        },
+        (*ADDED, *_SECOND_INSTANCE, *start(R1)[:2], *start(R2)[:2]),
     ),
     BrokenCluster(3, "stays_online_in_a_move", {"move": unguarded}, (*WRITTEN, ("move", (R1, N2)))),
     BrokenCluster(8, "adds_a_listed_root_again", {"add_checkpoint": unguarded}, _EDITED_AND_ADDED),
@@ -193,6 +204,23 @@ WITHOUT_ONE_PREMISE: Final = (
         "discards_the_copy_at_a_failure",
         {"fail": sets(stored=lambda *_: NEVER)},
         STOPPED + MOVED_WITHOUT_A_COPY,
+    ),
+    BrokenCluster(
+        14,
+        "saves_a_resource_that_never_started",
+        {
+            "terminate": sets(
+                status=lambda s, t, r: If(
+                    s.status(r) == t.status(r), s.status(r), symbols.OFFLINE_PENDING
+                )
+            ),
+            "complete_offline": sets(
+                copy=lambda s, _, r, p, k: If(
+                    And(s.stored(r, p), s.under(p, k)), s.registry(s.owner(r), k), s.copy(r, p, k)
+                )
+            ),
+        },
+        (*STOPPED, ADDED[0], ("terminate", (R1,)), ("complete_offline", (R1,)), *start(R1)),
     ),
 )
 """For each formula in the proof of `setting_survives`, a cluster that violates only that one.

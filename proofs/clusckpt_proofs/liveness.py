@@ -17,6 +17,7 @@ from clusckpt_spec.system.clause import Action, Transition, equalities
 from clusckpt_spec.system.progress import PROGRESS, Progress
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
+from clusckpt_spec.system.termination import termination_goals
 from clusckpt_spec.system.terms import Term
 
 
@@ -27,6 +28,14 @@ def progress_obligations(specification: Specification, reading: Reading) -> Iter
         for progress in PROGRESS:
             if progress.when(reading):
                 yield from wf1_obligations(system, progress)
+        yield from termination_obligations(system)
+
+
+def termination_obligations(system: TransitionSystem) -> Iterator[Obligation]:
+    """Yield the premises of the properties that are proved with a ranking function."""
+    prefix = f"{system.reading.name}/{system.specification.name}/progress"
+    for name, rules, refutation in termination_goals(system):
+        yield proof(f"{prefix}/{name}", Kind.PROGRESS, rules, refutation)
 
 
 def wf1_obligations(system: TransitionSystem, progress: Progress) -> Iterator[Obligation]:

@@ -99,7 +99,6 @@ EXCEPTIONS: Final[Mapping[str, Schedule]] = {
         *start(R1),
     ),
     "lost copy": (*STOPPED, ("lose_copy", (R1, KEY)), *MOVED_WITHOUT_A_COPY),
-    "edit while pending": (*STOPPED, *start(R1)[:2], *_EDIT, ("complete_online", (R1,))),
     "failed restore": STOPPED + _EDIT + _FAILED_RESTORE,
     "early stop": _CRASH,
     "deleted root": (
@@ -176,7 +175,7 @@ class Execution:
         first = call_program(self.reading)[1] if self.of_calls else first_state(self.program)
         return run(self.program, first, self.schedule)
 
-    def _in_each_step(
+    def in_each_step(
         self, formula: Term, variables: Mapping[str, str]
     ) -> list[Callable[..., bool]]:
         """Return the formula for each step, as a function of the values of its variables."""
@@ -196,7 +195,7 @@ class Execution:
     def violates(self, entry: PageFormula) -> bool:
         """Return whether some step violates a formula."""
         formula, program = entry.formula, self.program
-        steps = self._in_each_step(
+        steps = self.in_each_step(
             formula.body(program.state, program.next_state), formula.variables
         )
         choices = self._choices(formula.variables)
@@ -216,18 +215,24 @@ class Execution:
         return statement(state, self.program.next_state, *survival.elements(state))
 
     def losses(self, guarantee: Guarantee) -> set[frozenset[str]]:
-        """For each setting that the run loses, return the exceptions between write and loss."""
-        compile_ = partial(self._in_each_step, variables=survival.VARIABLES)
-        starts, concludes, superseded, captured = map(
-            compile_,
-            (guarantee.start, guarantee.conclusion, guarantee.superseded, guarantee.captured),
+        """For each setting that the run loses, return the exceptions that count before the loss."""
+        compile_ = partial(self.in_each_step, variables=survival.VARIABLES)
+        starts, concludes, superseded = map(
+            compile_, (guarantee.start, guarantee.conclusion, guarantee.superseded)
         )
+        captured, comes_online = map(compile_, (guarantee.captured, guarantee.comes_online))
         exceptions = {name: compile_(term) for name, term in guarantee.all_exceptions.items()}
         found = set()
         for chosen, first in product(self._choices(survival.VARIABLES), range(len(starts))):
-            seen: set[str] = set()
+            if not starts[first](*chosen):
+                continue
+            since = max((at for at in range(first) if comes_online[at](*chosen)), default=first)
+            earlier = product(guarantee.since_online, range(since, first))
+            seen = {name for name, at in earlier if exceptions[name][at](*chosen)}
+            if captured[first](*chosen):
+                seen = set()
             counted = guarantee.all_exceptions
-            for step in range(first, len(starts)) if starts[first](*chosen) else ():
+            for step in range(first, len(starts)):
                 if superseded[step](*chosen):
                     break
                 seen |= {name for name in counted if exceptions[name][step](*chosen)}

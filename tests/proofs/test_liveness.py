@@ -28,7 +28,9 @@ def test_liveness_is_claimed_only_with_delayed_capture() -> None:
     promising = {name for name, one in READINGS.items() if captures_eventually(one)}
 
     assert promising == {"ms-cmrp", "windows-observed", "vcs-regrep", "live-pair"}
-    assert list(progress_obligations(CHECKPOINTS, MSCS_PAGE)) == []
+    assert {one.name.split("/")[3] for one in progress_obligations(CHECKPOINTS, MSCS_PAGE)} == {
+        "start_ends"
+    }
     assert list(progress_obligations(CALLS, WINDOWS_OBSERVED)) == []
 
 
@@ -42,7 +44,8 @@ def test_liveness_is_not_claimed_for_optional_captures() -> None:
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-KB-CAPTURE-ONLINE")
 def test_every_premise_of_the_fairness_rule_holds() -> None:
     """The capture stays enabled, only the goal ends the wait, and the capture reaches the goal."""
-    verdicts = [one.verdict() for one in progress_obligations(CHECKPOINTS, WINDOWS_OBSERVED)]
+    every = progress_obligations(CHECKPOINTS, WINDOWS_OBSERVED)
+    verdicts = [one.verdict() for one in every if "_in_the_end/" in one.name]
 
     assert {one.kind for one in verdicts} == {Kind.PROGRESS}
     assert len(verdicts) == 3 * (2 + len(CHECKPOINTS.actions_under(WINDOWS_OBSERVED)))

@@ -38,15 +38,11 @@ from clusckpt_spec.system.rule_theorems import OURS, PAGE, PUBLISHED
 from clusckpt_spec.system.state import NEVER, State, above, online
 from clusckpt_spec.system.symbols import bound, declarations, declare, unbounded
 from clusckpt_spec.system.terms import mentioned
+from tests.proofs.page_runs import OBSERVABLE, satisfies_the_page
 from tests.proofs.unseen_clusters import UNSEEN
 
 ROOT = Path(__file__).parents[2]
 DATA = ROOT / "tests/data/queries"
-OBSERVABLE = {
-    *("under", "claims", "possible", "absent", "empty"),
-    *("registry", "status", "owner", "checkpoint", "stored", "copy"),
-    *("backed_up", "backup_checkpoint", "backup_stored", "backup_copy"),
-}
 
 
 def restores_nothing_if_roots_may_nest(step, s, resource, _root):
@@ -201,6 +197,45 @@ def test_cluster_written_without_sight_of_the_page_is_rejected(name):
     changes, schedule, roots = UNSEEN[name]
 
     assert Execution(MSCS_PAGE, schedule, changes, roots).violated()
+
+
+EVERY_BROKEN_CLUSTER = {
+    **{
+        one.name: (one.changes, one.schedule, (KEY,))
+        for one in (*BROKEN_CLUSTERS, *WITHOUT_ONE_PREMISE)
+        if one.number != 7
+    },
+    **{name: (*REVIEWED[name][1:], (KEY, SUBKEY, OTHER_KEY)) for name in REVIEWED},
+    **UNSEEN,
+}
+
+
+@pytest.mark.parametrize("name", EVERY_BROKEN_CLUSTER)
+def test_no_choice_of_hidden_symbols_excuses_a_broken_cluster(name):
+    """The solver gets the observable states and the environment's events, and picks the rest."""
+    changes, schedule, roots = EVERY_BROKEN_CLUSTER[name]
+
+    assert not satisfies_the_page(Execution(MSCS_PAGE, schedule, changes, roots))
+
+
+def test_the_solver_accepts_a_real_run_and_a_discarded_copy_that_is_called_a_loss():
+    """So the test above can fail, and `loses` must be the environment's to choose."""
+    _, changes, schedule = REVIEWED["discards the copy at a failure"]
+
+    assert satisfies_the_page(Execution(MSCS_PAGE, schedule))
+    assert satisfies_the_page(Execution(MSCS_PAGE, schedule, changes), chosen={"loses"})
+
+
+@pytest.mark.parametrize("drop", ["remove_checkpoint", "lose_copy"])
+def test_data_of_a_dropped_nested_root_does_not_come_online(drop):
+    """The outer copy is then the only one, so it is restored again."""
+    differing = (*NESTED, ADDED[1], ("write", (N1, SUBKEY, NEW)), ("add_checkpoint", (R1, SUBKEY)))
+    dropped = (*differing, *starting(KEY, SUBKEY)[:-1], (drop, (R1, SUBKEY)))
+    roots = (KEY, SUBKEY)
+
+    with pytest.raises(ValueError, match="complete_online"):
+        _ = Execution(MSCS_PAGE, (*dropped, start(R1)[2]), roots=roots).states
+    assert Execution(MSCS_PAGE, (*dropped, *start(R1)[1:]), roots=roots).violated() == []
 
 
 def test_a_failed_restore_refutes_rule_three_under_windows_observed():

@@ -10,11 +10,14 @@ from clusckpt_proofs.broken_clusters import (
     N2,
     NEW,
     OLD,
+    ONLINE,
     R1,
     STOPPED,
+    SUBKEY,
     WITHOUT_ONE_PREMISE,
     WRITTEN,
     keeps,
+    sets,
     start,
 )
 from clusckpt_proofs.rule_checks import Execution, rule_checks
@@ -29,9 +32,11 @@ from clusckpt_spec.system.seven_rules import setting_survives
 from clusckpt_spec.system.symbols import Role, declarations, unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import mentioned
+from tests.proofs.page_runs import HIDDEN
 
 THEOREM = "Theorem setting_survives"
 ELSEWHERE = (("crash", (N1,)), ("failover", (R1, N2)), *start(R1))
+INSTALLED = (("write", (N1, KEY, NEW)), ("add_checkpoint", (R1, KEY)))
 IN_ORDER = (("begin_offline", (R1,)), ("save", (R1, KEY)), ("complete_offline", (R1,)))
 
 
@@ -66,6 +71,8 @@ def test_every_premise_has_a_cluster_that_violates_only_it():
     ("reading", "statement", "schedule"),
     [
         (MSCS_PAGE, setting_survives, WRITTEN + ELSEWHERE),
+        (MSCS_PAGE, setting_survives, INSTALLED + ELSEWHERE),
+        (WINDOWS_OBSERVED, survival.delayed_guarantee, INSTALLED + ELSEWHERE),
         (WINDOWS_OBSERVED, survival.delayed_guarantee, STOPPED + ELSEWHERE),
         (WINDOWS_OBSERVED, survival.delayed_guarantee, WRITTEN + IN_ORDER + ELSEWHERE),
         (
@@ -74,7 +81,14 @@ def test_every_premise_has_a_cluster_that_violates_only_it():
             (*STOPPED, ("write", (N1, KEY, OLD)), *start(R1), *ELSEWHERE),
         ),
     ],
-    ids=["crash", "captured", "offline in order", "offline edit and second crash"],
+    ids=[
+        "crash",
+        "installer",
+        "installer, delayed",
+        "captured",
+        "offline in order",
+        "offline edit and second crash",
+    ],
 )
 def test_theorem_applies_to_an_ordinary_failover(reading, statement, schedule):
     """No exception occurs, so a cluster that does not restore breaks the theorem."""
@@ -85,6 +99,42 @@ def test_theorem_applies_to_an_ordinary_failover(reading, statement, schedule):
     assert real.states[-1][registry][N2][KEY] == NEW
     assert real.losses(real.guarantee(statement)) == set()
     assert broken.losses(broken.guarantee(statement)) == {frozenset()}
+
+
+def test_the_weaker_theorem_is_stated_in_observable_terms():
+    """Its proof uses `severed`, and its statement does not."""
+    run = Execution(WINDOWS_OBSERVED, ())
+    guarantee = run.guarantee(survival.delayed_guarantee)
+    parts = [guarantee.start, guarantee.conclusion, guarantee.superseded, guarantee.captured]
+    used = mentioned(z3.And(*parts, guarantee.comes_online, *guarantee.all_exceptions.values()))
+
+    assert used.isdisjoint(HIDDEN)
+    assert "deleted root" in guarantee.all_exceptions
+
+
+def test_a_deleted_root_counts_only_until_the_next_start():
+    """After a restart, a change that is saved at offline is guaranteed again."""
+    deleted = (*ONLINE, ("delete_tree", (N1, KEY)), ("fail", (R1,)), *start(R1), WRITTEN[-1])
+    run = Execution(WINDOWS_OBSERVED, (*deleted, *IN_ORDER, *start(R1)), {"save": keeps("copy")})
+
+    assert frozenset() in run.losses(run.guarantee(survival.delayed_guarantee))
+
+
+def test_a_value_as_a_leaf_keeps_its_guarantee_if_another_is_written_at_a_start():
+    """`SUBKEY` is one value of `KEY`, and the data of `KEY` is its other values."""
+    setting = (*ONLINE, ("write", (N1, SUBKEY, NEW)), *IN_ORDER)
+    writes_at_start = (*start(R1)[:2], ("write", (N1, KEY, NEW)), start(R1)[2])
+    schedule = (*setting, *writes_at_start, *ELSEWHERE)
+    real = Execution(WINDOWS_OBSERVED, schedule)
+    skips_subkeys = {
+        "restore": lambda step, s, _, root: sets(
+            registry=lambda s, t, n, k: z3.If(k == root, t.registry(n, k), s.registry(n, k))
+        )(step, s)
+    }
+    broken = Execution(WINDOWS_OBSERVED, schedule, skips_subkeys)
+
+    assert real.losses(real.guarantee(survival.delayed_guarantee)) == set()
+    assert frozenset() in broken.losses(broken.guarantee(survival.delayed_guarantee))
 
 
 @pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED], ids=lambda one: one.name)
@@ -126,7 +176,7 @@ def test_verdicts_match_the_table_of_readings(reading):
         ("theorem/setting_survives", [THEOREM]),
         ("theorem/list_otherwise_stays/crash", ["11", THEOREM]),
         ("theorem/restored_key_stays_the_copy/initial", ["2", "3", "6", THEOREM]),
-        ("step/registry_is_a_tree/write", [*"123456", *map(str, range(8, 14)), THEOREM]),
+        ("step/registry_is_a_tree/write", [*"123456", *map(str, range(8, 15)), THEOREM]),
     ],
 )
 def test_an_obligation_that_does_not_hold_withdraws_what_rests_on_it(missing, not_proved):

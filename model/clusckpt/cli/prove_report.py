@@ -25,7 +25,7 @@ _CLAIMS = {
     "initial": "an invariant is true in every initial state",
     "step": "an action preserves an invariant",
     "theorem": "an action satisfies a theorem",
-    "progress": "a condition for eventual capture is met",
+    "progress": "a start or a capture makes progress",
     "collision": "a key collision can lose data",
     "witness": "an action or a claim is not vacuous",
     "needed": "a premise of an invariant is necessary",

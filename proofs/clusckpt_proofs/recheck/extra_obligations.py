@@ -24,6 +24,7 @@ from clusckpt_spec.system.progress import PROGRESS, Progress
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import declare
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.termination import termination_goals
 from clusckpt_spec.system.terms import Term
 
 
@@ -51,6 +52,8 @@ def extra_obligations(system: TransitionSystem) -> NamedObligations:
         for progress in PROGRESS:
             if progress.when(system.reading):
                 yield from _progress(system, progress)
+        for name, rules, refutation in termination_goals(system):
+            yield name, RequiredObligation("progress", rules, refutation)
         for movers in MOVERS:
             yield from _collision(Collision(system.reading, system.sorts, movers))
         yield from _counterexamples(system)

@@ -71,7 +71,11 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         sources=("mscs-checkpointing",),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("overwritten", "It is treated as a change made while offline."),
+            Choice(
+                "overwritten",
+                "It is treated as a change made while offline. So is data from a nested root that "
+                "is removed, or loses its copy, before the resource is online.",
+            ),
             Choice("captured", "It is treated as a change made while online."),
             Choice("either", "It may or may not be captured."),
         ),

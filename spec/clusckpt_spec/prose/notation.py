@@ -147,6 +147,10 @@ def clause_of_guarantee(guarantee: Guarantee, variables: Mapping[str, str]) -> s
         early = (part(f"  {name}", term) for name, term in guarantee.until_captured.items())
         before = part("up to the capture", guarantee.captured)
         parts.append([*before, "also until a step with", *chain.from_iterable(early)])
+    if guarantee.since_online:
+        earlier = (part(f"  {name}", term) for name, term in guarantee.since_online.items())
+        since = part("and, since the last", guarantee.comes_online)
+        parts[-1] += [*since, "with no step with", *chain.from_iterable(earlier)]
     return _text(*parts)
 
 

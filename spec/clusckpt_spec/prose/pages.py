@@ -216,7 +216,7 @@ def _resolve_links(pages: Mapping[str, str]) -> Mapping[str, str]:
 
 
 def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
-    """Return the overview's formulas and departures, and the symbols that they use."""
+    """Return the overview's formulas, and the symbols that they use."""
     clauses = {item.name: item for system in SPECIFICATIONS for item in every_clause(system)}
     formulas = [_without_action(clauses[entry.formula.name]) for entry in PAGE]
     theorem = _guarantee(seven_rules.setting_survives, MSCS_PAGE)
@@ -238,8 +238,6 @@ def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
         "initial_purpose": seven_rules.initial.__doc__,
         "premises": [at for at, entry in enumerate(PAGE, 1) if entry.formula in survival.PREMISES],
         "survival": survival,
-        "departures": list(_departures()),
-        "heading": lambda name: _heading(clauses[name]),
         "symbols": [item for item in symbols if _mentions(shown, item.head)],
         "words": list(reversed(words.values())),
     }
@@ -267,9 +265,12 @@ def _departures() -> Iterator[tuple[int, list[str], str, tuple[str, ...]]]:
 
 
 def _model() -> Mapping[str, Any]:
-    """Return the main actions, the weaker theorem, and the choices on which readings differ."""
+    """Return the main actions, the weaker claims, and the choices on which readings differ."""
     actions = {action.name: action for action in SPECIFICATIONS[0].actions}
+    clauses = {item.name: item for item in every_clause(SPECIFICATIONS[0])}
     return {
+        "departures": list(_departures()),
+        "heading": lambda name: _heading(clauses[name]),
         "actions": [
             (actions[name], clause_under(actions[name], WINDOWS_OBSERVED, history=False))
             for name in SHOWN

@@ -47,7 +47,7 @@ WEAKER: Final[Mapping[str, str]] = {
     "copy_is_some_past_tree": "A copy is the owner's whole tree at one past moment.",
     "captured_setting_survives": (
         "With the same exceptions, a setting survives if it was captured or saved at offline, no "
-        "restore fails, and nobody changes it while the resource starts or stops."
+        "restore fails, and no resource collides with it while its own resource starts."
     ),
 }
 """Each claim that is proved in place of a formula, in words."""

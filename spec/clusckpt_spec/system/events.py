@@ -19,7 +19,10 @@ from clusckpt_spec.system.terms import Term, mentioned
 
 @dataclass(frozen=True)
 class Event(Symbols):
-    """The request or fault in one step. In most steps of the Cluster service, there is none."""
+    """The request or fault in one step. In most steps of the Cluster service, there is none.
+
+    The events that the page uses are inputs: the environment chooses them, and a cluster does not.
+    """
 
     edits: Symbol = symbol(
         Role.EVENT, "node key -> bool", "edits(n, k): a process writes or deletes key k on node n"
@@ -35,7 +38,9 @@ class Event(Symbols):
         "recreates a copy, removes and adds in one step",
     )
     loses: Symbol = symbol(
-        Role.EVENT, "resource key -> bool", "loses(r, p): a fault destroys the copy of root p of r"
+        Role.EVENT,
+        "resource key -> bool",
+        "loses(r, p): a fault outside the cluster software destroys the copy of root p of r",
     )
     backs_up: Symbol = symbol(Role.EVENT, "-> bool", "an administrator backs up the database")
     restores_database: Symbol = symbol(

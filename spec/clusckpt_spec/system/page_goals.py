@@ -1,6 +1,6 @@
 """The proof goals of the page that are not about one action."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import cast
 
@@ -9,8 +9,13 @@ from z3 import Not
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system import seven_rules, survival
 from clusckpt_spec.system.checkpoints import forest
-from clusckpt_spec.system.rule_theorems import restored_key_is_the_copy, restored_key_stays_the_copy
+from clusckpt_spec.system.rule_theorems import (
+    restored_key_is_the_copy,
+    restored_key_stays_the_copy,
+)
 from clusckpt_spec.system.state import State
+from clusckpt_spec.system.step_property import StepProperty
+from clusckpt_spec.system.symbols import bound
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
@@ -24,10 +29,12 @@ def page_goals(
     def initially(claim: Callable[[], Term]) -> list[Term]:
         return [*system.axioms.values(), system.initial, Not(claim())]
 
-    def from_the_page() -> list[Term]:
+    def from_the_page(
+        premises: Iterable[StepProperty], claim: Callable[[State, State], Term]
+    ) -> list[Term]:
         # No action and no invariant of the detailed system is among these terms.
-        premises = (formula.closed(s, t) for formula in survival.PREMISES)
-        return [*forest(s).values(), *premises, Not(survival.induction(s, t))]
+        formulas = (formula.closed(s, t) for formula in premises)
+        return [*forest(s).values(), *formulas, Not(claim(s, t))]
 
     yield (
         "initial_condition",
@@ -36,7 +43,12 @@ def page_goals(
     )
     if (lemma := restored_key_stays_the_copy).when(system.reading):
         r, p, k, _ = survival.elements(s)
-        claim = partial(restored_key_is_the_copy, s, r, p, k)
+        (q,) = bound(s, "resource", "q")
+        claim = partial(restored_key_is_the_copy, s, r, q, p, k)
         yield f"{lemma.name}/initial", lemma.rules, partial(initially, claim)
     if survival.satisfies_premises(system.reading):
-        yield seven_rules.setting_survives.__name__, survival.RULES, from_the_page
+        theorem = partial(from_the_page, survival.PREMISES, survival.induction)
+        yield seven_rules.setting_survives.__name__, survival.RULES, theorem
+        corollary = survival.collision_needs_a_key_collision
+        goal = partial(from_the_page, survival.COROLLARY_PREMISES, corollary)
+        yield corollary.__name__, (RuleID.INSTANCES,), goal

@@ -5,6 +5,8 @@ A cluster that never captures anything satisfies the safety properties. If captu
 Temporal Logic of Actions): while the waiting condition holds, every step preserves it or reaches
 the goal, and one helpful action is enabled and reaches the goal. Weak fairness of that action then
 implies that the goal is reached, for any number of nodes, resources and keys.
+
+`termination` has the properties that take several steps.
 """
 
 from collections.abc import Callable

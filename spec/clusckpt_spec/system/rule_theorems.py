@@ -12,25 +12,29 @@ from clusckpt_spec.system import seven_rules
 from clusckpt_spec.system.actions.restore import replicates
 from clusckpt_spec.system.capture import captures_immediately, keeps_copies_current
 from clusckpt_spec.system.clause import Claim, StepTheorem, always, invariant, step_theorem
-from clusckpt_spec.system.state import State, above, exists, pending
+from clusckpt_spec.system.state import State, above, exists, online, pending
 from clusckpt_spec.system.step_property import StepProperty
 from clusckpt_spec.system.symbols import Symbols, bound
 from clusckpt_spec.system.terms import Term
 
 
-def restored_key_is_the_copy(s: State, r: Term, p: Term, k: Term) -> Term:
+def restored_key_is_the_copy(s: State, r: Term, q: Term, p: Term, k: Term) -> Term:
     """Once every root that covers a key is restored, an uncontested key equals its copy.
+
+    If `q` has restored the same root on that node, it is online and has captured the new tree.
 
     Rules 2, 3 and 6 need this invariant. It is not among those that every proof assumes: closed
     over `k`, its inner quantifiers would put a cycle in the sort graph. It is proved by its own
-    induction, for one arbitrary `r`, `p` and `k`.
+    induction, for one arbitrary `r`, `q`, `p` and `k`.
     """
     n, (i,) = s.owner(r), bound(s, "key", "i")
-    all_restored = ForAll([i], Implies(And(s.claims(r, i), s.under(i, k)), s.restored(r, i)))
-    not_deleted = Or(pending(s, r), exists(s, n, p))
-    return Implies(
-        And(seven_rules.has_copy(s, r, p, k), all_restored, not_deleted),
-        s.registry(n, k) == s.copy(r, p, k),
+    all_restored = ForAll([i], Implies(And(s.stored(r, i), s.under(i, k)), s.restored(r, i)))
+    is_decided = And(pending(s, r), seven_rules.has_copy(s, r, p, k), all_restored)
+    overwritten = And(pending(s, r), s.restored(r, p), q != r, s.owner(q) == n, s.restored(q, p))
+    captured = Implies(And(exists(s, n, p), s.under(p, k)), s.copy(q, p, k) == s.registry(n, k))
+    return And(
+        Implies(is_decided, s.registry(n, k) == s.copy(r, p, k)),
+        Implies(overwritten, And(online(s, q), captured)),
     )
 
 
@@ -40,15 +44,16 @@ def restored_key_is_the_copy(s: State, r: Term, p: Term, k: Term) -> Term:
     RuleID.INSTANCES,
     when=keeps_copies_current,
     r="resource",
+    q="resource",
     p="key",
     k="key",
 )
-def restored_key_stays_the_copy(s: State, t: State, r: Term, p: Term, k: Term) -> Claim:
+def restored_key_stays_the_copy(s: State, t: State, r: Term, q: Term, p: Term, k: Term) -> Claim:
     """Once every root that covers a key is restored, an uncontested key equals its copy.
 
     This is the induction step of a lemma for rules 2, 3 and 6.
     """
-    before, after = (restored_key_is_the_copy(state, r, p, k) for state in (s, t))
+    before, after = (restored_key_is_the_copy(state, r, q, p, k) for state in (s, t))
     return Claim({}, Implies(before, after))
 
 
@@ -56,8 +61,8 @@ def restored_key_stays_the_copy(s: State, t: State, r: Term, p: Term, k: Term) -
 class PageFormula:
     """A formula of the page, the rules that it cites, and the readings under which it holds.
 
-    `weaker` names the claims that are proved in its place under the other readings. The proof uses
-    `restored_key_is_the_copy` for each resource variable in `restored`.
+    `weaker` names the claims that are proved in its place under the other readings. If
+    `restored` names two resource variables, the proof uses `restored_key_is_the_copy` for them.
     """
 
     formula: StepProperty
@@ -75,7 +80,7 @@ class PageFormula:
         def lemmas(s: State) -> list[Term]:
             keys = bound(s, "key", "p k")
             resources = bound(s, "resource", self.restored)
-            return [restored_key_is_the_copy(s, resource, *keys) for resource in resources]
+            return [restored_key_is_the_copy(s, *resources, *keys)] if resources else []
 
         clause.__doc__ = self.formula.purpose
         variables = tuple(self.formula.variables.items())
@@ -95,14 +100,14 @@ PUBLISHED: Final = (
         (RuleID.OFFLINE_OVERWRITTEN,),
         keeps_copies_current,
         ("copies_rest_with_their_resource", "restore_brings_the_copy"),
-        restored="r",
+        restored="r r",
     ),
     PageFormula(
         seven_rules.tree_is_restored_before_online,
         (RuleID.RESTORE_BEFORE_ONLINE,),
         keeps_copies_current,
         ("restored_is_the_copy", "copies_rest_with_their_resource"),
-        restored="r",
+        restored="r r",
     ),
     PageFormula(seven_rules.checkpoint_is_deleted_with_resource, (RuleID.DELETED_WITH_RESOURCE,)),
     PageFormula(seven_rules.backup_includes_checkpoints, (RuleID.IN_BACKUP,)),
@@ -111,7 +116,7 @@ PUBLISHED: Final = (
         (RuleID.INSTANCES,),
         keeps_copies_current,
         ("restore_brings_the_copy", "tree_is_nobody_elses"),
-        restored="r q",
+        restored="q r",
     ),
     PageFormula(seven_rules.checkpoint_code_is_not_passed, (RuleID.NOT_PASSED_TO_DLL,)),
 )
@@ -136,6 +141,10 @@ OURS: Final = (
         ("copy_is_some_past_tree", "copies_rest_with_their_resource"),
     ),
     PageFormula(seven_rules.backup_otherwise_stays, (RuleID.IN_BACKUP,)),
+    PageFormula(
+        seven_rules.status_and_owner,
+        (RuleID.ONLINE_STATES, RuleID.OFFLINE_STATES, RuleID.DELETED_WITH_RESOURCE),
+    ),
 )
 """The formulas that close the specification. Each cites the sources for the changes it allows."""
 

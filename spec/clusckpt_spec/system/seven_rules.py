@@ -21,6 +21,7 @@ from clusckpt_spec.system.state import (
     pending,
     resting,
     running,
+    stopping,
 )
 from clusckpt_spec.system.step_property import Guarantee, step_property
 from clusckpt_spec.system.symbols import DELETED, OFFLINE, bound
@@ -52,11 +53,11 @@ def copies_tree(s: State, t: State, r: Term, p: Term) -> Term:
 
 
 def contested(s: State, r: Term, p: Term, k: Term) -> Term:
-    """A nested root of `r` may restore key `k` differently from `p`, or create it as a parent."""
+    """Another stored copy of `r` differs from that of `p` at key `k`, or needs `k` as a parent."""
     (i,) = bound(s, "key", "i")
-    differs = Or(Not(s.stored(r, i)), s.copy(r, i, k) != s.copy(r, p, k))
+    differs = And(s.under(i, k), s.copy(r, i, k) != s.copy(r, p, k))
     creates = And(above(s, k, i), s.copy(r, p, k) == s.absent())
-    return Exists([i], And(s.claims(r, i), i != p, Or(And(s.under(i, k), differs), creates)))
+    return Exists([i], And(s.stored(r, i), Or(differs, creates)))
 
 
 def has_copy(s: State, r: Term, p: Term, k: Term) -> Term:
@@ -156,14 +157,14 @@ def checkpoint_code_is_not_passed(_s: CallState, t: CallState, r: Term, x: Term)
     return Implies(is_issued, And(Not(t.passed(r, x)), answerable(t, r, x)))
 
 
-# Our formulas: two more effects, and a frame condition for each symbol.
+# Our formulas: two more effects, and what else may happen to each symbol.
 
 
 @step_property(r="resource", p="key")
 def add_stores_the_first_copy(s: State, t: State, r: Term, p: Term) -> Term:
     """Only a root that is not listed can be added. Its first copy is the tree on the owner."""
     is_new = Or(Not(s.checkpoint(r, p)), event(s).removes(r, p))
-    return Implies(event(s).adds(r, p), And(s.claims(r, p), is_new, copies_tree(s, t, r, p)))
+    return Implies(event(s).adds(r, p), And(is_new, copies_tree(s, t, r, p)))
 
 
 @step_property(r="resource", p="key", k="key")
@@ -183,7 +184,7 @@ def registry_otherwise_stays(s: State, t: State, n: Term, k: Term) -> Term:
     new = t.registry(n, k)
     replaced = And(s.under(p, k), new == s.copy(r, p, k))
     created = And(above(s, k, p), Not(exists(s, n, k)), new == s.empty())
-    arrives = And(pending(s, r), s.owner(r) == n, s.possible(r, n), s.stored(r, p))
+    arrives = And(pending(s, r), s.owner(r) == n, s.stored(r, p))
     restored = Exists([r, p], And(arrives, Or(replaced, created)))
     return And(
         Implies(e.edits(n, k), new == e.written()),
@@ -201,12 +202,19 @@ def list_otherwise_stays(s: State, t: State, r: Term, p: Term) -> Term:
 
 @step_property(r="resource", p="key", k="key")
 def copy_otherwise_stays(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
-    """A removal or a loss deletes a copy. Otherwise only a capture while online changes it."""
-    e = event(s)
+    """A removal or a loss deletes a copy. Otherwise only a capture changes it.
+
+    An edit while online pending may be captured. So may the tree while offline pending.
+    """
+    e, n = event(s), s.owner(r)
     drops = Or(e.removes(r, p), e.loses(r, p))
     deleted = And(Not(t.stored(r, p)), t.copy(r, p, k) == s.absent())
-    watched = And(online(s, r), s.checkpoint(r, p), exists(t, s.owner(r), p))
-    kept = Or(keeps_copy(s, t, r, p, k), And(watched, copies_tree(s, t, r, p)))
+    whole_tree = And(Or(online(s, r), stopping(s, r)), copies_tree(s, t, r, p))
+    # Not the whole tree: before its restore, that is whatever the node happened to have.
+    edited = And(pending(s, r), e.edits(n, k), s.under(p, k), s.stored(r, p), t.stored(r, p))
+    one_edit = And(edited, t.copy(r, p, k) == e.written())
+    captured = And(s.checkpoint(r, p), exists(t, n, p), Or(whole_tree, one_edit))
+    kept = Or(keeps_copy(s, t, r, p, k), captured)
     return Implies(
         Not(Or(e.adds(r, p), e.restores_database())),
         And(Implies(drops, deleted), Implies(Not(drops), kept)),
@@ -224,24 +232,44 @@ def backup_otherwise_stays(s: State, t: State, r: Term, p: Term, k: Term) -> Ter
     return Implies(Not(event(s).backs_up()), And(t.backed_up() == s.backed_up(), same))
 
 
+@step_property(r="resource", p="key")
+def status_and_owner(s: State, t: State, r: Term, p: Term) -> Term:
+    """A resource runs only on a possible owner, and comes online through online pending.
+
+    It is offline pending only after it was online. After its deletion, only a database restore
+    brings back its checkpoints.
+    """
+    was_deleted = And(s.status(r) == DELETED, Not(event(s).restores_database()))
+    return And(
+        Implies(running(t, r), s.possible(r, t.owner(r))),
+        Implies(comes_online(s, t, r), pending(s, r)),
+        Implies(stopping(t, r), Or(online(s, r), stopping(s, r))),
+        Implies(was_deleted, Not(Or(running(t, r), t.checkpoint(r, p), t.stored(r, p)))),
+    )
+
+
 # The main theorem. `survival` proves it from the formulas above, and from nothing else.
 
 
 def setting_survives(s: State, t: State, r: Term, p: Term, k: Term, d: Term) -> Guarantee:
-    """What is written under a root while its resource is online is there whenever it is online.
+    """A setting under a root is there whenever its resource is online.
 
-    That is so on any node, after any number of moves, crashes and failures, until the key is
-    edited again while the resource is online. The data may be `absent`: deletions survive too.
+    A setting is what a key has when the root is added, or what is written while the resource is
+    online. It survives any number of moves, crashes and failures, until the key is edited on the
+    owner while the resource is running. The data may be `absent`: deletions survive too.
+
+    **What is written while online pending or offline pending may be kept or lost.** It is no
+    setting, and it ends the guarantee for the earlier one.
     """
     e, n = event(s), s.owner(r)
-    edited = And(online(s, r), e.edits(n, k))
-    changed = And(s.registry(n, k) != d, t.registry(n, k) == d)
+    changed = And(online(s, r), e.edits(n, k), s.registry(n, k) != d)
+    written = And(changed, s.checkpoint(r, p), exists(t, n, p))
     return Guarantee(
-        start=And(edited, changed, s.checkpoint(r, p), s.under(p, k), exists(t, n, p)),
+        start=And(s.under(p, k), t.registry(n, k) == d, Or(e.adds(r, p), written)),
         conclusion=Implies(online(t, r), t.registry(t.owner(r), k) == d),
-        superseded=And(edited, t.registry(n, k) != d),
+        superseded=And(running(s, r), e.edits(n, k), t.registry(n, k) != d),
         exceptions={
-            "collision": And(online(s, r), collides(s, r, k)),
+            "collision": And(Or(online(s, r), stopping(s, r)), collides(s, r, k)),
             "nested root": And(comes_online(s, t, r), contested(s, r, p, k)),
             "removal": e.removes(r, p),
             "database restore": e.restores_database(),

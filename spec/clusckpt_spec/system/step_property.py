@@ -49,7 +49,8 @@ class Guarantee:
 
     From a `start` step on, every step satisfies `conclusion`, up to the first step that satisfies
     `superseded` or one of the `exceptions`. Those in `until_captured` count only up to the first
-    `captured` step.
+    `captured` step. Those in `since_online` do too, but they also count before the start, back to
+    the last `comes_online` step.
     """
 
     start: Term
@@ -58,11 +59,13 @@ class Guarantee:
     exceptions: Mapping[str, Term]
     until_captured: Mapping[str, Term] = field(default_factory=dict)
     captured: Term = field(default_factory=lambda: BoolVal(val=False))
+    since_online: Mapping[str, Term] = field(default_factory=dict)
+    comes_online: Term = field(default_factory=lambda: BoolVal(val=False))
 
     @property
     def all_exceptions(self) -> Mapping[str, Term]:
-        """The exceptions of both kinds."""
-        return {**self.exceptions, **self.until_captured}
+        """The exceptions of every kind."""
+        return {**self.exceptions, **self.until_captured, **self.since_online}
 
 
 _Decorator = Callable[[Callable[..., Term]], StepProperty]

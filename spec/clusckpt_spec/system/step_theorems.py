@@ -22,12 +22,14 @@ from clusckpt_spec.system.actions.registry import delete_tree, write
 from clusckpt_spec.system.actions.restore import fail_restore, restore, restores
 from clusckpt_spec.system.capture import delays_capture
 from clusckpt_spec.system.clause import Claim, step_theorem
+from clusckpt_spec.system.events import event
 from clusckpt_spec.system.state import (
     State,
     above,
     exists,
     in_flight,
     online,
+    overlap,
     pending,
     resting,
     running,
@@ -163,9 +165,16 @@ def comes_online_restored(s: State, t: State, r: Term, p: Term) -> Claim:
     p="key",
 )
 def restored_until_offline(s: State, t: State, r: Term, p: Term) -> Claim:
-    """A root stays marked restored until its resource stops or its stored copy is removed."""
-    awake = Or(pending(t, r), online(t, r))
-    return Claim({}, t.restored(r, p) == And(s.restored(r, p), awake, t.stored(r, p)))
+    """A root stays marked restored until its resource stops or its stored copy is removed.
+
+    While the resource is online pending, the copy of a nested root can count too (A3).
+    """
+    stays = And(s.restored(r, p), Or(pending(t, r), online(t, r)), t.stored(r, p))
+    if not s.reading.may_capture_pending_changes:
+        e, (i,) = event(s), bound(s, "key", "i")
+        dropped = Exists([i], And(Or(e.removes(r, i), e.loses(r, i)), overlap(s, p, i)))
+        stays = And(stays, Not(And(pending(s, r), dropped)))
+    return Claim({}, t.restored(r, p) == stays)
 
 
 @step_theorem(

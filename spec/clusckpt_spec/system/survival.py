@@ -1,31 +1,33 @@
 """The proof of `setting_survives`, and the weaker theorem for readings that delay captures.
 
 Both proofs are inductions over the steps of a run, for one arbitrary resource `r`, root `p`, key
-`k` and data `d`. The invariant starts to hold with the write, each later step preserves it unless
-that step is an exception, and it implies the conclusion.
+`k` and data `d`. The invariant starts to hold with the addition or the write, each later step
+preserves it unless that step is an exception, and it implies the conclusion.
 """
 
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final
 
-from z3 import And, Implies, Not, Or
+from z3 import And, Exists, ForAll, Implies, Not, Or
 
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system import seven_rules
-from clusckpt_spec.system.actions.lifecycle import can_be_saved, saves_while_pending
+from clusckpt_spec.system.actions.lifecycle import saves_while_pending
 from clusckpt_spec.system.actions.restore import restores
-from clusckpt_spec.system.capture import keeps_copies_current
+from clusckpt_spec.system.capture import keeps_copies_current, may_stop_monitoring
 from clusckpt_spec.system.clause import Claim, step_theorem
 from clusckpt_spec.system.events import event
 from clusckpt_spec.system.rule_theorems import PAGE
-from clusckpt_spec.system.seven_rules import collides, contested, setting_survives
+from clusckpt_spec.system.seven_rules import collides, comes_online, contested, setting_survives
 from clusckpt_spec.system.state import (
     NEVER,
     State,
+    exists,
     in_flight,
     online,
+    overlap,
     pending,
     running,
     stopping,
@@ -47,8 +49,19 @@ PREMISES: Final = (
     seven_rules.registry_otherwise_stays,
     seven_rules.list_otherwise_stays,
     seven_rules.copy_otherwise_stays,
+    seven_rules.status_and_owner,
 )
 """The formulas of the page from which `setting_survives` follows. Each is necessary."""
+
+COROLLARY_PREMISES: Final = (
+    seven_rules.backup_includes_checkpoints,
+    seven_rules.database_restore_brings_the_backup,
+    seven_rules.list_otherwise_stays,
+    seven_rules.copy_otherwise_stays,
+    seven_rules.backup_otherwise_stays,
+    seven_rules.status_and_owner,
+)
+"""The formulas from which `collision_needs_a_key_collision` follows."""
 
 
 def satisfies_premises(reading: Reading) -> bool:
@@ -67,11 +80,38 @@ def induction(s: State, t: State) -> Term:
     guarantee = setting_survives(s, t, r, p, k, d)
 
     def kept(state: State) -> Term:
-        is_there = Implies(online(state, r), state.registry(state.owner(r), k) == d)
+        can_capture = Or(online(state, r), stopping(state, r))
+        is_there = Implies(can_capture, state.registry(state.owner(r), k) == d)
         return And(_is_stored(state, r, p, k, d), is_there)
 
     applies = And(Or(guarantee.start, kept(s)), _goes_on(guarantee))
     return Implies(applies, And(kept(t), guarantee.conclusion))
+
+
+def collision_needs_a_key_collision(s: State, t: State) -> Term:
+    """Return the induction for a corollary: without a key collision, no collision exception occurs.
+
+    In a key collision, two resources list overlapping roots and have a possible owner in common.
+    """
+    r, p, k, d = elements(s)
+    (x,), (i,), (n,) = bound(s, "resource", "x"), bound(s, "key", "i"), bound(s, "node", "n")
+
+    def is_well_formed(state: State) -> Term:
+        in_backup = And(state.backed_up(), state.backup_stored(x, i))
+        conditions = And(
+            Implies(running(state, x), state.possible(x, state.owner(x))),
+            Implies(state.stored(x, i), state.checkpoint(x, i)),
+            Implies(in_backup, state.backup_checkpoint(x, i)),
+        )
+        return ForAll([x, i], conditions)
+
+    shared = And(s.checkpoint(x, i), overlap(s, i, p), s.possible(r, n), s.possible(x, n))
+    collision = setting_survives(s, t, r, p, k, d).exceptions["collision"]
+    corollary = Implies(And(s.under(p, k), collision), Exists([x, i, n], And(x != r, shared)))
+    return And(
+        Implies(seven_rules.initial(s), is_well_formed(s)),
+        Implies(is_well_formed(s), And(is_well_formed(t), corollary)),
+    )
 
 
 def _is_stored(s: State, r: Term, p: Term, k: Term, d: Term) -> Term:
@@ -92,15 +132,24 @@ def delayed_guarantee(s: State, t: State, r: Term, p: Term, k: Term, d: Term) ->
         # A change in a pending state may be captured, and need not be overwritten (A3).
         "collision": And(running(s, r), collides(s, r, k)),
         "nested root": And(pending(s, r), contested(s, r, p, k)),
-        "edit while pending": And(Or(pending(s, r), stopping(s, r)), e.edits(n, k)),
     }
     until_captured = {"early stop": And(running(s, r), Not(running(t, r)), Not(in_order))}
     if not s.reading.failed_restore_is_fatal:
         exceptions["failed restore"] = e.restore_fails(r, p)
-    if saves:
-        until_captured["deleted root"] = And(in_order, Not(can_be_saved(s, r, p)))
-    captured = And(e.stores(r, p), t.copy(r, p, k) == d)
-    return replace(main, exceptions=exceptions, until_captured=until_captured, captured=captured)
+    since_online = {}
+    if saves and may_stop_monitoring(s.reading):
+        # A root that is recreated may be neither captured nor saved until the next start (A45).
+        since_online["deleted root"] = And(e.edits(n, p), Not(exists(t, n, p)))
+    elif saves:
+        until_captured["deleted root"] = And(in_order, Not(exists(s, n, p)))
+    return replace(
+        main,
+        exceptions=exceptions,
+        until_captured=until_captured,
+        captured=And(Or(e.adds(r, p), e.stores(r, p)), t.copy(r, p, k) == d),
+        since_online=since_online,
+        comes_online=comes_online(s, t, r),
+    )
 
 
 def restores_late_copies(reading: Reading) -> bool:
@@ -114,15 +163,21 @@ def captured_setting_survives(s: State, t: State, r: Term, p: Term, k: Term, d: 
 
     This is the induction step of the weaker form of `setting_survives`. Its invariant has two
     phases: before the capture the data is on the owner, and afterwards it is in the copy too.
+    Where a deleted root matters, the root is not `severed` if the resource has come online since.
     """
     guarantee = delayed_guarantee(s, t, r, p, k, d)
+
+    def is_intact(state: State) -> Term:
+        return Not(state.severed(r, p) if guarantee.since_online else NEVER)
 
     def is_there(state: State) -> Term:
         return state.registry(state.owner(r), k) == d
 
     def uncaptured(state: State) -> Term:
         listed = And(state.checkpoint(r, p), state.under(p, k), Not(state.saved(r, p)))
-        return And(listed, Or(online(state, r), stopping(state, r)), is_there(state))
+        has_root = [exists(state, state.owner(r), p)] if guarantee.since_online else []
+        is_up = Or(online(state, r), stopping(state, r))
+        return And(listed, is_up, is_there(state), is_intact(state), *has_root)
 
     def captured(state: State) -> Term:
         # No older snapshot, and no tree without the data, can replace the copy.
@@ -133,10 +188,15 @@ def captured_setting_survives(s: State, t: State, r: Term, p: Term, k: Term, d: 
             Implies(Or(is_past_restore, state.dirty(r, p)), is_there(state)),
         )
 
-    waits = And(Or(guarantee.start, uncaptured(s)), Not(Or(*guarantee.until_captured.values())))
+    deletes = Or(NEVER, *guarantee.since_online.values())
+    stays_intact = Implies(
+        Or(guarantee.comes_online, And(is_intact(s), Not(deletes))), is_intact(t)
+    )
+    begun = Or(And(guarantee.start, is_intact(s)), uncaptured(s))
+    waits = And(begun, Not(Or(deletes, *guarantee.until_captured.values())))
     phases = And(
-        Implies(Or(captured(s), And(waits, guarantee.captured)), captured(t)),
+        Implies(Or(captured(s), And(Or(guarantee.start, waits), guarantee.captured)), captured(t)),
         Implies(And(waits, Not(guarantee.captured)), uncaptured(t)),
         Implies(Or(captured(t), uncaptured(t)), guarantee.conclusion),
     )
-    return Claim({}, Implies(_goes_on(guarantee), phases))
+    return Claim({}, And(stays_intact, Implies(_goes_on(guarantee), phases)))

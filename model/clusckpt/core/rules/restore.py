@@ -13,6 +13,7 @@ from clusckpt.core.registry import RegistryKey, delete_key, find, put_key
 from clusckpt.core.rules.capture import ChangeHandler
 from clusckpt.core.rules.clause import Change, Move, MoveArgument, Part, Transition, clause
 from clusckpt.core.state import Checkpoint, CheckpointName, ClusterState, Container, NoTree
+from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.register.record import RuleID
 
 Replacement = Callable[[RegistryKey | None, RegistryKey], RegistryKey]
@@ -158,6 +159,23 @@ def with_restored(
 
 
 @clause(RuleID.CRYPTO_CONTAINERS)
+@clause(RuleID.RESTORE_BEFORE_ONLINE)
+def without_overlapping_restores(
+    state: ClusterState, name: Folded, dropped: CheckpointName
+) -> ClusterState:
+    """Require another restore of the roots that overlap a root whose copy is about to go.
+
+    The restore of that copy may have overwritten their keys. If a change made while online pending
+    is overwritten (A3), then so is data that no stored copy has any longer.
+    """
+    resource = state.resources[name]
+    if resource.state is not ResourceState.ONLINE_PENDING:
+        return state
+    entries = resource.checkpoints
+    kept = (entry for entry in resource.restored if not _touches(entries[entry], entries[dropped]))
+    return with_restored(state, name, frozenset(kept))
+
+
 def _restore_container(
     transition: Transition, node: Folded, checkpoint: Checkpoint, copy: Container
 ) -> Transition:

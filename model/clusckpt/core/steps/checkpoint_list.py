@@ -7,6 +7,7 @@ from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.capture import local_copy, store_copy
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.rules.removal import without_checkpoint
+from clusckpt.core.rules.restore import without_overlapping_restores
 from clusckpt.core.state import Checkpoint, CheckpointName, ClusterState, NoTree, Quorum
 from clusckpt.core.steps.outcome import Outcome, outcome, unchanged
 from clusckpt_spec.api.states import ResourceState
@@ -108,8 +109,11 @@ def remove_checkpoint(
     rules: Rulebook, state: ClusterState, name: Folded, identity: CheckpointName, rule: RuleID
 ) -> frozenset[Outcome]:
     """Remove a checkpoint. Its stored copy is dropped now, or when the resource stops (A33)."""
+    before = state
+    if rules.reading.overwrites_pending_changes:
+        before = without_overlapping_restores(state, name, identity)
     transition = Transition(state).to(
-        without_checkpoint(state, name, identity, keeps_copy=rules.keeps_removed_copies),
+        without_checkpoint(before, name, identity, keeps_copy=rules.keeps_removed_copies),
         Change(Part.LIST, name, rule),
         Change(Part.COPY, name, rule, identity),
         move=Move("remove_checkpoint", (name, identity)),

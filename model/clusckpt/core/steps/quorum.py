@@ -11,6 +11,7 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.capture import local_copy, store_copy
 from clusckpt.core.rules.clause import clause
+from clusckpt.core.rules.restore import without_overlapping_restores
 from clusckpt.core.state import Backup, CheckpointName, ClusterState, Quorum
 from clusckpt.core.steps.elementary import crash, sorted_checkpoints, stop_resource
 from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, refusals, unchanged
@@ -48,18 +49,22 @@ def lose_copy(rules: Rulebook, state: ClusterState, event: LoseStoredCopy) -> fr
     if name not in state.resources:
         return _NO_OUTCOMES
     return frozenset(
-        _copy_lost(state, name, checkpoint.name)
+        _copy_lost(rules, state, name, checkpoint.name)
         for checkpoint in state.resources[name].checkpoints.values()
         if rules.names(event.checkpoint, checkpoint)
     )
 
 
-def _copy_lost(state: ClusterState, name: Folded, checkpoint: CheckpointName) -> Outcome:
+def _copy_lost(
+    rules: Rulebook, state: ClusterState, name: Folded, checkpoint: CheckpointName
+) -> Outcome:
     rule = RuleID.RESTORE_BEFORE_ONLINE
     if (name, checkpoint) not in state.copies:
         return Outcome(Status.ERROR_SUCCESS, state, rule)
     after = replace(state, copies=state.copies.remove((name, checkpoint)))
-    resource = state.resources[name]
+    if rules.reading.overwrites_pending_changes:
+        after = without_overlapping_restores(after, name, checkpoint)
+    resource = after.resources[name]
     changed = replace(
         resource, restored=resource.restored - {checkpoint}, saved=resource.saved - {checkpoint}
     )

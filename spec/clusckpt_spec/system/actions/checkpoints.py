@@ -13,8 +13,8 @@ from clusckpt_spec.system.capture import (
 )
 from clusckpt_spec.system.clause import Transition, action
 from clusckpt_spec.system.history import with_history
-from clusckpt_spec.system.state import State, exists, in_flight, online, pending
-from clusckpt_spec.system.symbols import DELETED, bound
+from clusckpt_spec.system.state import State, exists, in_flight, online, overlap, pending
+from clusckpt_spec.system.symbols import DELETED, Symbol, bound
 from clusckpt_spec.system.terms import Term
 
 
@@ -54,6 +54,21 @@ def add_checkpoint(s: State, resource: Term, root: Term) -> Transition:
     return Transition(guard=guard, after=with_history(s, after))
 
 
+def _restored_without(s: State, resource: Term, root: Term) -> Symbol:
+    """The value of `restored` after a root loses its copy.
+
+    The restore of that copy may have overwritten keys of a nested root. If changes made while
+    online pending are overwritten (A3), the nested root must be restored again.
+    """
+
+    def undone(p: Term) -> Term:
+        if s.reading.may_capture_pending_changes:
+            return p == root
+        return Or(p == root, And(pending(s, resource), overlap(s, p, root)))
+
+    return lambda r, p: And(s.restored(r, p), Not(And(r == resource, undone(p))))
+
+
 @action(RuleID.DELETE_REGISTRY, resource="resource", root="key")
 def remove_checkpoint(s: State, resource: Term, root: Term) -> Transition:
     """A root and its stored copy are removed, in any state of the resource (A33)."""
@@ -65,7 +80,7 @@ def remove_checkpoint(s: State, resource: Term, root: Term) -> Transition:
         checkpoint=lambda r, p: And(s.checkpoint(r, p), kept(r, p)),
         stored=lambda r, p: And(s.stored(r, p), kept(r, p)),
         copy=lambda r, p, k: If(kept(r, p), s.copy(r, p, k), s.absent()),
-        restored=lambda r, p: And(s.restored(r, p), kept(r, p)),
+        restored=_restored_without(s, resource, root),
         saved=lambda r, p: And(s.saved(r, p), kept(r, p)),
         dirty=lambda r, p: And(s.dirty(r, p), kept(r, p)),
         severed=lambda r, p: And(s.severed(r, p), kept(r, p)),
@@ -167,7 +182,7 @@ def lose_copy(s: State, resource: Term, root: Term) -> Transition:
     after = s.updated(
         stored=lambda r, p: And(s.stored(r, p), kept(r, p)),
         copy=lambda r, p, k: If(kept(r, p), s.copy(r, p, k), s.absent()),
-        restored=lambda r, p: And(s.restored(r, p), kept(r, p)),
+        restored=_restored_without(s, resource, root),
         saved=lambda r, p: And(s.saved(r, p), kept(r, p)),
     )
     return Transition(guard=s.stored(resource, root), after=with_history(s, after))
