@@ -63,7 +63,7 @@ class Arrow:
     @property
     def label(self) -> tuple[tuple[str, str], ...]:
         """The lines of the arrow's label, each with its style."""
-        listed = re.split(r"(?<=,) (?=restore|store_snapshot)", ", ".join(self.actions))
+        listed = re.split(r"(?<=,) (?=remove|restore|store_snapshot)", ", ".join(self.actions))
         lines = [("action", text) for text in listed]
         lines += [("quiet", text) for text in (self.note, ", ".join(self.only)) if text]
         if self.effect:
@@ -210,7 +210,13 @@ AT_ONCE: Final = Lane(
             only=(KB174070.name,),
         ),
         Arrow("fail", ("fail", "crash"), (RESTORED, FOLLOWED), STORED),
-        Arrow("cannot-restore", ("fail_restore",), (RESTORED,), STORED, "of another root"),
+        Arrow(
+            "cannot-restore",
+            ("fail_restore", "remove_checkpoint"),
+            (RESTORED,),
+            STORED,
+            "of another root",
+        ),
         Arrow("follow", _CHANGES, (FOLLOWED,), FOLLOWED, "for another resource", Effect.CAPTURED),
     ),
 )

@@ -9,9 +9,14 @@ from clusckpt.core.steps.elementary import begin_online
 from clusckpt.core.steps.restore import TooManyOrders, finish_online
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
-from clusckpt_spec.formats.events import OfflineClusterResource, OnlineClusterResource
+from clusckpt_spec.formats.events import (
+    LoseStoredCopy,
+    OfflineClusterResource,
+    OnlineClusterResource,
+    RestoreCheckpoint,
+)
 from clusckpt_spec.readings import MSCS_PAGE
-from tests.drive import ADD, Driver, rules_with
+from tests.drive import ADD, DELETE, Driver, rules_with
 
 RULES = rulebook(MSCS_PAGE)
 
@@ -49,6 +54,35 @@ def test_conflicting_nested_copies_have_two_outcomes() -> None:
         ends.add(cluster.value("N1", "Software\\L0\\Inner"))
 
     assert ends == {None, "edited offline"}
+
+
+@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
+@pytest.mark.parametrize("is_lost", [False, True], ids=["removed", "lost"])
+@pytest.mark.parametrize(
+    ("choice", "expected"), [("overwritten", {None}), ("either", {"edited offline"})]
+)
+def test_data_of_a_nested_root_that_is_dropped_while_pending(
+    choice: str, expected: set[str | None], *, is_lost: bool
+) -> None:
+    """It counts as a change made while online pending (A3)."""
+    outer, inner = "Software\\L0", "Software\\L0\\Inner"
+    cluster = _nested(1)
+    cluster.rules = rules_with({AmbiguityID.A3: choice})
+    cluster.write("N1", inner, "edited offline")
+    cluster.control("A", ADD, inner)
+    cluster.state = begin_online(Transition(cluster.state), fold("A")).state
+    cluster.do(RestoreCheckpoint("A", outer))
+    cluster.do(RestoreCheckpoint("A", inner))
+    if is_lost:
+        cluster.do(LoseStoredCopy("A", inner))
+    else:
+        cluster.control("A", DELETE, inner)
+    ends = set()
+    for end in finish_online(cluster.rules, Transition(cluster.state), fold("A")):
+        cluster.state = end.state
+        ends.add(cluster.value("N1", inner))
+
+    assert ends == expected
 
 
 def test_too_many_restore_orders_raise_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
