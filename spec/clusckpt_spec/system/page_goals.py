@@ -1,6 +1,6 @@
 """The proof goals of the page that are not about one action."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from typing import cast
 
@@ -14,7 +14,6 @@ from clusckpt_spec.system.rule_theorems import (
     restored_key_stays_the_copy,
 )
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.step_property import StepProperty
 from clusckpt_spec.system.symbols import bound
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
@@ -29,12 +28,15 @@ def page_goals(
     def initially(claim: Callable[[], Term]) -> list[Term]:
         return [*system.axioms.values(), system.initial, Not(claim())]
 
-    def from_the_page(
-        premises: Iterable[StepProperty], claim: Callable[[State, State], Term]
-    ) -> list[Term]:
-        # No action and no invariant of the detailed system is among these terms.
-        formulas = (formula.closed(s, t) for formula in premises)
-        return [*forest(s).values(), *formulas, Not(claim(s, t))]
+    # No action and no invariant of the detailed system is among the terms of these two.
+    def theorem() -> list[Term]:
+        premises = (formula.closed(s, t) for formula in survival.PREMISES)
+        return [*forest(s).values(), *premises, Not(survival.induction(s, t))]
+
+    def corollary() -> list[Term]:
+        # One instance of each formula is enough, and spares the solver the search for it.
+        premises = (formula.body(s, t) for formula in survival.COROLLARY_PREMISES)
+        return [*forest(s).values(), *premises, Not(survival.collision_needs_a_key_collision(s, t))]
 
     yield (
         "initial_condition",
@@ -47,8 +49,5 @@ def page_goals(
         claim = partial(restored_key_is_the_copy, s, r, q, p, k)
         yield f"{lemma.name}/initial", lemma.rules, partial(initially, claim)
     if survival.satisfies_premises(system.reading):
-        theorem = partial(from_the_page, survival.PREMISES, survival.induction)
         yield seven_rules.setting_survives.__name__, survival.RULES, theorem
-        corollary = survival.collision_needs_a_key_collision
-        goal = partial(from_the_page, survival.COROLLARY_PREMISES, corollary)
-        yield corollary.__name__, (RuleID.INSTANCES,), goal
+        yield survival.collision_needs_a_key_collision.__name__, (RuleID.INSTANCES,), corollary

@@ -96,21 +96,21 @@ def collision_needs_a_key_collision(s: State, t: State) -> Term:
     r, p, k, d = elements(s)
     (x,), (i,), (n,) = bound(s, "resource", "x"), bound(s, "key", "i"), bound(s, "node", "n")
 
-    def is_well_formed(state: State) -> Term:
-        in_backup = And(state.backed_up(), state.backup_stored(x, i))
-        conditions = And(
-            Implies(running(state, x), state.possible(x, state.owner(x))),
-            Implies(state.stored(x, i), state.checkpoint(x, i)),
-            Implies(in_backup, state.backup_checkpoint(x, i)),
+    def is_well_formed(state: State, resource: Term, root: Term) -> Term:
+        in_backup = And(state.backed_up(), state.backup_stored(resource, root))
+        return And(
+            Implies(running(state, resource), state.possible(resource, state.owner(resource))),
+            Implies(state.stored(resource, root), state.checkpoint(resource, root)),
+            Implies(in_backup, state.backup_checkpoint(resource, root)),
         )
-        return ForAll([x, i], conditions)
 
     shared = And(s.checkpoint(x, i), overlap(s, i, p), s.possible(r, n), s.possible(x, n))
-    collision = setting_survives(s, t, r, p, k, d).exceptions["collision"]
-    corollary = Implies(And(s.under(p, k), collision), Exists([x, i, n], And(x != r, shared)))
+    collision = And(s.under(p, k), setting_survives(s, t, r, p, k, d).exceptions["collision"])
+    everywhere = ForAll([x, i], is_well_formed(s, x, i))
     return And(
-        Implies(seven_rules.initial(s), is_well_formed(s)),
-        Implies(is_well_formed(s), And(is_well_formed(t), corollary)),
+        Implies(seven_rules.initial(s), is_well_formed(s, r, p)),
+        Implies(is_well_formed(s, r, p), is_well_formed(t, r, p)),
+        Implies(And(everywhere, collision), Exists([x, i, n], And(x != r, shared))),
     )
 
 
