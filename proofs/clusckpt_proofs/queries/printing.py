@@ -8,6 +8,8 @@ import z3
 from clusckpt_proofs.queries.building import NEXT, SYMBOLS
 from clusckpt_spec.prose.formula import (
     AND,
+    AT_LEAST,
+    AT_MOST,
     EXISTS,
     FOR_ALL,
     IFF,
@@ -28,8 +30,14 @@ ELLIPSIS: Final = "\N{HORIZONTAL ELLIPSIS}"
 _SUBSCRIPT: Final = "\N{SUBSCRIPT ONE}"
 _ASCII: Final = str.maketrans(
     {FOR_ALL: "forall", EXISTS: "exists", AND: "&", OR: "|", NOT: "!", IMPLIES: "->", IFF: "<->"}
-    | {UNEQUAL: "!=", PRIME: "'", ELLIPSIS: "...", _SUBSCRIPT: "_1"}
+    | {UNEQUAL: "!=", PRIME: "'", ELLIPSIS: "...", _SUBSCRIPT: "_1", AT_MOST: "<=", AT_LEAST: ">="}
 )
+_COUNTS: Final = {
+    **dict.fromkeys((z3.Z3_OP_PB_AT_MOST, z3.Z3_OP_PB_LE), z3.ArithRef.__le__),
+    **dict.fromkeys((z3.Z3_OP_PB_AT_LEAST, z3.Z3_OP_PB_GE), z3.ArithRef.__ge__),
+    z3.Z3_OP_PB_EQ: z3.ArithRef.__eq__,
+}
+"""`AtMost` and its relatives, which are printed as comparisons of a sum."""
 
 
 def formula_text(term: Term, *, asks_reachable: bool = False) -> str:
@@ -79,6 +87,10 @@ class _Renamer:
             self._remaining += reserved
             if (z3.is_and(term) or z3.is_or(term)) and parts[-1].eq(z3.Bool(ELLIPSIS)):
                 break
+        if parts and (compare := _COUNTS.get(term.decl().kind())):
+            limit, *weights = term.decl().params()
+            pairs = zip(parts, weights or [1] * len(parts), strict=True)
+            return compare(z3.Sum([z3.If(part, weight, 0) for part, weight in pairs]), limit)
         name = term.decl().name()
         if name.endswith(NEXT):
             sorts = [part.sort() for part in (*parts, term)]

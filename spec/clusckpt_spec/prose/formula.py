@@ -20,6 +20,8 @@ IMPLIES: Final = "\N{RIGHTWARDS ARROW}"
 IFF: Final = "\N{LEFT RIGHT ARROW}"
 EQUAL: Final = "="
 UNEQUAL: Final = "\N{NOT EQUAL TO}"
+AT_MOST: Final = "\N{LESS-THAN OR EQUAL TO}"
+AT_LEAST: Final = "\N{GREATER-THAN OR EQUAL TO}"
 FOR_ALL: Final = "\N{FOR ALL}"
 EXISTS: Final = "\N{THERE EXISTS}"
 
@@ -41,7 +43,7 @@ class Negation:
 
 @dataclass(frozen=True, slots=True)
 class Junction:
-    """A conjunction or disjunction of two or more parts, none of which has the same `sign`."""
+    """Two or more parts, joined by a logical or arithmetic operator."""
 
     sign: str
     parts: tuple["Formula", ...]
@@ -49,7 +51,7 @@ class Junction:
 
 @dataclass(frozen=True, slots=True)
 class Relation:
-    """An equation, inequation, equivalence or implication."""
+    """An equation, inequation, inequality, equivalence or implication."""
 
     sign: str
     left: "Formula"
@@ -83,7 +85,12 @@ _RELATIONS: Final = {
     z3.Z3_OP_IFF: IFF,
     z3.Z3_OP_IMPLIES: IMPLIES,
     z3.Z3_OP_DISTINCT: UNEQUAL,
+    z3.Z3_OP_LT: "<",
+    z3.Z3_OP_GT: ">",
+    z3.Z3_OP_LE: AT_MOST,
+    z3.Z3_OP_GE: AT_LEAST,
 }
+_ARITHMETIC: Final = {z3.Z3_OP_ADD: "+", z3.Z3_OP_SUB: "-", z3.Z3_OP_MUL: "*"}
 
 
 @memoized
@@ -109,6 +116,8 @@ def formula(term: Term) -> Formula:
         return Relation(IFF if equivalence else _RELATIONS[kind], *parts)
     if kind in _JUNCTIONS:
         return junction(_JUNCTIONS[kind], parts)
+    if kind in _ARITHMETIC and len(parts) > 1:
+        return Junction(_ARITHMETIC[kind], parts)
     if kind in {z3.Z3_OP_NOT, z3.Z3_OP_ITE}:
         return negation(*parts) if kind == z3.Z3_OP_NOT else cases(*parts)
     return application(term, parts)
@@ -185,8 +194,10 @@ def _in_case(condition: Formula, value: Formula) -> Formula:
 
 def application(term: Term, arguments: tuple[Formula, ...]) -> Formula:
     """Return a name applied to arguments. Resource states are printed with spaces for `_`."""
-    is_number = z3.is_int_value(term) or z3.is_rational_value(term) or z3.is_bv_value(term)
-    name = str(term if is_number else term.decl().name())
+    is_literal = z3.is_int_value(term) or z3.is_rational_value(term) or z3.is_bv_value(term)
+    name = str(term if is_literal or z3.is_string_value(term) else term.decl().name())
+    if arguments and (indices := term.decl().params()):
+        name += f"[{', '.join(map(str, indices))}]"
     if term.decl().kind() == z3.Z3_OP_DT_CONSTRUCTOR:
         name = name.replace("_", " ")
     return Atom(name, arguments)

@@ -7,10 +7,14 @@ their precedence.
 from typing import Final
 
 from clusckpt_spec.prose.formula import (
+    AND,
+    AT_LEAST,
+    AT_MOST,
     EQUAL,
     IFF,
     IMPLIES,
     NOT,
+    OR,
     UNEQUAL,
     Atom,
     Binder,
@@ -25,10 +29,15 @@ WIDTH: Final = 90
 """The maximum length of a line."""
 
 _INDENT: Final = 4
-_PRECEDENCE: Final = {IFF: 1, IMPLIES: 2, EQUAL: 5, UNEQUAL: 5}
-_JUNCTION_PRECEDENCE: Final = 3
+_PRECEDENCE: Final = {
+    IFF: 1,
+    IMPLIES: 2,
+    **dict.fromkeys((AND, OR), 3),
+    **dict.fromkeys((EQUAL, UNEQUAL, "<", ">", AT_MOST, AT_LEAST), 5),
+    **dict.fromkeys("+-*", 6),
+}
 _NEGATION_PRECEDENCE: Final = 4
-_ATOM_PRECEDENCE: Final = 6
+_ATOM_PRECEDENCE: Final = 7
 
 
 def flat(formula: Formula) -> str:
@@ -42,9 +51,9 @@ def flat(formula: Formula) -> str:
         case Atom(name, arguments):
             return f"{name}({', '.join(map(flat, arguments))})" if arguments else name
         case Negation(part):
-            return NOT + _flat_operand(part, _NEGATION_PRECEDENCE)
+            return NOT + _flat_operand(part, _ATOM_PRECEDENCE)
         case Junction(sign, parts):
-            return f" {sign} ".join(_flat_operand(part, _JUNCTION_PRECEDENCE + 1) for part in parts)
+            return f" {sign} ".join(_flat_operand(part, _PRECEDENCE[sign] + 1) for part in parts)
         case Relation(sign, left, right):
             precedence = _PRECEDENCE[sign] + 1
             return f"{_flat_operand(left, precedence)} {sign} {_flat_operand(right, precedence)}"
@@ -79,14 +88,14 @@ def _wrap(formula: Formula, width: int) -> list[str]:
     """Break a formula that is too long for one line. Atoms are never broken."""
     match formula:
         case Junction(sign, parts):
-            operands = [_operand_lines(part, _JUNCTION_PRECEDENCE + 1, width - 2) for part in parts]
+            operands = [_operand_lines(part, _PRECEDENCE[sign] + 1, width - 2) for part in parts]
             return _fill(sign, operands, width)
         case Relation(sign, left, right):
             precedence = _PRECEDENCE[sign] + 1
             beside = _operand_lines(right, precedence, width - 2)
             return [*_operand_lines(left, precedence, width), *_prefixed(f"{sign} ", beside)]
         case Negation(part):
-            return _prefixed(NOT, _operand_lines(part, _NEGATION_PRECEDENCE, width - 1))
+            return _prefixed(NOT, _operand_lines(part, _ATOM_PRECEDENCE, width - 1))
         case Binder(sign, variables, body):
             return [f"{sign} {variables}.", *indented(lines(body, width - _INDENT))]
     return [flat(formula)]
@@ -97,10 +106,8 @@ def _precedence(formula: Formula) -> int:
         case Atom():
             return _ATOM_PRECEDENCE
         case Negation():
-            return _NEGATION_PRECEDENCE + 1
-        case Junction():
-            return _JUNCTION_PRECEDENCE
-        case Relation(sign):
+            return _NEGATION_PRECEDENCE
+        case Junction(sign) | Relation(sign):
             return _PRECEDENCE[sign]
         case Binder() | Cases():
             return 0
