@@ -2,7 +2,9 @@
 
 import json
 from collections.abc import Iterator
+from io import StringIO
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from typer.testing import CliRunner
@@ -10,6 +12,7 @@ from typer.testing import CliRunner
 from clusckpt.cli.app import app
 from clusckpt_proofs import Obligation, engine
 from clusckpt_spec.system.workers import WorkerCrashed
+from tests.commands import run_into
 from tests.undecided import undecided
 
 NEEDED = "mscs-page/calls/needed/checkpoint_code_is_answerable/checkpoint code"
@@ -60,6 +63,41 @@ def test_full_report_ends_with_the_verdict_on_the_rule() -> None:
         "  proved as published  7. No checkpoint code reaches a resource DLL",
         "These proofs assume the other rules' invariants. Omit --only to prove them.",
     ]
+
+
+@pytest.mark.parametrize(
+    ("is_terminal", "options", "listed"),
+    [
+        (True, (), ["fails", "unknown"]),
+        (True, ("--summary",), ["fails", "unknown"]),
+        (True, ONE_RULE, ["holds", "fails", "unknown"]),
+        (False, (), ["holds", "fails", "unknown"]),
+        (False, ("--summary",), []),
+    ],
+)
+def test_a_terminal_gets_the_summary_and_the_failures(
+    monkeypatch: pytest.MonkeyPatch,
+    options: tuple[str, ...],
+    listed: list[str],
+    *,
+    is_terminal: bool,
+) -> None:
+    """Redirected output has every obligation, and so has the proof of one rule."""
+    results = ("holds", "fails", "unknown")
+    verdicts = [
+        SimpleNamespace(name=f"<{each}>", kind="step", rules=(), result=each, seconds=0, story=())
+        for each in results
+    ]
+    monkeypatch.setattr("clusckpt.cli.prove.run_proofs", lambda *_: verdicts)
+    stdout = StringIO()
+    monkeypatch.setattr(stdout, "isatty", lambda: is_terminal)
+    status, _ = run_into(stdout, "prove", "--reading", "mscs-page", *options)
+    out = stdout.getvalue()
+
+    assert status == 1
+    assert [each for each in results if f"<{each}>" in out] == listed
+    assert "3 obligations" in out
+    assert ("To list every obligation" in out) == (is_terminal and not options)
 
 
 def test_zero_jobs_is_a_usage_error() -> None:

@@ -64,7 +64,8 @@ Summary = Annotated[
     bool,
     typer.Option(
         "--summary",
-        help="Print only the verdict on each rule and the totals, not one line per obligation.",
+        help="Print only the verdict on each rule and the totals, not one line per obligation. "
+        "In a terminal this is the default, unless --only is given, and failures are listed too.",
     ),
 ]
 
@@ -156,7 +157,8 @@ Resources = Annotated[
     typer.Option(
         "--resource",
         metavar="NAME",
-        help="Consider only this resource of the design. Can be repeated. Default: all.",
+        help="Restrict the parameters of each query to this resource of the design. Inner "
+        "quantifiers range over all resources. Can be repeated. Default: all.",
         rich_help_panel=_QUERIES,
     ),
 ]
@@ -246,13 +248,16 @@ def _prove(
     """Print each result as it arrives, the totals and the rules' verdicts; return the status."""
     began = perf_counter()
     verdicts, listed = [], []
+    is_terminal = console.file.isatty()
+    shortened = is_terminal and only is None and not summary
+    summary = summary or shortened
     for verdict in run_proofs(readings, only, jobs, certificates):
         verdicts.append(verdict)
         # These runs have no certificate, and the report must list what the manifest lists.
         if certificates and "/rules/" in verdict.name and verdict.result == "holds":
             continue
         listed.append(verdict)
-        if form is Format.TEXT and not summary:
+        if form is Format.TEXT and (not summary or (is_terminal and verdict.result != "holds")):
             print_verdict(console, verdict)
     if form is Format.JSON:
         records = [verdict_json(verdict) for verdict in listed]
@@ -265,6 +270,8 @@ def _prove(
     else:
         print_totals(console, listed, perf_counter() - began)
         print_rule_verdicts(console, readings, only, verdicts)
+    if shortened:
+        console.print("To list every obligation, pipe the output or use --output FILE.")
     for error in errors_so_far():
         console.out(f"error: {error}", highlight=False)
     return exit_status(verdicts)
@@ -361,7 +368,7 @@ def _explain(console: Console, readings: Sequence[Reading], name: str, form: For
     by_name = {obligation.name: obligation for obligation in obligations(readings)}
     if name not in by_name:
         near = difflib.get_close_matches(name[:_MAX_COMPARED_LENGTH], by_name, cutoff=0.4)
-        hint = f"similar names: {', '.join(near)}" if near else "`clusckpt prove` lists the names"
+        hint = f"similar names: {', '.join(near)}" if near else "`clusckpt prove | more` lists them"
         message = f"unknown obligation {quoted(name)}; {hint}"
         raise typer.BadParameter(message, param_hint="--explain")
     explanation = explain_obligation(by_name[name])
