@@ -13,16 +13,19 @@ from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import (
     OFFLINE,
     ONLINE,
+    for_all,
     invariant,
     load_queries,
     reachable,
     step_property,
+    there_exists,
 )
 from clusckpt_proofs.queries.design import load_design
 from clusckpt_proofs.queries.design_system import with_design, with_hosts
 from clusckpt_proofs.queries.without import excluded_actions, specification_without
 from clusckpt_proofs.unbounded import after_action, check_unsat
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
+from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from tests.commands import run
@@ -35,6 +38,13 @@ COLLIDING = EXAMPLES / "cluster.yaml"
 DESIGNS = GROUPED.parent / "designs"
 (ANYWHERE,) = load_queries(DESIGNS / "anywhere.py")
 (ALONE,) = load_queries(DESIGNS / "partial.py")
+NOT_NEEDED = {action.name for action in CHECKPOINTS.actions} - {
+    "move",
+    "begin_online",
+    "restore",
+    "complete_online",
+}
+"""The actions that an overwrite does not need. A search without them is faster."""
 
 
 def write_design(folder, resources, nodes=("East", "West"), **fields):
@@ -269,16 +279,79 @@ def test_other_resources_restore_keys_outside_the_selection():
     assert "restore(Billing, Software\\Acme\\Billing)" in str(result)
 
 
-def test_inner_quantifiers_range_over_the_selection():
-    """Billing shares a key with Payroll, but it is not one of the formula's resources."""
+def test_an_inner_quantifier_sees_a_resource_that_is_not_selected():
+    """B overwrites the tree of A."""
+    (no_foreign,) = load_queries(DESIGNS / "no_foreign.py")
+    design = DESIGNS / "bystander.yaml"
+    result = check_invariant(no_foreign, design=design, resources="A", without=NOT_NEEDED)
 
-    @invariant(r="resource")
-    def has_company(s, r):
-        other = z3.Const("other", s.sorts.resource)
-        return z3.Exists([other], other != r)
+    assert result.verdict == "violated"
+    assert "restore(B, Software\\Acme)" in str(result)
+    assert "; resources A." in str(result)
+    assert result.trace
 
-    assert check_invariant(has_company, design=COLLIDING, resources="Payroll").verdict == "violated"
-    assert check_invariant(has_company, design=COLLIDING).verdict == "proved"
+
+def _other(s, r, condition):
+    return there_exists(lambda x: And(x != r, condition(s, x)), x="resource")
+
+
+def _has_no_root(s, r):
+    return for_all(lambda p: Not(s.checkpoint(r, p)), p="key")
+
+
+@pytest.mark.parametrize(
+    ("body", "small", "large"),
+    [
+        (lambda s, r: _other(s, r, lambda s, x: s.alone(x)), "proved", "not inductive"),
+        (lambda s, r: Not(_other(s, r, lambda s, x: s.alone(x))), "violated", "violated"),
+        (lambda s, r: Not(_other(s, r, lambda s, x: Not(s.alone(x)))), "proved", "not inductive"),
+        (lambda s, r: _other(s, r, _has_no_root), "violated", "not inductive"),
+        (lambda s, r: s.alone(r), "proved", "proved"),
+    ],
+)
+def test_inner_quantifiers_range_over_the_whole_design(tmp_path, body, small, large):
+    """A design that is too large to search may leave a query undecided, but never wrong."""
+    for keys, verdict in (("C", small), ("CDEFGHI", large)):
+        roots = {"R0": "A", "R1": "B", "R2": keys}
+        resources = [
+            with_roots(name, *own, possible_owners=["West"]) for name, own in roots.items()
+        ]
+        options = {"design": write_design(tmp_path, resources), "resources": "R0", "steps": 0}
+        options["without"] = NOT_NEEDED
+
+        assert check_invariant(invariant(body, r="resource"), **options).verdict == verdict
+
+
+def test_the_outermost_quantifier_of_a_query_without_parameters_is_not_restricted():
+    """Only Billing has a root under another one."""
+
+    @reachable
+    def nested(s):
+        return there_exists(
+            lambda r, q, p: And(r != q, s.checkpoint(r, p), s.covers(q, p)),
+            r="resource",
+            q="resource",
+            p="key",
+        )
+
+    assert (
+        check_invariant(nested, design=COLLIDING, resources="Payroll", without=NOT_NEEDED).verdict
+        == "reachable"
+    )
+
+
+def test_roots_in_different_case_have_a_trace():
+    """The key that both roots contain is spelled in one way."""
+    result = check_invariant(OWN_DATA, design=DESIGNS / "case.yaml", without=NOT_NEEDED)
+    roots = [each.registry_checkpoints[0].key for each in result.trace.header.cluster.resources]
+
+    assert (result.verdict, roots) == ("violated", ["SOFTWARE\\ACME", "SOFTWARE\\ACME\\Db"])
+
+
+def test_sibling_roots_in_different_case_have_a_trace(tmp_path):
+    design = write_design(tmp_path, [with_roots("A", "Software\\X\\A", "SOFTWARE\\x\\B")])
+
+    assert check_invariant(lambda s: s.backed_up(), design=design, without=NOT_NEEDED).trace
 
 
 def test_counterexample_has_the_keys_of_other_resources():

@@ -1,15 +1,23 @@
-"""A query is rejected if Python evaluates part of its formula, and no query is dropped."""
+"""A formula that Python partly evaluates gets an error or a warning, and no query is dropped."""
 
 import json
 import runpy
 import sys
+from functools import cache, partial
 from pathlib import Path
 
 import pytest
 import z3
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt_proofs.queries import ONLINE, State, check_invariant, invariant, load_queries
+from clusckpt_proofs.queries import (
+    ONLINE,
+    State,
+    check_invariant,
+    invariant,
+    load_queries,
+    step_property,
+)
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.system.symbols import declare, unbounded
 from tests.commands import run
@@ -24,8 +32,8 @@ def up(s, r, n=None): return s.up(s.owner(r) if n is None else n)
 def mine(s, t, r, n):
     helpers = online, up
 """
-BODY_LINE = 9
-TEST, CONSTANT = "depends on a Python test of a term", "Python computed the constant"
+QUERY_LINE, BODY_LINE = 6, 9
+TEST, CONSTANT = "a Python test", "has the constant"
 
 
 def write(folder, text):
@@ -57,30 +65,21 @@ def formula_of(request, tmp_path):
         ("return And({ONLINE: True}.get(s.status(r), False))", TEST),
         ("d = {s.status(r): 1}; return And(ONLINE in d)", TEST),
         ("import operator; return And(operator.is_(s.status(r), ONLINE))", TEST),
-        ("return And(not online)", CONSTANT),
         ("return And(s.status(r) in [ONLINE])", "use z3's And"),
         ("return And(s.status(r) in ['Online'])", "compare terms of one sort"),
         ("return And(s.status(r) is ONLINE)", TEST),
         ("return And(s.status(r) is not t.status(r))", TEST),
         ("return And(s.owner(r) is n)", TEST),
-        ("return And(s.up(n) is True)", CONSTANT),
-        ("return And(s.owner(r) is None)", CONSTANT),
-        ("return s.up(n) if s.status(r) is ONLINE else t.up(n)", TEST),
         ("return Or([s.status(r) is x for x in (ONLINE, FAILED)])", TEST),
         ("return And((lambda x: x is ONLINE)(s.status(r)))", TEST),
         ("return And(s.backed_up == True)", "not called"),
-        ("return And(s.backed_up is True)", CONSTANT),
         ("return And(s.up != t.up)", "not called"),
         ("return And(not s.backed_up)", "not called"),
-        ("return BoolVal(s.backed_up)", "BoolVal"),
-        ("return And(online == True)", CONSTANT),
-        ("return BoolVal(online)", "not called"),
+        ("return BoolVal(s.backed_up)", "not called"),
         ("return And(s.reading == 'mscs-page')", "s.reading.name"),
         ("return And(s.status(r).decl().name() == 'online')", TEST),
         ("return And(s == t)", "whole state"),
         ("return s.status(r) == 'Online'", "compare terms of one sort"),
-        ("return And(s.owner(r) != None)", CONSTANT),
-        ("return And(s.sorts.node == n)", CONSTANT),
         ("return And(any(s.status(r) == x for x in (ONLINE, FAILED)))", "any or all"),
         ("return And(all([s.up(n), t.up(n)]))", "any or all"),
         ("return And(s.owner(r) == t.owner(r) == n)", "use z3's And"),
@@ -91,9 +90,43 @@ def formula_of(request, tmp_path):
         ("return And(str(s.status(r)) == 'online')", TEST),
         ("return Implies(s.up(n), t.up(n), online(s, r))", "too many arguments"),
         ("return Not(s.up(n), t.up(n))", "too many arguments"),
+        ("return Implies(len({n, s.owner(r)}) == 1, Not(s.up(n)))", TEST),
+        ("return for_all(lambda m: s.up(m))", "has no variable"),
+        ("return for_all(lambda m: s.up(m), m='nod')", "unknown sort"),
+        ("return there_exists(lambda m: m is None, m='node')", "returned False"),
+        ("return If(s.up(n), t.up(n), s.up(n), True)", "If has too many arguments"),
+        ("return s.up(n) if s.reading in ('mscs-page',) else t.up(n)", "s.reading.name"),
+    ],
+)
+@pytest.mark.filterwarnings("ignore::SyntaxWarning")
+def test_python_evaluation_is_rejected(formula_of, body, message):
+    """The error has the file and line, for the command and for the library call."""
+    line = QUERY_LINE if message == TEST else BODY_LINE
+
+    with pytest.raises(UnusableInput, match=f"mine.py:{line}: .*{message}"):
+        formula_of(body)
+
+
+def warnings_of(folder, text):
+    """Return the warnings about the first query of a file, which need not be decided."""
+    return " ".join(check_invariant(load_queries(write(folder, text))[0], timeout=0).warnings)
+
+
+@pytest.mark.parametrize(
+    ("body", "message"),
+    [
+        ("return s.up(n) if s.status(r) is ONLINE else t.up(n)", TEST),
         ("return s.up(n) if s.owner(r) is n else t.up(n)", TEST),
         ("return s.up(n) if s.owner(r) in {n} else t.up(n)", TEST),
         ("return t.up(n) if t.owner(r) is s.owner(r) else s.up(n)", TEST),
+        ("return And(s.status(r) != FAILED, s.status(r) is ONLINE)", TEST),
+        ("return And(not online)", CONSTANT),
+        ("return And(s.up(n) is True)", CONSTANT),
+        ("return And(s.owner(r) is None)", CONSTANT),
+        ("return And(s.backed_up is True)", CONSTANT),
+        ("return And(online == True)", CONSTANT),
+        ("return And(s.owner(r) != None)", CONSTANT),
+        ("return And(s.sorts.node == n)", CONSTANT),
         ("d = s.owner(r); return Implies(s.up(n), d is not None)", CONSTANT),
         ("known = s.owner(r) is not None; return Implies(s.up(n), known)", CONSTANT),
         ("has = lambda d: d is not None; return Implies(s.up(n), has(s.owner(r)))", CONSTANT),
@@ -104,19 +137,14 @@ def formula_of(request, tmp_path):
         ("f = lambda d: False if d is None else True; return Implies(s.up(n), f(n))", CONSTANT),
         ("name = str(n); first = name == 'N1'; return Implies(first, s.up(n))", CONSTANT),
         ("name = str(n); return Implies(name == 'N1', s.up(n))", CONSTANT),
-        ("return Implies(len({n, s.owner(r)}) == 1, Not(s.up(n)))", TEST),
         ("return And([x for x in [s.up(n)] if isinstance(x, bool)])", CONSTANT),
         ("return for_all(lambda m: Implies(s.up(m), m is not None), m='node')", CONSTANT),
-        ("return for_all(lambda m: s.up(m))", "has no variable"),
-        ("return for_all(lambda m: s.up(m), m='nod')", "unknown sort"),
-        ("return there_exists(lambda m: m is None, m='node')", "returned False"),
+        ("return BoolVal(online)", CONSTANT),
     ],
 )
 @pytest.mark.filterwarnings("ignore::SyntaxWarning")
-def test_python_evaluation_is_rejected(formula_of, body, message):
-    """The error has the file and line, for the command and for the library call."""
-    with pytest.raises(UnusableInput, match=f"mine.py:{BODY_LINE}: .*{message}"):
-        formula_of(body)
+def test_python_evaluation_that_could_be_meant_gets_a_warning(tmp_path, body, message):
+    assert message in warnings_of(tmp_path, f"{HELPERS}    {body}\n")
 
 
 @pytest.mark.parametrize(
@@ -140,6 +168,12 @@ def test_python_evaluation_is_rejected(formula_of, body, message):
             "s.owner(r) == n",
         ),
         ("return Or([a == b for a in (n, n) for b in (n, n) if a is not b])", "And(False)"),
+        ("return substitute(online(s, r), (s.status(r), t.status(r)))", "online(t, r)"),
+        (
+            "xs = s.owner(r), n; return And([Implies(a is not b, a != b) for a in xs for b in xs])",
+            "s.owner(r) != n",
+        ),
+        ("unused = online(s, r); return And(True, s.up(n))", "s.up(n)"),
         ("print(s.status(r)); return s.up(n)", "s.up(n)"),
         ("x = iter([1, None]); return And(next(x) is not None, s.up(n))", "s.up(n)"),
     ],
@@ -157,7 +191,7 @@ def test_deliberate_python_keeps_its_meaning(tmp_path, body, meaning):
 
 
 def test_error_is_reported_even_if_a_helper_catches_it(tmp_path):
-    """The error names the helper's line, and the previous trace function is restored."""
+    """The error names the helper's line, and z3py is left as it was."""
 
     def helper(s, r):
         try:
@@ -168,11 +202,11 @@ def test_error_is_reported_even_if_a_helper_catches_it(tmp_path):
     query = load_queries(
         write(tmp_path, "q = lambda f: invariant(lambda s, r: And(f(s, r)), r='resource')\nq(0)")
     )[0]
-    previous, line = sys.gettrace(), helper.__code__.co_firstlineno + 2
+    line = helper.__code__.co_firstlineno + 2
 
     with pytest.raises(UnusableInput, match=f"test_query_mistakes.py:{line}: .*not called"):
         check_invariant(query.function.__globals__["q"](helper))
-    assert sys.gettrace() is previous
+    assert not z3.Int("a") == z3.Int("b")  # noqa: SIM201 - the guard would reject it
 
 
 def test_a_function_without_source_code_is_checked_like_any_other():
@@ -206,7 +240,7 @@ def test_a_function_without_source_code_is_checked_like_any_other():
         "return Implies(s.reading.name == 'other', s.up(n))",
     ],
 )
-def test_an_innocent_or_harmless_constant_is_proved(tmp_path, body):
+def test_a_constant_does_not_prevent_a_proof(tmp_path, body):
     """The constant came from no term, or the proof does not depend on it."""
     (query,) = load_queries(write(tmp_path, f"{HELPERS}    {body}\n"))
 
@@ -219,8 +253,8 @@ def test_python_booleans_in_formulas_are_rejected():
     done = run("prove", "--invariant", path)
 
     assert (done.returncode, done.stdout) == (2, "")
-    assert "python_booleans.py:7: " in done.stderr
-    for query, line in zip(load_queries(path), (7, 11, 15), strict=True):
+    assert "python_booleans.py:5: " in done.stderr
+    for query, line in zip(load_queries(path), (5, 9, 15), strict=True):
         with pytest.raises(UnusableInput, match=f"python_booleans.py:{line}: "):
             check_invariant(query)
 
@@ -269,6 +303,10 @@ def test_an_undecorated_function_is_never_a_pass(tmp_path, text, statuses):
         "xs = []\nfor x in (False, True):\n xs.append(x)\n invariant(lambda s: f(xs))\nf = Or",
         "class C: pass\nfor C.x in (False, True):\n invariant(lambda s: And(C.x))",
         "xs = iter([False])\ninvariant(lambda s: And(list(xs)))",
+        (
+            "import functools\nfor x in (False, True):\n"
+            " invariant(functools.partial(lambda _, s: f(x), 0))\nf = And"
+        ),
     ],
 )
 def test_a_formula_that_changes_after_its_definition_is_rejected(tmp_path, text):
@@ -279,12 +317,11 @@ def test_a_formula_that_changes_after_its_definition_is_rejected(tmp_path, text)
         check_invariant(query)
 
 
-def test_an_iterator_that_was_exhausted_earlier_is_rejected(tmp_path):
+def test_an_iterator_that_was_exhausted_earlier_gets_a_warning(tmp_path):
     """The function builds the same formula each time, but from nothing."""
     text = "xs = iter([False])\nlist(xs)\ninvariant(lambda s: And([x for x in xs]))"
 
-    with pytest.raises(UnusableInput, match=CONSTANT):
-        check_invariant(*load_queries(write(tmp_path, text)))
+    assert CONSTANT in warnings_of(tmp_path, text)
 
 
 def test_a_cache_does_not_hide_a_mistake(tmp_path):
@@ -294,8 +331,57 @@ def test_a_cache_does_not_hide_a_mistake(tmp_path):
         " if 0 not in memo: memo[0] = Implies(s.up(n), n is not None)\n return memo[0]"
     )
 
-    with pytest.raises(UnusableInput, match=f"mine.py:6: {CONSTANT}"):
-        check_invariant(*load_queries(write(tmp_path, text)))
+    assert CONSTANT in warnings_of(tmp_path, text)
+
+
+@pytest.mark.parametrize(
+    ("earlier", "later"),
+    [("s", "t"), ("before", "after"), ("old", "new"), ("s0", "s1"), ("s", "s_next"), ("prev", "s")],
+)
+def test_swapped_states_get_a_warning(tmp_path, earlier, later):
+    text = f"step_property(lambda {{}}, {{}}: Implies({earlier}.backed_up(), {later}.backed_up()))"
+
+    assert "swap them" in warnings_of(tmp_path, text.format(later, earlier))
+    assert not warnings_of(tmp_path, text.format(earlier, later))
+
+
+def hosted(status, s, r):
+    return z3.Implies(s.status(r) == status, s.up(s.owner(r)))
+
+
+class _Hosted:
+    def __call__(self, s, r):
+        return hosted(ONLINE, s, r)
+
+    def method(self, s, r):
+        return self(s, r)
+
+
+@pytest.mark.parametrize(
+    ("function", "name"),
+    [
+        (partial(hosted, ONLINE), "hosted"),
+        (partial(cache(hosted), ONLINE), "hosted"),
+        (_Hosted(), "_Hosted"),
+        (_Hosted().method, "method"),
+    ],
+)
+def test_any_python_callable_can_be_a_query(function, name):
+    result = check_invariant(invariant(function, r="resource"), timeout=0)
+
+    assert (result.name, result.warnings) == (name, ())
+    assert "status(r) = online" in result.formula
+
+
+def test_a_partial_can_be_a_step_property():
+    query = step_property(partial(lambda name, *states: getattr(states[1], name)(), "backed_up"))
+
+    assert (query.name, check_invariant(query, timeout=0).warnings) == ("<lambda>", ())
+
+
+def test_a_query_cannot_be_decorated_again():
+    with pytest.raises(TypeError, match="use one decorator"):
+        invariant(invariant(lambda s: s.backed_up()))
 
 
 def test_each_file_imports_its_own_neighbours(tmp_path):

@@ -29,6 +29,11 @@ VALID = [*sorted(DATA.glob("ok_*.py")), *sorted(DATA.glob("unseen/valid_*.py"))]
 MISTAKES = [*sorted(DATA.glob("slip_*.py")), *sorted(DATA.glob("unseen/mistake_*.py"))]
 WARNED = {
     "slip_capture": "binds k again",
+    "slip_is_not_none": "has the constant true",
+    "slip_t_first": "the parameters are (t, s)",
+    "mistake_counting_owners": "has the constant true",
+    "mistake_owner_identity": "has the constant true",
+    "mistake_table_lookup": "a Python test of status",
     "mistake_captured_variable": "binds r again",
     "mistake_cache_without_state": "compares a term with itself",
     "mistake_class_attribute": "compares a term with itself",
@@ -56,7 +61,7 @@ def test_a_mistake_is_never_a_silent_proof(path):
     query, *_ = load_queries(path)
 
     if path.stem in WARNED:
-        assert WARNED[path.stem] in " ".join(check_invariant(query).warnings)
+        assert WARNED[path.stem] in " ".join(check_invariant(query, timeout=0).warnings)
     else:
         with pytest.raises(UnusableInput, match=rf"{path.name}:\d+: "):
             check_invariant(query)
@@ -90,7 +95,30 @@ def test_quantifier_helpers_do_not_capture():
         ),
         (
             invariant(lambda s: z3.If(s.backed_up(), 1, 0) < 2),
-            "<(1 if backed_up; 0 otherwise, 2)",
+            "(1 if backed_up; 0 otherwise) < 2",
+        ),
+        (
+            invariant(lambda s: z3.Not(2 * (z3.If(s.backed_up(), 1, 0) - 3) >= -4)),
+            "¬(2 * ((1 if backed_up; 0 otherwise) - 3) ≥ -4)",
+        ),
+        (
+            invariant(lambda s, n: z3.AtLeast(s.up(n), s.backed_up(), 2), n="node"),
+            "∀ n : Node. (1 if up(n); 0 otherwise) + (1 if backed_up; 0 otherwise) ≥ 2",
+        ),
+        (
+            invariant(lambda s, n: z3.PbEq([(s.up(n), 2), (s.backed_up(), 3)], 5), n="node"),
+            "∀ n : Node. (2 if up(n); 0 otherwise) + (3 if backed_up; 0 otherwise) = 5",
+        ),
+        (
+            invariant(lambda s, r: ONLINE.sort().recognizer(0)(s.status(r)), r="resource"),
+            "∀ r : Resource. is[offline](status(r))",
+        ),
+        (
+            *load_queries(DATA / "ok_atmost.py"),
+            (
+                "∀ r : Resource, p : Key.\n"
+                "    (1 if status(r) = deleted; 0 otherwise) + (1 if stored(r, p); 0 otherwise) ≤ 1"
+            ),
         ),
     ],
 )

@@ -6,9 +6,10 @@ formula with `ONLINE` in place of `status`. A function that branches on `s.statu
 does not, although that test leaves no trace in the formula.
 """
 
+import inspect
 import io
 from collections import Counter, deque
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import redirect_stdout, suppress
 from copy import copy
 from dataclasses import dataclass, replace
@@ -20,9 +21,9 @@ from typing import Final, NoReturn, cast
 import z3
 
 from clusckpt.files.messages import did_you_mean
-from clusckpt_proofs.queries.evaluation import Evaluation, Opaque, evaluate
+from clusckpt_proofs.queries.guard import guarded
 from clusckpt_proofs.queries.importing import importing_beside
-from clusckpt_proofs.queries.mistakes import QueryError, error_at, reject
+from clusckpt_proofs.queries.mistakes import QueryError, reject
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.system import symbols
 from clusckpt_spec.system.solver import check_interruptibly
@@ -35,7 +36,7 @@ from clusckpt_spec.system.symbols import (
     declare,
     unbounded,
 )
-from clusckpt_spec.system.terms import Term, same_structure
+from clusckpt_spec.system.terms import Term, memoized, mentioned, same_structure
 
 SORTS: Final = ("node", "resource", "key", "data", "status")
 SYMBOLS: Final = {symbol.name: symbol for symbol in declarations(State)}
@@ -63,6 +64,23 @@ def sort_named(name: str) -> Term:
     return unbounded().named(name)
 
 
+def source_of(function: object) -> FunctionType | None:
+    """Return the def or lambda behind a function, partial, cache, method or callable object."""
+    if isinstance(function, partial):
+        return source_of(function.func)
+    if not callable(function):
+        return None
+    choices = (function, inspect.unwrap(function), type(function).__call__)
+    return next((cast("FunctionType", each) for each in choices if hasattr(each, "__code__")), None)
+
+
+def name_of(function: object) -> str:
+    """Return the name of a function, of the one in a partial, or of a callable object's class."""
+    if isinstance(function, partial) and not hasattr(function, "__name__"):
+        return name_of(function.func)
+    return getattr(function, "__name__", type(function).__name__)
+
+
 @dataclass(frozen=True)
 class Arguments:
     """The states and the variables with which a function is called."""
@@ -78,21 +96,46 @@ class Arguments:
         named = {name: z3.Const(f"{name}!", sort_named(sort)) for name, sort in sorts.items()}
         return cls((state, *after), named)
 
-    def call(self, function: Callable[..., Term]) -> Evaluation:
+    def call(self, function: Callable[..., Term]) -> "Evaluation":
         """Call a function with these arguments."""
         used: Counter[str] = Counter()
         states = [_CheckedState(state, used) for state in self.states]
         _RECENT_STATES.extend(states)
-        with importing_beside(function.__globals__):
-            evaluation = evaluate(partial(function, *states, **self.variables))
-        evaluation.calls = used
-        return evaluation
+        with importing_beside(getattr(source_of(function), "__globals__", {})), guarded():
+            return Evaluation(function, self, function(*states, **self.variables), used)
 
-    def try_call(self, function: Callable[..., Term]) -> Evaluation | None:
+    def try_call(self, function: Callable[..., Term]) -> "Evaluation | None":
         """Call a function only for comparison: without output, and with None for a failure."""
         with suppress(Exception, SystemExit), redirect_stdout(io.StringIO()):
             if z3.is_bool((evaluation := self.call(function)).term):
                 return evaluation
+        return None
+
+
+@dataclass(frozen=True)
+class Evaluation:
+    """A call of a user's function, and its result."""
+
+    function: Callable[..., Term]
+    arguments: Arguments
+    term: Term
+    calls: Counter[str]
+    """How often the function used each state symbol, whether or not it is in the term."""
+
+    @property
+    def unused(self) -> list[str]:
+        """The symbols that the function used, but that are not in the term."""
+        return sorted(
+            self.calls.keys() - {name.removesuffix(NEXT) for name in mentioned(self.term)}
+        )
+
+    def tested_in_python(self, names: Iterable[str]) -> str | None:
+        """Return a symbol or variable that changes the formula by more than a substitution."""
+        for name in names:
+            for changed, substitute in _substitutions(self.arguments, name, self.calls[name]):
+                other = changed.try_call(self.function)
+                if other and not _equivalent(substitute(self.term), substitute(other.term)):
+                    return name
         return None
 
 
@@ -132,6 +175,11 @@ class Definition:
 
 def _with_current_variables(function: Callable[..., Term]) -> Callable[[], Callable[..., Term]]:
     """Return a maker of the function with its outer variables as now, and later ones added."""
+    if isinstance(function, partial):
+        inner = _with_current_variables(function.func)
+        return lambda: partial(inner(), *function.args, **function.keywords)
+    if not isinstance(function, FunctionType):
+        return lambda: function
 
     def saved(value: object) -> object:
         return copy(value) if type(value) in {list, dict, set} else value
@@ -163,69 +211,63 @@ def build(
     evaluation = arguments.call(function)
     if not z3.is_bool(evaluation.term):
         reject(
-            f"{function.__name__} returned {evaluation.term!r}",
+            f"{name_of(function)} returned {evaluation.term!r}",
             "return a Boolean z3 formula; a constant is called too, as in s.absent()",
         )
     again = arguments.try_call(function)
     if again is None or not _equivalent(evaluation.term, again.term):
         _reject_as_changing(function)
     if first := definition and definition.check():
-        evaluation.suspects += first.suspects
-        evaluation.inspections += first.inspections
-        evaluation.calls |= first.calls
-    if evaluation.inspections:
-        _check_substitutions(function, arguments, evaluation)
+        evaluation = replace(evaluation, calls=evaluation.calls | first.calls)
+    # Each of the three signs alone can be valid code, and only gives a warning.
+    if constants(evaluation.term) and (name := evaluation.tested_in_python(evaluation.unused)):
+        reject(
+            f"the formula has a constant in place of {name}: a Python test, such as is, in or a "
+            "dictionary lookup, cannot see a term's value",
+            "use z3's Or or If with ==, as in Or(s.status(r) == ONLINE, s.status(r) == FAILED)",
+        )
     return evaluation
+
+
+@memoized
+def constants(term: Term) -> frozenset[str]:
+    """Return which of `true` and `false` a formula has, also as an empty `And` or `Or`."""
+    if parts := term.children():
+        return frozenset[str]().union(*map(constants, parts))
+    if z3.is_true(term) or z3.is_and(term):
+        return frozenset({"true"})
+    return frozenset({"false"} if z3.is_false(term) or z3.is_or(term) else ())
 
 
 def _reject_as_changing(function: Callable[..., Term]) -> NoReturn:
     reject(
-        f"{function.__name__} builds a different formula on a later call",
+        f"{name_of(function)} builds a different formula on a later call",
         "replace an iterator with a list, and bind an outer variable or a list that changes with a "
         "default argument, as in status=status or states=tuple(states)",
     )
 
 
-def _check_substitutions(
-    function: Callable[..., Term], arguments: Arguments, evaluation: Evaluation
-) -> None:
-    """Reject a function whose formula depends on how a term is written, not on its value."""
-    for changed, substitute in _substitutions(arguments, evaluation.calls):
-        other = changed.try_call(function)
-        if other and not _equivalent(substitute(evaluation.term), substitute(other.term)):
-            path, line = evaluation.inspections[-1]
-            raise error_at(
-                path,
-                line,
-                "the formula depends on a Python test of a term, such as is, in or a dictionary "
-                "lookup, which cannot see the term's value",
-                "use z3's Or or If with ==, as in Or(s.status(r) == ONLINE, s.status(r) == FAILED)",
-            )
-
-
 def _substitutions(
-    arguments: Arguments, calls: Counter[str]
+    arguments: Arguments, name: str, calls: int
 ) -> Iterator[tuple[Arguments, Callable[[Term], Term]]]:
-    """Yield the arguments with one term or status variable replaced, and that substitution."""
+    """Yield the arguments with a symbol's term or a variable replaced, and that substitution."""
     first, variables = cast("State", arguments.states[0]), arguments.variables
-    constants = [*_STATUSES, *variables.values(), first.absent(), first.empty()]
-    constants += [z3.BoolVal(val=True), z3.BoolVal(val=False)]
-    for (index, state), name in product(enumerate(arguments.states), calls):
+    terms = [*_STATUSES, *variables.values(), first.absent(), first.empty()]
+    terms += [z3.BoolVal(val=True), z3.BoolVal(val=False)]
+    for index, state in enumerate(arguments.states if calls else ()):
         symbol = getattr(state, name)
         values: list[Symbol] = [getattr(first, name)] if index else []
-        values += [
-            lambda *_, term=term: term for term in constants if term.sort() == symbol.range()
-        ]
+        values += [lambda *_, term=term: term for term in terms if term.sort() == symbol.range()]
         places = [z3.Var(at, symbol.domain(at)) for at in range(symbol.arity())]
-        for value, position in product(values, range(min(calls[name], _MAX_TERMS))):
+        for value, position in product(values, range(min(calls, _MAX_TERMS))):
             states = [*arguments.states]
             states[index] = state.updated(**{name: _replacing_one(symbol, position, value)})
             substitute = partial(_with_symbol, (symbol, value(*places)))
             yield replace(arguments, states=tuple(states)), substitute
-    for name, variable in variables.items():
-        for status in _STATUSES if variable.sort() == symbols.STATUS else ():
+    if name in variables and variables[name].sort() == symbols.STATUS:
+        for status in _STATUSES:
             changed = replace(arguments, variables={**variables, name: status})
-            yield changed, partial(_with_variable, (variable, status))
+            yield changed, partial(_with_variable, (variables[name], status))
 
 
 def _replacing_one(symbol: Symbol, position: int, value: Symbol) -> Symbol:
@@ -257,7 +299,22 @@ def _equivalent(first: Term, second: Term) -> bool:
     return bool(check_interruptibly(solver) == z3.unsat)
 
 
-class _CheckedState(Opaque):
+class _Opaque:
+    """Something that is not a term, and that Python must not compare or test in place of one."""
+
+    def _refuse(self) -> NoReturn:
+        raise NotImplementedError
+
+    def __eq__(self, other: object) -> bool:
+        return self._refuse()
+
+    def __bool__(self) -> bool:
+        return self._refuse()
+
+    __hash__ = object.__hash__  # it may be the key of a cache
+
+
+class _CheckedState(_Opaque):
     """A state whose symbols explain wrong names and arguments."""
 
     def __init__(self, state: Symbols, used: Counter[str]) -> None:
@@ -277,7 +334,7 @@ class _CheckedState(Opaque):
         reject("a whole state is used as a value", "compare its symbols, as in t.up(n) == s.up(n)")
 
 
-class _CheckedSymbol(Opaque):
+class _CheckedSymbol(_Opaque):
     """A symbol that can only be called, with arguments of the right sorts."""
 
     def __init__(self, symbol: Declaration, state: Symbols, used: Counter[str]) -> None:

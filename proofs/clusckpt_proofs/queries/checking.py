@@ -29,8 +29,8 @@ from clusckpt_proofs.queries.formulas import (
 from clusckpt_proofs.queries.printing import formula_text, printable
 from clusckpt_proofs.queries.query import Property, Query, as_query
 from clusckpt_proofs.queries.replay import describe, trace_of, violates
-from clusckpt_proofs.queries.search import default_scopes, for_search, schedule
-from clusckpt_proofs.queries.suspicions import doubts, reject_computed_constants
+from clusckpt_proofs.queries.search import default_scopes, for_formula, schedule
+from clusckpt_proofs.queries.suspicions import doubts
 from clusckpt_proofs.queries.without import excluded_actions, specification_without
 from clusckpt_proofs.stratification import sort_cycle
 from clusckpt_proofs.unbounded import after_action
@@ -40,7 +40,7 @@ from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.step_property import StepProperty
-from clusckpt_spec.system.symbols import Scope, unbounded
+from clusckpt_spec.system.symbols import Scope, declare, unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term, mentioned
 
@@ -158,9 +158,10 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
         _reject_option("--steps", "must be at least 0")
     excluded = excluded_actions(without)
     cluster = None if design is None else load_design(design, resources)
-    system = _system(chosen, excluded, cluster)
-    formula, evaluation = first.evaluate(system.before)
-    cluster = cluster and for_search(cluster, formula)
+    formula, evaluation = first.evaluate(declare(State, unbounded(), chosen))
+    cluster = cluster and for_formula(cluster, formula, has_parameters=bool(first.variables))
+    # Only a search needs the roots of the other resources.
+    system = _system(chosen, excluded, cluster and replace(cluster, names_other_roots=False))
     scopes = (
         [bounds if steps is None else replace(bounds, steps=steps)]
         if bounds
@@ -174,9 +175,7 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
         ),
         *(cluster.assumptions if cluster else ()),
     )
-    check = partial(_Check, first, others, system, scopes, timeout, cluster)
-    reject_computed_constants(formula, evaluation, lambda hardest: check(hardest).is_proved())
-    result = check(formula).result()
+    result = _Check(first, others, system, scopes, timeout, cluster, formula).result()
     return replace(
         result,
         assumptions=assumptions,
@@ -221,10 +220,10 @@ class _Check:
     ) -> None:
         self._query, self._system, self._scopes, self._design = query, system, scopes, design
         self._written = formula
-        self._formula = self._normalized(self._written)
+        self._formula = self._normalized(self._written, query)
         # A step property is proved from invariants, so as a lemma it would add nothing to them.
         self._lemmas = [
-            (lemma.name, self._normalized(lemma.formula(system.before)))
+            (lemma.name, self._normalized(lemma.formula(system.before), lemma))
             for lemma in lemmas
             if not lemma.is_step
         ]
@@ -241,9 +240,6 @@ class _Check:
         self._encoding = cache(encoding)
         self._deadline = time.monotonic() + timeout
         self._result = partial(QueryResult, query.name, system.reading.name)
-
-    def is_proved(self) -> bool:
-        return self._failure() is None
 
     def _failure(self) -> _Failure | None:
         failure = self._induction(self._formula, [], is_step=self._query.is_step)
@@ -265,9 +261,11 @@ class _Check:
         violation = self._violation()
         return self._undecided(failure) if violation is None else violation
 
-    def _normalized(self, formula: Term) -> Term:
-        state = cast("State", self._system.before)
-        return normalized(for_design(formula, state, self._design) if self._design else formula)
+    def _normalized(self, formula: Term, query: Query) -> Term:
+        if self._design:
+            state = cast("State", self._system.before)
+            formula = for_design(formula, state, self._design, has_parameters=bool(query.variables))
+        return normalized(formula)
 
     def _induction_with_lemmas(self) -> _Failure | None:
         """Drop lemmas until the rest are inductive together with the query (Houdini)."""
@@ -445,7 +443,7 @@ class _Check:
         never = premise_never_met(self._written)
         if never is None:
             return ()
-        never = self._normalized(never)
+        never = self._normalized(never, self._query)
         if self._induction(never, self._hypothesis, is_step=self._query.is_step) is None:
             return ("its premise is never met, so it holds vacuously",)
         if next(self._runs_violating(never), None):

@@ -47,6 +47,16 @@ class Member:
     """If the view of its roots is unknown: every key that they can be."""
     has_unlisted_roots: bool = False
 
+    @property
+    def has_a_place(self) -> bool:
+        """Whether it has an owner, or its group can have one."""
+        return self.owner is not None or not self.targets.nowhere
+
+    @property
+    def is_exact(self) -> bool:
+        """Whether a proof can name it: its roots are known, and it has a place."""
+        return self.has_a_place and not (self.doubtful_roots or self.has_unlisted_roots)
+
     def may_overlap(self, roots: Iterable[str]) -> bool:
         """Return whether one of its roots can overlap one of these."""
         own = [*self.roots, *self.doubtful_roots]
@@ -57,8 +67,8 @@ class Member:
 class Design:
     """A concrete cluster. The position of a node, member or root is its number.
 
-    The `members` and their roots are named in formulas, and the first `selected` of them are those
-    that a query is about. The `others` are only summarized, so there can be any number of them.
+    The `members` and their roots are named in formulas, and the parameters of a query range over
+    the first `selected` of them. The `others` are only summarized, so there can be any number.
     """
 
     source: str
@@ -69,6 +79,21 @@ class Design:
     has_unlisted_resources: bool
     names_other_roots: bool = False
     """Whether a search needs the roots of the `others` as keys."""
+    shows_others: bool = False
+    """Whether a formula can read the `others`, so that a search must add them unchanged."""
+    needs_all: bool = False
+    """Whether a search must have all the `others`."""
+
+    def with_visible_others(self, *, needs_all: bool) -> "Design":
+        """Return the design for a formula with an inner quantifier over resources.
+
+        If the design is small, the others become members, so that a proof can use all their facts.
+        """
+        design = replace(self, shows_others=True, needs_all=needs_all)
+        known = tuple(other for other in self.others if other.is_exact)
+        rest = tuple(other for other in self.others if not other.is_exact)
+        named = replace(design, members=(*self.members, *known), others=rest)
+        return named if len(named.members) <= MAX_SIZE and len(named.keys) <= MAX_KEYS else design
 
     @cached_property
     def roots(self) -> tuple[str, ...]:
@@ -104,8 +129,10 @@ class Design:
             others = tuple(other for other in self.others if other.name not in names)
             part = replace(self, members=(*self.members, *added[:count]), others=others)
             needed = (other for other in others if fold(other.name) in part.needs)
-            if len(part.keys) <= MAX_KEYS and not any(
-                overlapping(other.roots, part.roots) for other in needed
+            if (
+                len(part.keys) <= MAX_KEYS
+                and not (self.needs_all and others)
+                and not any(overlapping(other.roots, part.roots) for other in needed)
             ):
                 parts[len(part.members)] = part
         return parts
@@ -118,7 +145,7 @@ class Design:
     def _by_relevance(self) -> list[Member]:
         """Return the others to add to a search, each with only the roots that matter."""
         near = [
-            replace(other, roots=roots)
+            other if self.shows_others else replace(other, roots=roots)
             for other in self.others
             if (roots := tuple(root for root in other.roots if overlapping([root], self.roots)))
         ]
@@ -136,14 +163,22 @@ class Design:
                 len(other.needs),
             )
         )
+        room = max(1, MAX_SIZE - len(self.members))
+        if self.shows_others:
+            return [*dict.fromkeys((*near, *self.others))][:room]
         # A query can also see a restore of a key that is unrelated to the selected roots.
         far = [replace(other, roots=other.roots[:1]) for other in self.others if other.roots]
-        return (near or far[:1])[: max(1, MAX_SIZE - len(self.members))]
+        return (near or far[:1])[:room]
+
+    @property
+    def has_unselected(self) -> bool:
+        """Whether the file has resources that are not selected."""
+        return len(self.members) + len(self.others) > self.selected
 
     @property
     def assumptions(self) -> tuple[str, ...]:
         """The sentences that a verdict about this design repeats."""
-        names = ", ".join(member.name for member in self.members)
+        names = ", ".join(member.name for member in self.members[: self.selected])
         relevant = (*self.members, *(o for o in self.others if overlapping(o.roots, self.roots)))
         unknown = abbreviated_list([member.name for member in relevant if not member.hosts.known])
         sentences = [
@@ -157,10 +192,10 @@ class Design:
                 "stay as in the file, even if a resource is deleted."
             ),
         ]
-        if self.others:
+        if self.has_unselected:
             sentences.append(
-                "Other resources are assumed to be as in the file: they can act, but the "
-                "variables of the formula do not range over them."
+                "Other resources are assumed to be as in the file: they can act, and inner "
+                "quantifiers range over them, but the parameters of the query do not."
             )
         if self.has_unlisted_resources or any(other.has_unlisted_roots for other in self.others):
             sentences.append("The file may not list every checkpoint, so a proof allows any more.")
@@ -196,7 +231,7 @@ def load_design(path: str | Path, resources: str | Iterable[str] = ()) -> Design
     unlisted = "resources" in cluster.not_known
     design = Design(source, cluster.nodes, everyone[:count], count, everyone[count:], unlisted)
     for member in design.members:
-        if member.owner is None and member.targets.nowhere:
+        if not member.has_a_place:
             problem = f"no node can host the whole group {quoted(member.group)}"
             _refuse(source, problem, "correct its possible owners, or give it an owner")
     if design.roots:
@@ -218,15 +253,20 @@ def _select(source: str, cluster: Cluster, names: Iterable[str]) -> Sequence[Res
 
 
 def _members(cluster: Cluster, resources: Iterable[Resource]) -> Iterator[Member]:
-    """Describe resources, with the first spelling of each root."""
+    """Describe resources, with the first spelling of each key on the path of a root."""
     nodes = {fold(node): node for node in cluster.nodes}
     groups = {fold(group.name): group for group in cluster.groups}
     targets, hosts = hosts_of_groups(cluster), hosts_of_resources(cluster)
-    needs, spellings = dependency_closures(cluster), dict[str, str]()
+    needs, spellings = dependency_closures(cluster), dict[tuple[Folded, ...], str]()
 
     def spelled(entry: RegistryCheckpoint) -> str:
-        root = join_path(registry_checkpoint(entry, cluster.platform).root)
-        return spellings.setdefault(fold(root), root)
+        root = registry_checkpoint(entry, cluster.platform).root
+        return join_path(
+            tuple(
+                spellings.setdefault(fold_path(root[:end]), name)
+                for end, name in enumerate(root, 1)
+            )
+        )
 
     def in_any_view(entry: RegistryCheckpoint) -> Iterator[str]:
         for written in (entry, RegistryCheckpoint(entry.key, "32")):

@@ -30,6 +30,7 @@ from clusckpt.design.collisions.hosts import (
 )
 from clusckpt_proofs.queries.bounded import Constraints
 from clusckpt_proofs.queries.design import Design, Member, folded_path, overlapping
+from clusckpt_proofs.queries.formulas import opened
 from clusckpt_spec.system.actions.restore import replicates
 from clusckpt_spec.system.checkpoints import axioms, initial
 from clusckpt_spec.system.clause import Action, Claim, Transition
@@ -85,12 +86,19 @@ def with_hosts(specification: Specification) -> Specification:
     )
 
 
-def for_design(formula: Term, s: State, design: Design) -> Term:
-    """Return a formula in which resources are the selected ones, and `possible` means hosts."""
+def for_design(formula: Term, s: State, design: Design, *, has_parameters: bool) -> Term:
+    """Return a formula in which `possible` means hosts, and the parameters are selected resources.
+
+    If a query has parameters, the outermost quantifier of its formula binds them.
+    """
     if replicates(s.reading):
         r, n = z3.Var(0, s.sorts.resource), z3.Var(1, s.sorts.node)
         formula = z3.substitute_funs(formula, (s.possible, _hosts(s, r, n)))
-    return _over_selected(formula, s) if design.is_partial else formula
+    if not (has_parameters and (design.has_unselected or design.has_unlisted_resources)):
+        return formula
+    parameters, body = opened(formula)
+    selected = [_selected(s, r) for r in parameters if r.sort() == s.sorts.resource]
+    return ForAll(parameters, Implies(And(selected), body))
 
 
 def search_constraints(s: State, t: State, part: Design) -> Constraints:
@@ -152,7 +160,7 @@ class _Terms:
             yield ForAll([k], s.claims(resource, k) == _one_of(k, own))
             yield ForAll([k], s.covers(resource, k) == _any(s.under(root, k) for root in own))
             yield ForAll([n], And(*self._where(member, n)))
-        for member in design.members[: design.selected]:
+        for member in design.members:
             yield from self._alone(member)
 
     def placement(self) -> Iterator[Term]:
@@ -313,34 +321,6 @@ def _only_on_hosts(action: Action) -> Action:
 
     places = action.name in {"begin_online", "move", "failover"}
     return replace(action, clause=clause) if places else action
-
-
-def _over_selected(term: Term, s: State) -> Term:
-    """Restrict every quantifier over resources to the selected ones."""
-    if not z3.is_quantifier(term):
-        inner = [(child, _over_selected(child, s)) for child in _outermost_quantifiers(term)]
-        return z3.substitute(term, *inner)
-    fresh = [z3.FreshConst(term.var_sort(index)) for index in range(term.num_vars())]
-    body = _over_selected(z3.substitute_vars(term.body(), *reversed(fresh)), s)
-    guard = And([_selected(s, r) for r in fresh if r.sort() == s.sorts.resource])
-    if term.is_lambda():
-        return z3.Lambda(fresh, body)
-    return (
-        ForAll(fresh, Implies(guard, body))
-        if term.is_forall()
-        else z3.Exists(fresh, And(guard, body))
-    )
-
-
-def _outermost_quantifiers(term: Term) -> Iterator[Term]:
-    waiting, seen = [term], set()
-    while waiting:
-        if (current := waiting.pop()).get_id() not in seen:
-            seen.add(current.get_id())
-            if z3.is_quantifier(current):
-                yield current
-            else:
-                waiting += current.children()
 
 
 def _initial(s: State) -> Mapping[str, Term]:

@@ -9,7 +9,7 @@ from clusckpt_proofs.queries.building import NEXT, SORTS, SYMBOLS
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.symbols import variables
 from clusckpt_spec.system.system import TransitionSystem
-from clusckpt_spec.system.terms import Term, mentioned
+from clusckpt_spec.system.terms import Term, memoized, mentioned
 
 
 def normalized(formula: Term) -> Term:
@@ -58,16 +58,26 @@ def sources(system: TransitionSystem, action: Action, formula: Term) -> frozense
 
 def premise_never_met(formula: Term) -> Term | None:
     """For `ForAll(x, Implies(premise, ...))`, return `ForAll(x, Not(premise))`."""
-    bound, premises = [], []
-    while z3.is_implies(formula) or (z3.is_quantifier(formula) and formula.is_forall()):
-        if z3.is_implies(formula):
-            premise, formula = formula.children()
-            premises.append(premise)
-        else:
-            fresh = [z3.FreshConst(formula.var_sort(index)) for index in range(formula.num_vars())]
-            formula = z3.substitute_vars(formula.body(), *reversed(fresh))
-            bound += fresh
-    if not premises:
-        return None
-    never = z3.Not(z3.And(premises))
-    return normalized(z3.ForAll(bound, never) if bound else never)
+    if z3.is_implies(formula):
+        premise, conclusion = formula.children()
+        never = premise_never_met(conclusion)
+        return z3.Not(premise) if never is None else z3.Implies(premise, never)
+    if z3.is_quantifier(formula) and formula.is_forall():
+        bound, body = opened(formula)
+        never = premise_never_met(body)
+        return None if never is None else z3.ForAll(bound, never)
+    return None
+
+
+def opened(quantifier: Term) -> tuple[list[Term], Term]:
+    """Return new constants for the variables of a quantifier, and its body with them."""
+    fresh = [z3.FreshConst(quantifier.var_sort(index)) for index in range(quantifier.num_vars())]
+    return fresh, z3.substitute_vars(quantifier.body(), *reversed(fresh))
+
+
+@memoized
+def quantified_sorts(formula: Term) -> frozenset[str]:
+    """Return the names of the sorts over which a formula has a quantifier."""
+    count = formula.num_vars() if z3.is_quantifier(formula) else 0
+    own = frozenset(formula.var_sort(index).name() for index in range(count))
+    return own.union(*map(quantified_sorts, formula.children()))

@@ -1,9 +1,12 @@
 """Errors in a user's query, with their file and line."""
 
+import sys
 import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import NoReturn
+from contextvars import ContextVar
+from types import FrameType
+from typing import Final, NoReturn
 
 import z3
 
@@ -24,9 +27,44 @@ class _Mistake(Exception):
     """A problem and a suggestion, before the place is known."""
 
 
+_TRUSTED: Final = frozenset({"z3", "clusckpt_spec", "clusckpt_proofs"})
+_RAISED: Final[ContextVar[list[QueryError] | None]] = ContextVar("raised", default=None)
+
+
 def reject(problem: str, advice: str) -> NoReturn:
-    """Raise an error to which `located` adds the place."""
-    raise _Mistake(problem, advice)
+    """Raise an error at the running line of a user's function, or else for `located` to place."""
+    frames = (frame for frame, _ in traceback.walk_stack(None) if _is_users(frame))
+    if (raised := _RAISED.get()) is None or (frame := next(frames, None)) is None:
+        raise _Mistake(problem, advice)
+    raised.append(error_at(frame.f_code.co_filename, frame.f_lineno, problem, advice))
+    raise raised[-1]
+
+
+def is_trusted(frame: FrameType) -> bool:
+    """Return whether a frame runs code of z3py or of this project."""
+    return _package(frame) in _TRUSTED
+
+
+def _is_users(frame: FrameType) -> bool:
+    is_generated = (frame.f_code.co_filename, frame.f_code.co_name) == ("<string>", "__eq__")
+    return not (is_trusted(frame) or is_generated or _package(frame) in sys.stdlib_module_names)
+
+
+def _package(frame: FrameType) -> str:
+    return str(frame.f_globals.get("__name__")).partition(".")[0]
+
+
+@contextmanager
+def reporting_caught_errors() -> Iterator[None]:
+    """Raise the first error of `reject` at the end, so that a user's `except` cannot hide it."""
+    raised: list[QueryError] = []
+    token = _RAISED.set(raised)
+    try:
+        yield
+    finally:
+        _RAISED.reset(token)
+        if raised:
+            raise raised[0]
 
 
 def error_at(path: str, line: int | None, problem: str, advice: str) -> QueryError:

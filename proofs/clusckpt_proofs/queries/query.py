@@ -3,12 +3,21 @@
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import Any
+from types import FunctionType
+from typing import Any, cast
 
 import z3
 
-from clusckpt_proofs.queries.building import SYMBOLS, Arguments, Definition, build, sort_named
-from clusckpt_proofs.queries.evaluation import Evaluation
+from clusckpt_proofs.queries.building import (
+    SYMBOLS,
+    Arguments,
+    Definition,
+    Evaluation,
+    build,
+    name_of,
+    sort_named,
+    source_of,
+)
 from clusckpt_proofs.queries.mistakes import located, reject
 from clusckpt_spec.system.step_property import DECLARED, StepProperty
 from clusckpt_spec.system.symbols import Symbols
@@ -33,9 +42,9 @@ class Query:
     definition: Definition | None = field(default=None, compare=False, repr=False)
 
     def __post_init__(self) -> None:
-        if not hasattr(self.function, "__code__"):
+        if source_of(self.function) is None:
             message = (
-                f"a query needs a def or a lambda, not a {type(self.function).__name__}; "
+                f"a query needs a Python function, not a {type(self.function).__name__}; "
                 'use one decorator, as in @invariant(r="resource")'
             )
             raise TypeError(message)
@@ -43,7 +52,7 @@ class Query:
     @property
     def name(self) -> str:
         """The label, or else the function's name."""
-        return self.label or self.function.__name__
+        return self.label or name_of(self.function)
 
     def formula(self, state: Symbols) -> Term:
         """Return the closed formula to prove. For a reachability query: that no state matches.
@@ -56,7 +65,7 @@ class Query:
 
     def evaluate(self, state: Symbols) -> tuple[Term, Evaluation]:
         """Return `formula`, and what the function did to build it."""
-        code = self.function.__code__
+        code = cast("FunctionType", source_of(self.function)).__code__
         with located(code.co_filename, code.co_firstlineno):
             arguments = Arguments.of(state, self.variables, is_step=self.is_step)
             evaluation = build(self.function, arguments, self.definition)
@@ -78,6 +87,10 @@ class _StepQuery(StepProperty):
     """A step property that a user declared."""
 
     query: Query
+
+    @property
+    def name(self) -> str:
+        return self.query.name
 
 
 def as_query(given: Query | StepProperty | Property) -> Query:

@@ -11,7 +11,7 @@ import z3
 from clusckpt_proofs.finite.evaluation import Node, Reader
 from clusckpt_proofs.queries.bounded import MAX_SIZE, Bounds, DesignBounds
 from clusckpt_proofs.queries.design import Design
-from clusckpt_proofs.queries.formulas import is_finite
+from clusckpt_proofs.queries.formulas import is_finite, quantified_sorts
 from clusckpt_spec.system.terms import Term
 
 SMALL_SCOPE_STEPS: Final = 14
@@ -50,20 +50,16 @@ def default_scopes(formula: Term, design: Design | None, steps: int | None) -> l
     return [bounds(*scope, depth(scope) if steps is None else steps) for scope in ordered]
 
 
-def for_search(design: Design, formula: Term) -> Design:
-    """Return the design with the keys that a counterexample to a formula must have.
+def for_formula(design: Design, formula: Term, *, has_parameters: bool) -> Design:
+    """Return the design with the resources and keys that a formula can see.
 
-    A run without the roots of other resources could falsely refute that some key exists.
+    A run without the other resources, or their roots, could falsely refute that one exists.
     """
     # In this normal form of the negation, only the quantifiers over all elements are left.
-    waiting = [z3.Tactic("nnf")(z3.Not(formula)).as_expr()]
-    while waiting:
-        term = waiting.pop()
-        if z3.is_quantifier(term) and any(
-            term.var_sort(index).name() == "Key" for index in range(term.num_vars())
-        ):
-            return replace(design, names_other_roots=True)
-        waiting += term.children()
+    universal = quantified_sorts(z3.Tactic("nnf")(z3.Not(formula)).as_expr())
+    design = replace(design, names_other_roots="Key" in universal)
+    if "Resource" in quantified_sorts(formula.body() if has_parameters else formula):
+        return design.with_visible_others(needs_all="Resource" in universal)
     return design
 
 

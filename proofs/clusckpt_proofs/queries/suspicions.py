@@ -1,35 +1,28 @@
-"""Signs in a finished formula that it is not the one which its author meant."""
+"""Signs that a formula is not the one which its author meant. Valid code can have them too."""
 
+import inspect
+import re
 from collections.abc import Callable, Iterator
+from contextlib import suppress
+from typing import Final
 
 import z3
 
-from clusckpt_proofs.queries.evaluation import Evaluation
-from clusckpt_proofs.queries.formulas import state_symbols
-from clusckpt_proofs.queries.mistakes import error_at
-from clusckpt_spec.prose.folding import open_quantifier
+from clusckpt_proofs.queries.building import Evaluation, constants
 from clusckpt_spec.system.terms import Term, memoized
 
-
-def reject_computed_constants(
-    formula: Term, evaluation: Evaluation, is_proved: Callable[[Term], bool]
-) -> None:
-    """Reject a formula with a suspect constant, unless it is proved whatever was meant there."""
-    present = [suspect for suspect in evaluation.suspects if _contains(formula, suspect[0])]
-    constants = (constant for constant, _ in present)
-    if present and not is_proved(_at_worst(formula, True, *constants)):  # noqa: FBT003
-        constant, place = present[0]
-        value = "true" if z3.is_true(z3.simplify(constant)) else "false"
-        raise error_at(
-            *place,
-            f"Python computed the constant {value} here, and the verdict depends on it",
-            "is, in and isinstance cannot see the value of a term, and a function must be called; "
-            "compare terms with ==, as in s.registry(n, k) == s.absent()",
-        )
+_TIMES: Final = {
+    **dict.fromkeys(("before", "old", "pre", "prev", "previous"), -2),
+    **dict.fromkeys(("s", "state"), -1),
+    **dict.fromkeys(("after", "new", "next", "nxt", "post", "prime", "succ", "successor"), 2),
+}
+"""The words in the name of a state that suggest an earlier or a later one."""
 
 
 def doubts(formula: Term, evaluation: Evaluation) -> Iterator[str]:
-    """Yield a warning for each sign that valid code can also have."""
+    """Yield a warning for each sign."""
+    if len(evaluation.arguments.states) > 1:
+        yield from _swapped_states(evaluation.function)
     for name in sorted(_rebound(formula, frozenset())):
         yield (
             f"a quantifier binds {name} again, so it may capture the outer {name}; "
@@ -37,44 +30,39 @@ def doubts(formula: Term, evaluation: Evaluation) -> Iterator[str]:
         )
     if _compares_with_itself(formula):
         yield "the formula compares a term with itself"
-    if unused := sorted(evaluation.calls.keys() - state_symbols(formula)):
-        yield f"the function uses {', '.join(unused)}, but the formula does not"
+    if evaluation.unused:
+        yield f"the function uses {', '.join(evaluation.unused)}, but the formula does not"
+    if tested := evaluation.tested_in_python([*evaluation.calls, *evaluation.arguments.variables]):
+        yield (
+            f"the formula may depend on a Python test of {tested}, such as is, in or a dictionary "
+            "lookup, which cannot see a term's value"
+        )
+    if values := constants(formula):
+        yield (
+            f"the formula has the constant {' and '.join(sorted(values))}; check that Python did "
+            "not compute it from a term, as with is or in, or from a list that is empty by mistake"
+        )
 
 
-@memoized
-def _contains(formula: Term, *parts: Term) -> bool:
-    """Return whether one of some constants occurs in a formula."""
-    return any(formula.eq(part) for part in parts) or any(
-        _contains(child, *parts) for child in formula.children()
-    )
+def _swapped_states(function: Callable[..., Term]) -> Iterator[str]:
+    with suppress(ValueError):  # The states are passed as `*arguments`.
+        first, second, *_ = inspect.signature(function).parameters
+        if _time(first) > _time(second):
+            yield (
+                f"the parameters are ({first}, {second}), so {first} is the state before the step "
+                f"and {second} is the state after it; swap them if you meant the opposite"
+            )
 
 
-@memoized
-def _at_worst(formula: Term, is_positive: bool, *constants: Term) -> Term:  # noqa: FBT001 - memoized
-    """Return a formula that implies this one, whatever formulas replace some of its constants.
+def _time(name: str) -> tuple[int, list[int]]:
+    """Return a key that sorts the names of states from earlier to later.
 
-    Each occurrence gets the value that makes the whole hardest to prove.
-
-    >>> a, true = z3.Bool("a"), z3.BoolVal(True)
-    >>> _at_worst(z3.Implies(z3.And(a, true), true), True, true)
-    Implies(And(a, True), False)
+    >>> sorted(["s_next", "t", "s2", "s", "oldState"], key=_time)
+    ['oldState', 's', 's2', 't', 's_next']
     """
-    if not _contains(formula, *constants):
-        return formula
-    if z3.is_quantifier(formula):
-        variables, body = open_quantifier(formula)
-        close = z3.ForAll if formula.is_forall() else z3.Exists
-        return close(list(variables), _at_worst(body, is_positive, *constants))
-    parts = formula.children()
-    if z3.is_not(formula) or z3.is_implies(formula):
-        signs = [not is_positive, is_positive]
-    elif parts and (z3.is_and(formula) or z3.is_or(formula)):
-        signs = [is_positive] * len(parts)
-    else:
-        return z3.BoolVal(not is_positive)
-    return formula.decl()(
-        *(_at_worst(*pair, *constants) for pair in zip(parts, signs, strict=False))
-    )
+    words = re.findall("[A-Z]?[a-z]+|[A-Z]+", name)
+    numbers = [int(number) for number in re.findall("[0-9]+", name)]
+    return sum(_TIMES.get(word.lower(), 0) for word in words), numbers
 
 
 @memoized
