@@ -244,7 +244,11 @@ class Encoding:
         return tuple(bits)
 
     def _at_depth(self, term: Term, depth: int) -> Term:
-        return z3.substitute(term, *((_bit(*entry), _bit(*entry, depth)) for entry in self._bits))
+        # `z3.substitute` compares the sorts of each pair in Python, which dominates a search.
+        count, context = len(self._bits), term.ctx
+        old = (z3.Ast * count)(*(_bit(*entry).ast for entry in self._bits))
+        new = (z3.Ast * count)(*(_bit(*entry, depth).ast for entry in self._bits))
+        return z3.BoolRef(z3.Z3_substitute(context.ref(), term.ast, count, old, new), context)
 
     def _decode(self, model: z3.ModelRef, actions: Iterable[Action]) -> FiniteRun:
         def table(
