@@ -13,7 +13,15 @@ from time import perf_counter
 import z3
 
 from clusckpt_proofs import unbounded
-from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result, Verdict
+from clusckpt_proofs.obligation import (
+    CLAUSE_ERRORS,
+    Answer,
+    Kind,
+    Obligation,
+    Result,
+    Verdict,
+    failure,
+)
 from clusckpt_spec.system.solver import check_interruptibly
 from clusckpt_spec.system.terms import Term
 
@@ -42,7 +50,10 @@ class Batch:
     def discharge(self, obligation: Obligation) -> tuple[Verdict, Answer]:
         """Discharge an obligation and return both the verdict and the underlying answer."""
         start = perf_counter()
-        answer = self._answer(obligation)
+        try:
+            answer = self._answer(obligation)
+        except CLAUSE_ERRORS as error:
+            answer = failure(error)
         return obligation.to_verdict(answer, perf_counter() - start), answer
 
     def _answer(self, obligation: Obligation) -> Answer:

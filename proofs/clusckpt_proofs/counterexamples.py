@@ -6,12 +6,13 @@ runs here is possible under that reading and ends in a state that violates the r
 """
 
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 
 from clusckpt_proofs.agreement import FiniteScope, retold
 from clusckpt_proofs.decode import instance_name
-from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
+from clusckpt_proofs.obligation import CLAUSE_ERRORS, Answer, Kind, Obligation, Result
 from clusckpt_proofs.recheck.records import Breaks
 from clusckpt_proofs.runs import record_run
 from clusckpt_proofs.witness_run import Schedule, run
@@ -168,6 +169,7 @@ def _discharge(invariant: Invariant, reading: Reading) -> Answer:
             f"the invariant is not proved under {reading.name}, and no counterexample is known"
         )
         return Answer(Result.FAILS, (message,))
+    _trace(violation)  # fails the obligation if `--counterexamples` could not write the run
     program = counterexample_program(reading)
     step_names = (instance_name(program, instance) for instance in violation.schedule)
     shows = Breaks(invariant=invariant.name)
@@ -185,11 +187,21 @@ def _is_executable(violation: Violation) -> bool:
         return False
 
 
+def _trace(violation: Violation) -> Trace:
+    """Return the run as a trace. Raise ValueError if the reference model does not allow it."""
+    name, reading = violation.invariant.name, violation.reading
+    title = f"{name} is not guaranteed by {reading.name}: {violation.cause}"
+    return retold(counterexample_cluster(reading), violation.schedule, title)
+
+
 def counterexample_traces(reading: Reading) -> Iterator[tuple[Violation, Trace]]:
-    """Yield each counterexample of a reading, with its run as a trace of the reference model."""
+    """Yield each counterexample of a reading, with its run as a trace of the reference model.
+
+    There is none for a `counterexample` obligation that fails.
+    """
     for invariant in PUBLISHED_RULES:
-        if not is_guaranteed(invariant, reading) and is_applicable(invariant, reading):
-            violation = find_violation(invariant, reading)
-            if violation is not None:
-                title = f"{invariant.name} is not guaranteed by {reading.name}: {violation.cause}"
-                yield violation, retold(counterexample_cluster(reading), violation.schedule, title)
+        with suppress(*CLAUSE_ERRORS):
+            if not is_guaranteed(invariant, reading) and is_applicable(invariant, reading):
+                violation = find_violation(invariant, reading)
+                if violation is not None:
+                    yield violation, _trace(violation)

@@ -1,6 +1,6 @@
 """Collect the obligations of all specifications and discharge them, optionally in parallel."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import lru_cache, partial
 from typing import TypeVar
@@ -8,7 +8,7 @@ from typing import TypeVar
 from clusckpt_proofs.batches import discharge_all, plan_batches
 from clusckpt_proofs.counterexamples import counterexample_obligations
 from clusckpt_proofs.liveness import progress_obligations
-from clusckpt_proofs.obligation import Obligation, Verdict
+from clusckpt_proofs.obligation import CLAUSE_ERRORS, Kind, Obligation, Verdict, failure
 from clusckpt_proofs.premises import needed_obligations
 from clusckpt_proofs.rule_checks import rule_checks
 from clusckpt_proofs.schedules import schedule_obligations
@@ -20,12 +20,15 @@ from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
+from clusckpt_spec.system.system import Specification
 from clusckpt_spec.system.workers import in_parallel
 
 PROVED_READINGS: tuple[Reading, ...] = tuple(READINGS.values())
 """The readings that the transition system covers, which are all the built-in ones."""
 
-GENERATORS = (
+Generator = Callable[[Specification, Reading], Iterator[Obligation]]
+
+GENERATORS: tuple[Generator, ...] = (
     unbounded_obligations,
     step_theorem_obligations,
     progress_obligations,
@@ -46,14 +49,38 @@ def obligations(
     readings: Sequence[Reading] = PROVED_READINGS, only: RuleID | None = None
 ) -> list[Obligation]:
     """Return all obligations, or only those of one rule."""
-    generated = [
+    generated = (
         obligation
         for reading in readings
         for specification in (CHECKPOINTS, CALLS, LISTS, CONTAINERS)
         for generate in GENERATORS
-        for obligation in generate(specification, reading)
-    ]
-    return [entry for entry in generated if only is None or only in entry.rules]
+        for obligation in generate_obligations(generate, specification, reading)
+    )
+    return _of_rule(generated, only)
+
+
+def generate_obligations(
+    generate: Generator, specification: Specification, reading: Reading
+) -> Iterator[Obligation]:
+    """Yield the obligations of a generator. If a wrong clause stops it, the last one fails."""
+    try:
+        yield from generate(specification, reading)
+    except CLAUSE_ERRORS as error:
+        answer = failure(error)
+        # As a step obligation, it also withdraws the theorems that assume the system's invariants.
+        name = f"{reading.name}/{specification.name}/{Kind.STEP}/{generate.__name__}"
+        yield Obligation(name, Kind.STEP, (), lambda: answer)
+
+
+def page_checks(specification: Specification, reading: Reading) -> Iterator[Obligation]:
+    """Yield the runs of `rule_checks`, as a generator for the `checkpoints` system."""
+    if specification is CHECKPOINTS:
+        yield from rule_checks(reading)
+
+
+def _of_rule(generated: Iterable[Obligation], only: RuleID | None) -> list[Obligation]:
+    """Select the obligations of a rule. One without rules replaces some that could not be built."""
+    return [entry for entry in generated if not entry.rules or only in {None, *entry.rules}]
 
 
 def prove(
@@ -79,9 +106,8 @@ def check_rule_formulas(
 ) -> Iterator[Verdict]:
     """Execute the runs that must violate the page or its theorem. They have no certificates."""
     for reading in readings:
-        yield from (
-            check.verdict() for check in rule_checks(reading) if only in {None, *check.rules}
-        )
+        checks = generate_obligations(page_checks, CHECKPOINTS, reading)
+        yield from (check.verdict() for check in _of_rule(checks, only))
 
 
 def map_batches(

@@ -36,7 +36,7 @@ class Explanation:
 
 def explain_obligation(obligation: Obligation) -> Explanation:
     """Discharge an obligation and return its explanation."""
-    answer = obligation.discharge()
+    answer = obligation.answer()
     rules = tuple(f"{rule}: {RULES[rule].title}" for rule in obligation.rules)
     if answer.run is None:
         says = answer.story or ("Proved for any number of nodes, resources and keys.",)

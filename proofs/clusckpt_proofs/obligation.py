@@ -5,6 +5,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 from time import perf_counter
 
+import z3
+
 from clusckpt_proofs.recheck.records import Run
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.terms import Term
@@ -56,12 +58,33 @@ class Answer:
     satisfied: tuple[Term, ...] = ()
 
 
+CLAUSE_ERRORS = (
+    AttributeError,
+    LookupError,
+    NameError,
+    RecursionError,
+    TypeError,
+    ValueError,
+    z3.Z3Exception,
+)
+"""What a wrong clause can raise when it is built, compiled or executed."""
+
+
+def failure(error: Exception) -> Answer:
+    """Return the answer for one of `CLAUSE_ERRORS`. Re-raise it if Z3 ran out of memory."""
+    if isinstance(error, z3.Z3Exception) and "memory" in str(error):
+        raise error
+    prefix = "" if type(error) is ValueError else f"{type(error).__name__} in the specification: "
+    return Answer(Result.FAILS, (f"{prefix}{error}",))
+
+
 @dataclass(frozen=True)
 class Obligation:
     """A statement to establish, named `reading/specification/kind/subject`.
 
-    Calling `discharge` checks it. An obligation that a solver proves also has a `refutation`, from
-    which its certificate is written. That is None for obligations that are checked by execution.
+    `discharge` checks it, and is called through `answer`. An obligation that a solver proves also
+    has a `refutation`, from which its certificate is written. That is None for obligations that are
+    checked by execution.
     """
 
     name: str
@@ -70,10 +93,17 @@ class Obligation:
     discharge: Callable[[], Answer]
     refutation: Refutation | None = None
 
+    def answer(self) -> Answer:
+        """Discharge the obligation. It fails if the specification cannot be built or executed."""
+        try:
+            return self.discharge()
+        except CLAUSE_ERRORS as error:
+            return failure(error)
+
     def verdict(self) -> "Verdict":
         """Discharge the obligation and return its timed verdict."""
         start = perf_counter()
-        answer = self.discharge()
+        answer = self.answer()
         return self.to_verdict(answer, perf_counter() - start)
 
     def to_verdict(self, answer: Answer, seconds: float) -> "Verdict":
