@@ -17,12 +17,12 @@ from clusckpt_spec.system.terms import Term
 from tests.undecided import undecided
 
 COUNTS = {
-    "mscs-page": (58, 1203, 527, 0, 60, 0, 159, 109),
-    "kb174070": (58, 1203, 528, 0, 60, 0, 160, 109),
-    "ms-cmrp": (52, 1189, 495, 90, 60, 6, 153, 89),
-    "windows-observed": (53, 1225, 567, 90, 60, 6, 160, 97),
-    "vcs-regrep": (50, 1141, 543, 90, 60, 6, 156, 94),
-    "live-pair": (49, 1086, 441, 87, 52, 5, 147, 87),
+    "mscs-page": (60, 1233, 557, 28, 60, 0, 163, 110),
+    "kb174070": (60, 1233, 558, 28, 60, 0, 164, 110),
+    "ms-cmrp": (54, 1223, 528, 155, 60, 6, 157, 90),
+    "windows-observed": (54, 1231, 600, 154, 60, 6, 163, 98),
+    "vcs-regrep": (52, 1175, 576, 154, 60, 6, 160, 95),
+    "live-pair": (51, 1119, 473, 147, 52, 5, 151, 88),
 }
 """How many obligations each reading has of each kind, in the order of `Kind`."""
 

@@ -22,8 +22,10 @@ from clusckpt.core.state import (
     Copies,
     Resource,
 )
+from clusckpt.core.steps import Outcome
 from clusckpt_proofs.agreement.scope import BACKUP_PATH, FiniteScope
 from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.system.compiler import Concrete, Instance, Table
 
 _STATUS = {
@@ -40,7 +42,7 @@ _MAX_CACHED_STATES = 4096
 
 
 class Abstraction:
-    """The abstraction function for one finite scope."""
+    """The abstraction function of `checkpoints` in a finite scope. Other systems override it."""
 
     def __init__(self, scope: FiniteScope) -> None:
         """Number the scope's names and key contents as the transition system does."""
@@ -53,6 +55,22 @@ class Abstraction:
     def state(self, state: ClusterState) -> Concrete:
         """Return the system state that corresponds to a model state."""
         return self._cached_tables(state)
+
+    def canonical(self, concrete: Concrete) -> Concrete:
+        """Return a system state with 0 in the entries that have no meaning in that state."""
+        return concrete
+
+    def steps(self, before: ClusterState, event: AnyEvent | None, end: Outcome) -> list[Instance]:  # noqa: ARG002
+        """Return the system actions that correspond to an outcome of an event, in order."""
+        return [instance for move in end.moves for instance in self.instances(move)]
+
+    def returns(self, before: Concrete, instance: Instance, end: Outcome) -> bool:  # noqa: ARG002
+        """Return whether a system action returns the same names as the outcome."""
+        return True
+
+    def _named(self, concrete: Concrete) -> dict[str, Table]:
+        names = (entry.name for entry in self.scope.program.symbols)
+        return dict(zip(names, concrete, strict=True))
 
     def _tables(self, state: ClusterState) -> Concrete:
         backup = state.backups.get(fold(BACKUP_PATH))

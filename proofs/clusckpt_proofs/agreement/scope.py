@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import product
+from itertools import chain, product
+from typing import ClassVar
 
 from clusckpt.core.initial import initial_state
 from clusckpt.core.names import Folded, FoldedPath, fold, fold_path, lies_under, parse_path
@@ -25,8 +26,9 @@ from clusckpt_spec.readings import (
     Reading,
 )
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.compiler import Program
+from clusckpt_spec.system.compiler import Program, Table
 from clusckpt_spec.system.symbols import Scope
+from clusckpt_spec.system.system import Specification
 
 BACKUP_PATH = "B"
 """The path of the only backup. The transition system models a single backup."""
@@ -82,6 +84,14 @@ class FiniteScope:
     impossible: frozenset[tuple[int, int]] = frozenset()
     left_out: frozenset[str] = frozenset()
     one_group: bool = False
+
+    specification: ClassVar[Specification] = CHECKPOINTS
+    """The system that is compared. Each of the other systems has a subclass."""
+    codes: ClassVar[tuple[ControlCode, ...]] = (
+        ControlCode.ADD_REGISTRY_CHECKPOINT,
+        ControlCode.DELETE_REGISTRY_CHECKPOINT,
+    )
+    """The control codes that are sent with each key."""
 
     @property
     def node_names(self) -> list[str]:
@@ -141,11 +151,14 @@ class FiniteScope:
     def program(self) -> Program:
         """The compiled transition system for this scope, without history variables."""
         scope = Scope(self.nodes, self.resources, len(self.keys), self.contents + 1)
+        return Program(self.specification, self.reading, scope, self._rigid())
+
+    def _rigid(self) -> dict[str, Table]:
         possible = tuple(
             tuple((resource, node) not in self.impossible for node in range(self.nodes))
             for resource in range(self.resources)
         )
-        rigid = {
+        return {
             "under": tuple(tuple(lies_under(p, k) for k in self.paths) for p in self.paths),
             "possible": possible,
             "claims": ((True,) * len(self.keys),) * self.resources,
@@ -154,7 +167,6 @@ class FiniteScope:
             "absent": 0,
             "empty": 1,
         }
-        return Program(CHECKPOINTS, self.reading, scope, rigid)
 
     @cached_property
     def header(self) -> Header:
@@ -181,8 +193,10 @@ class FiniteScope:
     @cached_property
     def events(self) -> tuple[AnyEvent, ...]:
         """All events of the scope, except those in `left_out`."""
-        candidates = (*self._writes(), *self._requests(), *self._node_events(), *self._internal())
-        return tuple(event for event in candidates if type(event).__name__ not in self.left_out)
+        return tuple(event for event in self._events() if type(event).__name__ not in self.left_out)
+
+    def _events(self) -> Iterator[AnyEvent]:
+        return chain(self._writes(), self._requests(), self._node_events(), self._internal())
 
     def _possible_owners(self, resource: int) -> tuple[str, ...]:
         numbered = enumerate(self.node_names)
@@ -200,9 +214,8 @@ class FiniteScope:
                 yield events.RegSetValueEx(node, key, VALUE_NAME, number)
 
     def _requests(self) -> Iterator[AnyEvent]:
-        codes = (ControlCode.ADD_REGISTRY_CHECKPOINT, ControlCode.DELETE_REGISTRY_CHECKPOINT)
         for resource, group in zip(self.resource_names, self.groups, strict=True):
-            for code, key in product(codes, self.keys):
+            for code, key in product(self.codes, self.keys):
                 yield events.ClusterResourceControl(resource, code.value, key)
             yield events.OnlineClusterResource(resource)
             yield events.OfflineClusterResource(resource)
@@ -309,4 +322,4 @@ FINITE_SCOPES: tuple[FiniteScope, ...] = (
     FiniteScope("vcs-regrep", 2, 1, ("A",), 1, VCS_REGREP, left_out=_BEYOND_LIFECYCLE - HANDLES),
     FiniteScope("live-pair", 2, 1, ("A",), 2, LIVE_PAIR, left_out=_BEYOND_LIFECYCLE),
 )
-"""The scopes in which agreement is checked in every test run."""
+"""The scopes in which `checkpoints` is compared in every test run."""

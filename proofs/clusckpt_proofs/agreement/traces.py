@@ -64,9 +64,7 @@ def _matching_event(
     inexact = []
     for event in abstraction.scope.events:
         for outcome in step(state, event, abstraction.scope.rules):
-            instances = [
-                instance for move in outcome.moves for instance in abstraction.instances(move)
-            ]
+            instances = abstraction.steps(state, event, outcome)
             if remaining[0] in instances and not explained(abstraction, state, outcome)[1]:
                 if instances == list(remaining[: len(instances)]):
                     return event, outcome, instances

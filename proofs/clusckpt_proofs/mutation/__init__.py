@@ -1,7 +1,7 @@
 """Mutation testing: check that errors in the actions of the transition system are detected.
 
-A mutant is killed by a failed proof, a disagreement with the reference model or an impossible
-witness run. Start reading at `finite.clause`, then `operators` and `classification`. `python -m
+A mutant is killed by a failed obligation of the engine, or a disagreement with the reference
+model. Start reading at `finite.clause`, then `operators` and `classification`. `python -m
 clusckpt_proofs.mutation` prints the score. Other packages may use the names in `__all__`.
 """
 

@@ -1,6 +1,6 @@
 """Classify a mutant as killed, equivalent, surviving or unknown."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import cached_property
@@ -11,19 +11,23 @@ from clusckpt_proofs.mutation.disagreement import AgreementCheck
 from clusckpt_proofs.mutation.equivalence import equivalent
 from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.mutants import Mutant
+from clusckpt_proofs.mutation.obligations import Prover
+from clusckpt_proofs.obligation import Kind, Result, Verdict
 
 _UNDECIDED = "no difference was found, but equivalence was not proved"
+
+_EXECUTED = (Kind.WITNESS, Kind.COUNTEREXAMPLE, Kind.NEEDED)
 
 
 class Fate(StrEnum):
     """The outcome of testing a mutant."""
 
     PROOF = "killed by proof"
-    """An invariant or theorem about the action fails."""
+    """A proof obligation fails."""
     AGREEMENT = "killed by agreement"
     """No claim fails, but the reference model disagrees in a finite scope."""
     WITNESS = "killed by witness"
-    """Only the witness run detects it: one of its steps is no longer enabled."""
+    """Only an executed obligation fails: a witness, a counterexample or a needed premise."""
     EQUIVALENT = "equivalent"
     """It is proved to be the same relation on all states that satisfy the invariants."""
     SURVIVED = "survived"
@@ -37,26 +41,31 @@ class Classification:
     """The outcome for a mutant, with its evidence.
 
     `killers` are the claims that fail. `scope` names a scope in which the reference model
-    disagrees. `moments` gives, by reading, the first execution of the action in the witness run
-    that the mutant disables. `otherwise` is the outcome if nothing kills the mutant, and `case` is
-    a state in which it differs from the original.
+    disagrees. `failures` gives, by reading, another obligation that does not hold. `otherwise` is
+    the outcome if nothing kills the mutant, and `case` is a state in which it differs from the
+    original.
     """
 
     mutant: Mutant
     otherwise: Fate
     killers: tuple[str, ...] = ()
     scope: str | None = None
-    moments: Mapping[str, int] = field(default_factory=dict)
+    failures: Mapping[str, Verdict] = field(default_factory=dict)
     case: Case | None = None
     reason: str = ""
 
     def fate(self, reading: str) -> Fate:
-        """Return the outcome under one reading. Only the witness run depends on the reading."""
+        """Return the outcome under one reading. Only `failures` depends on the reading."""
         if self.killers:
             return Fate.PROOF
         if self.scope is not None:
             return Fate.AGREEMENT
-        return Fate.WITNESS if reading in self.moments else self.otherwise
+        verdict = self.failures.get(reading)
+        if verdict is None:
+            return self.otherwise
+        if verdict.result is Result.UNKNOWN:
+            return Fate.UNKNOWN
+        return Fate.WITNESS if verdict.kind in _EXECUTED else Fate.PROOF
 
 
 @dataclass
@@ -64,12 +73,14 @@ class Classifier:
     """Classifies the mutants of one action. `wide` is a larger scope for undecided mutants.
 
     Unless `thorough` is set, no failing claim is sought for a mutant that is already killed.
+    `provers` has one entry for each reading, and checks the mutants that nothing else kills.
     """
 
     harness: Harness
     wide: Harness | None = None
     thorough: bool = True
     timeout_milliseconds: int = 10_000
+    provers: Sequence[Prover] = ()
 
     def classify(self, mutant: Mutant) -> Classification:
         """Classify a mutant. A solver timeout makes it unknown."""
@@ -81,26 +92,28 @@ class Classifier:
             )
 
     def _classify(self, mutant: Mutant) -> Classification:
-        moments = self.harness.disabled_witness_steps(mutant.clause)
         killers = self.harness.known_broken(mutant.clause)
         scope = None if killers else self._agreement.disagreement(mutant.clause)
-        case = None
-        if not killers and not moments and scope is None:
-            case = _difference(self.harness, mutant.clause)
-            if case is None and self._equivalent(mutant):
-                return Classification(mutant, Fate.EQUIVALENT)
-            if case is None and self.wide is not None:
-                case = _difference(self.wide, mutant.clause)
-            if case is None:
-                return Classification(mutant, Fate.UNKNOWN, reason=_UNDECIDED)
-        killed = scope is not None or len(moments) == len(self.harness.witness_runs) > 0
-        if not killers and (self.thorough or not killed):
-            killers = self._killers(mutant.clause)
-        return Classification(mutant, Fate.SURVIVED, killers, scope, moments, case)
+        if killers or scope is not None:
+            if not killers and self.thorough:
+                killers = self._killers(mutant.clause)
+            return Classification(mutant, Fate.SURVIVED, killers, scope)
+        case = _difference(self.harness, mutant.clause)
+        if case is None and self._equivalent(mutant):
+            return Classification(mutant, Fate.EQUIVALENT)
+        if case is None and self.wide is not None:
+            case = _difference(self.wide, mutant.clause)
+        if case is not None and (killers := self._killers(mutant.clause)):
+            return Classification(mutant, Fate.SURVIVED, killers, case=case)
+        verdicts = {prover.reading.name: prover.failure(mutant) for prover in self.provers}
+        failures = {name: verdict for name, verdict in verdicts.items() if verdict}
+        if case is None:
+            return Classification(mutant, Fate.UNKNOWN, failures=failures, reason=_UNDECIDED)
+        return Classification(mutant, Fate.SURVIVED, failures=failures, case=case)
 
     @cached_property
     def _agreement(self) -> AgreementCheck:
-        return AgreementCheck(self.harness.clause)
+        return AgreementCheck(self.harness.instance.system.specification, self.harness.clause)
 
     def _equivalent(self, mutant: Mutant) -> bool:
         harness = self.harness

@@ -49,8 +49,8 @@ def mutate(
         bool,
         typer.Option(
             "--quick",
-            help="Skip the proofs for mutants that the reference model or the witness run kills, "
-            "and skip the larger finite scope. Undecided mutants are reported as unknown.",
+            help="Skip the proofs for mutants that the reference model kills, and check the "
+            "obligations about one step in a small finite scope only.",
         ),
     ] = False,
     seed: Annotated[int, typer.Option(metavar="N", help="Random seed for --sample.")] = 0,
@@ -70,8 +70,9 @@ def mutate(
 
     Example: python -m clusckpt_proofs.mutation --reading mscs-page --action delete
 
-    A mutant is killed if a proof fails, if it disagrees with the reference model on a small
-    cluster, or if the witness run becomes impossible. Equivalent mutants are not scored.
+    A mutant is killed if an obligation of `clusckpt prove` fails, or if it disagrees with the
+    reference model on a small cluster. Equivalent mutants are not scored. Mutants of history
+    variables get a separate score.
 
     Exit status: 0 all mutants are killed or equivalent, 1 a mutant survived, 2 invalid input,
     3 none survived but some are unknown.

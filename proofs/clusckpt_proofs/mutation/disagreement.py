@@ -2,27 +2,24 @@
 
 This does the check of `agreement.compare` without a new search for each mutant: the model does not
 change, so its state graph is computed once for each scope. A mutant disagrees if it disables or
-changes a step of the model, or reaches a state that no event of the model leads to.
+changes a step of the model, or allows a step that the model does not take.
 """
 
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
+from itertools import product
 
-from clusckpt_proofs.agreement import FINITE_SCOPES, FiniteScope, Reached, reached
-from clusckpt_proofs.finite.clause import FREE, Clause, straight_line
+from clusckpt_proofs.agreement import ALL_SCOPES, FiniteScope, Reached, Step, reached
+from clusckpt_proofs.finite.clause import Clause, straight_line
 from clusckpt_proofs.finite.conditions import Condition
 from clusckpt_proofs.finite.evaluation import Reader, Value
 from clusckpt_proofs.finite.instance import Case, argument_tuples, rows, sizes
 from clusckpt_proofs.finite.interpretation import Interpretation
 from clusckpt_proofs.mutation.harness import same_entry
-from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.compiler import Concrete, Instance, Table
-from clusckpt_spec.system.state import State
+from clusckpt_spec.system.compiler import Concrete, Table
 from clusckpt_spec.system.symbols import Declaration, Role, declarations, unbounded
-from clusckpt_spec.system.system import TransitionSystem
-
-_HISTORY = {symbol.name for symbol in declarations(State) if symbol.role is Role.HISTORY}
+from clusckpt_spec.system.system import Specification, TransitionSystem
 
 _reached = lru_cache(maxsize=None)(reached)
 
@@ -48,14 +45,17 @@ class ScopeCheck:
         except KeyError:
             return False
         newly_enabled = allowed & ~self._row(original.formula(self.clause.guard))
-        is_free = any(name.endswith(FREE) for name in mutant.final.values())
-        if self._done & (refused | (0 if is_free else changed)):
+        if self._done & refused or any(
+            self._after(world, index) != self._after(original, index)
+            for index in _set_bits(self._last & changed)
+        ):
             return True
         if self.scope.only_forward or self.clause.action.name in self.scope.missing_actions:
             return False
         return any(
-            self._after(world, index) not in self._reached.successors[self._steps[index][0]]
+            not self._reached.allows(*self._steps[index], self._after(world, index))
             for index in _set_bits(newly_enabled | changed)
+            if self._steps[index][0] in self._reached.successors
         )
 
     @cached_property
@@ -63,16 +63,28 @@ class ScopeCheck:
         return _reached(self.scope)
 
     @cached_property
-    def _steps(self) -> list[tuple[Concrete, Instance]]:
+    def _steps(self) -> list[Step]:
         name = self.clause.action.name
         instances = [instance for instance in self.scope.program.instances if instance[0] == name]
-        return [(state, instance) for state in self._reached.successors for instance in instances]
+        reachable = self._reached.successors
+        within_events = (step for step in self._reached.done if step[0] not in reachable)
+        return [
+            *product(reachable, instances),
+            *sorted(step for step in within_events if step[1][0] == name),
+        ]
 
     @cached_property
     def _done(self) -> int:
         """The bit row of the steps that the model executes as this action."""
-        done = self._reached.done
-        return sum(1 << index for index, step in enumerate(self._steps) if step in done)
+        return self._row_of(self._reached.done)
+
+    @cached_property
+    def _last(self) -> int:
+        """The bit row of the steps whose post-state is compared with the model."""
+        return self._row_of(self._reached.last)
+
+    def _row_of(self, steps: set[Step]) -> int:
+        return sum(1 << index for index, step in enumerate(self._steps) if step in steps)
 
     @cached_property
     def _rows(self) -> Interpretation:
@@ -104,8 +116,9 @@ class ScopeCheck:
         )
 
     def _after(self, world: Interpretation, index: int) -> Concrete:
-        """Return the mutant's post-state in one case."""
-        return tuple(self._table(world, entry, index) for entry in self.scope.program.symbols)
+        """Return the post-state in one case."""
+        after = tuple(self._table(world, entry, index) for entry in self.scope.program.symbols)
+        return self._reached.abstraction.canonical(after)
 
     def _table(
         self, world: Interpretation, entry: Declaration, index: int, chosen: tuple[int, ...] = ()
@@ -124,6 +137,7 @@ class ScopeCheck:
 class AgreementCheck:
     """The scopes whose reading has the same clause for the action as the mutated reading."""
 
+    specification: Specification
     clause: Clause
 
     def disagreement(self, mutant: Clause) -> str | None:
@@ -137,23 +151,24 @@ class AgreementCheck:
         """Return whether the mutant changes the guard or anything but history variables."""
         pairs = zip(self.clause.definitions, mutant.definitions, strict=True)
         changed = {old.name for old, new in pairs if old is not new}
+        symbols = declarations(self.specification.state_type)
+        history = {entry.name for entry in symbols if entry.role is Role.HISTORY}
         return mutant.guard is not self.clause.guard or any(
             name != self.clause.final[symbol] or not changed.isdisjoint(mutant.needed(name))
             for symbol, name in mutant.final.items()
-            if symbol not in _HISTORY
+            if symbol not in history
         )
 
     @cached_property
     def _checks(self) -> tuple[ScopeCheck, ...]:
         action, text = self.clause.action, self.clause.text
-        if action not in CHECKPOINTS.actions:
-            return ()
+        scopes = [scope for scope in ALL_SCOPES if scope.specification is self.specification]
         has_same_clause = {}
-        for reading in {scope.reading.name: scope.reading for scope in FINITE_SCOPES}.values():
-            system = TransitionSystem(CHECKPOINTS, reading, unbounded())
+        for reading in {scope.reading.name: scope.reading for scope in scopes}.values():
+            system = TransitionSystem(self.specification, reading, unbounded())
             exists = action.when(reading)
             has_same_clause[reading.name] = exists and straight_line(system, action).text == text
-        chosen = (scope for scope in FINITE_SCOPES if has_same_clause[scope.reading.name])
+        chosen = (scope for scope in scopes if has_same_clause[scope.reading.name])
         return tuple(ScopeCheck(scope, self.clause) for scope in chosen)
 
 

@@ -100,8 +100,8 @@ class Finding:
     """The result for one mutant under one reading.
 
     `slip` shows the replaced term. `killers` are the claims that fail, and `scope` is the scope
-    in which the reference model disagrees. `moment` is the first execution of the action in the
-    witness run that the mutant disables. `story` describes a mutant that was not killed.
+    in which the reference model disagrees. `story` describes a mutant that was not killed.
+    `of_history` is true for a mutant of a history variable.
     """
 
     reading: str
@@ -113,12 +113,12 @@ class Finding:
     fate: Fate
     killers: tuple[str, ...] = ()
     scope: str | None = None
-    moment: int | None = None
     story: tuple[str, ...] = ()
+    of_history: bool = False
 
     @property
     def killed(self) -> bool:
-        """Whether a claim, the reference model or the witness run detects the mutant."""
+        """Whether an obligation or the reference model detects the mutant."""
         return self.fate in {Fate.PROOF, Fate.AGREEMENT, Fate.WITNESS}
 
 
@@ -135,7 +135,8 @@ def _findings(task: Task, harness: Harness, result: Classification) -> Iterator[
     mutant = result.mutant
     for reading in task.readings:
         fate = result.fate(reading)
-        explain = fate in _EXPLAINED_FATES
+        explain, failure = fate in _EXPLAINED_FATES, result.failures.get(reading)
+        unknown = (f"{failure.name} is unknown",) if failure else ()
         yield Finding(
             reading,
             task.specification,
@@ -144,10 +145,10 @@ def _findings(task: Task, harness: Harness, result: Classification) -> Iterator[
             mutant.operator,
             f"{_line(mutant.old)}  ->  {_line(mutant.new)}" if explain else "",
             fate,
-            result.killers,
+            result.killers if explain or not failure else (failure.name.split("/", 2)[2],),
             result.scope,
-            result.moments.get(reading),
-            _explanation(harness, result) if explain else (),
+            (*unknown, *_explanation(harness, result)) if explain else (),
+            mutant.of_history,
         )
 
 

@@ -4,8 +4,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
-import z3
-
 from clusckpt_proofs.finite.clause import Clause, straight_line
 from clusckpt_proofs.finite.conditions import Condition
 from clusckpt_proofs.finite.instance import (
@@ -18,52 +16,26 @@ from clusckpt_proofs.finite.instance import (
     sizes,
 )
 from clusckpt_proofs.finite.interpretation import Interpretation
-from clusckpt_spec.system.clause import Action, ActionTheorem, StepTheorem
-from clusckpt_spec.system.events import in_step_of
-from clusckpt_spec.system.symbols import bound, mutable_symbols
-from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_proofs.mutation.obligations import step_claims
+from clusckpt_spec.system.clause import Action
+from clusckpt_spec.system.symbols import mutable_symbols
 from clusckpt_spec.system.terms import Term
 
 _REBUILD_AFTER_CASES = 6
 """The number of new cases after which the bit rows are rebuilt."""
 
 
-def claims(system: TransitionSystem, action: Action) -> dict[str, Term]:
-    """Return the post-state invariants and the theorems that apply to an action, by name."""
-    specification, after = system.specification, system.after
-    invariants = specification.invariants_under(system.reading)
-    formulas = {entry.name: entry.formula(after) for entry in invariants}
-    about: list[ActionTheorem | StepTheorem] = [
-        entry
-        for entry in specification.theorems_under(system.reading)
-        if entry.action.name == action.name
-    ]
-    about += [
-        entry
-        for entry in specification.step_theorems_under(system.reading)
-        if action in specification.actions_for(entry, system.reading)
-    ]
-    for entry in about:
-        if isinstance(entry, StepTheorem):
-            formula = in_step_of(action, system.before, entry.goal(system.before, after))
-        else:
-            formula = entry.claim(system.before, after).formula()
-        elements = [bound(system.before, sort, name)[0] for name, sort in entry.variables]
-        formulas[entry.name] = z3.ForAll(elements, formula) if elements else formula
-    return formulas
-
-
 @dataclass
 class Harness:
     """An action in a finite scope, with its claims and the cases known so far.
 
-    `witness_runs` holds the executions of the action in each reading's witness run.
+    `cases` starts with the executions of the action in the witness run.
     """
 
     instance: FiniteInstance
     action: Action
-    witness_runs: Mapping[str, tuple[Case, ...]] = field(default_factory=dict)
-    found: list[Case] = field(default_factory=list)
+    cases: list[Case] = field(default_factory=list)
+    _found: int = 0
     _fresh: int = 0
 
     @cached_property
@@ -73,8 +45,10 @@ class Harness:
 
     @cached_property
     def claims(self) -> Mapping[str, Term]:
-        """The claims that are proved about the action."""
-        return claims(self.instance.system, self.action)
+        """The claims that are proved about a step of the action, by invariant or theorem."""
+        claims = step_claims(self.instance.system, self.action)
+        suffix = f"/{self.action.name}"
+        return {name.split("/", 3)[3].removesuffix(suffix): term for name, term in claims.items()}
 
     @cached_property
     def terms(self) -> Interpretation:
@@ -88,14 +62,6 @@ class Harness:
         reader = self.instance.terms.reader
         return rows(self.cases, sizes(widest), reader).mutated(self.clause)
 
-    @property
-    def cases(self) -> tuple[Case, ...]:
-        """The known cases, starting with those of the witness runs in order."""
-        return (
-            *(case for witness_run in self.witness_runs.values() for case in witness_run),
-            *self.found,
-        )
-
     def example(self, wanted: Mapping[str, Condition]) -> Example | None:
         """Find a case in which one of the conditions holds, and remember it.
 
@@ -104,9 +70,10 @@ class Harness:
         """
         example = self.instance.example(wanted, self.action, representatives(self.action))
         if example is not None:
-            self.found.append(example.case)
+            self.cases.append(example.case)
+            self._found += 1
             self._fresh += 1
-            if self._fresh >= min(_REBUILD_AFTER_CASES, len(self.found)):
+            if self._fresh >= min(_REBUILD_AFTER_CASES, self._found):
                 self._fresh = 0
                 self.__dict__.pop("rows", None)
         return example
@@ -155,26 +122,6 @@ class Harness:
             for index in range(len(self.cases))
             if condition is True or (condition is not False and condition >> index & 1)
         ]
-
-    def disabled_witness_steps(self, mutant: Clause) -> dict[str, int]:
-        """Return, by reading, the first execution in the witness run that the mutant disables.
-
-        Only guards are checked. A changed post-state is not followed into later steps.
-        """
-        if not self.cases or mutant.guard is self.clause.guard:
-            return {}
-        world = self.rows.mutated(mutant)
-        differing = self._case_indices(world.logic.no(world.formula(mutant.guard)))
-        first_disabled = {}
-        start = 0
-        for reading, witness_run in self.witness_runs.items():
-            moments = [
-                index - start for index in differing if start <= index < start + len(witness_run)
-            ]
-            if moments:
-                first_disabled[reading] = moments[0]
-            start += len(witness_run)
-        return first_disabled
 
     def _post_state_cells(self) -> Iterator[tuple[str, str, tuple[int, ...]]]:
         for entry in mutable_symbols(self.instance.system.specification.state_type):

@@ -8,7 +8,7 @@ import z3
 from clusckpt_proofs.finite.clause import Clause
 from clusckpt_proofs.mutation.operators import OPERATORS, Context, open_quantifier
 from clusckpt_spec.system.solver import new_context
-from clusckpt_spec.system.symbols import declarations
+from clusckpt_spec.system.symbols import Role, declarations
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
@@ -41,6 +41,8 @@ class Mutant:
     old: Term
     new: Term | None
     clause: Clause
+    of_history: bool = False
+    """Whether the error is in the update or the frame condition of a history variable."""
 
     @property
     def name(self) -> str:
@@ -69,6 +71,13 @@ def changes(term: Term, context: Context) -> Iterator[Change]:
 
 def mutants(system: TransitionSystem, clause: Clause) -> Iterator[Mutant]:
     """Yield each distinct mutant of a clause, except those that Z3 simplifies to the original."""
+    symbols = declarations(system.specification.state_type)
+    history = {entry.name for entry in symbols if entry.role is Role.HISTORY}
+    for mutant in _mutants(system, clause):
+        yield replace(mutant, of_history=mutant.where.partition(".")[0] in history)
+
+
+def _mutants(system: TransitionSystem, clause: Clause) -> Iterator[Mutant]:
     yield from _numbered(GUARD, clause, _guard_candidates(system, clause))
     for index, entry in enumerate(clause.definitions):
         if entry.name in clause.live:

@@ -13,6 +13,8 @@ from clusckpt_proofs.mutation.score import Score
 
 _LISTED = (Fate.EQUIVALENT, Fate.SURVIVED, Fate.UNKNOWN)
 
+_PARTS = {False: "guards and state", True: "history variables"}
+
 
 def show(console: Console, score: Score, seed: int) -> None:
     """Print the unkilled mutants, the tables and the score."""
@@ -22,7 +24,16 @@ def show(console: Console, score: Score, seed: int) -> None:
     console.print(_count_table("action", score.findings, lambda finding: finding.action))
     console.print(_count_table("reading", score.findings, lambda finding: finding.reading))
     console.print(_killers(score))
+    console.print(_count_table("part", score.findings, _part))
+    for of_history, name in _PARTS.items():
+        part = score.part(of_history=of_history)
+        if part.findings:
+            console.print(f"score for {name}: {part.ratio:.2%}")
     console.print(_summary(score, seed))
+
+
+def _part(finding: Finding) -> str:
+    return f"{finding.specification}: {_PARTS[finding.of_history]}"
 
 
 def _summary(score: Score, seed: int) -> str:
@@ -41,12 +52,15 @@ def document(score: Score, seed: int) -> dict[str, Any]:
     """Return the score as a JSON-compatible dictionary."""
     return {
         "score": round(score.ratio, 6),
+        "score_without_history": round(score.part(of_history=False).ratio, 6),
+        "score_of_history": round(score.part(of_history=True).ratio, 6),
         "seed": seed,
         "mutants": len(score.findings),
         "fates": {fate.value: len(score.fates(fate)) for fate in Fate},
         "operators": _count_by(score.findings, lambda finding: finding.operator),
         "actions": _count_by(score.findings, lambda finding: finding.action),
         "readings": _count_by(score.findings, lambda finding: finding.reading),
+        "parts": _count_by(score.findings, _part),
         "killers": dict(score.kills.most_common()),
         "listed": [_finding_record(finding) for finding in score.fates(*_LISTED)],
     }
@@ -94,6 +108,7 @@ def _finding_record(finding: Finding) -> dict[str, Any]:
         "fate": finding.fate.value,
         "reading": finding.reading,
         "mutant": finding.name,
+        "of_history": finding.of_history,
         "slip": finding.slip,
         "story": list(finding.story),
     }

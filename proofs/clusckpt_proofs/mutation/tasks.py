@@ -13,6 +13,7 @@ from clusckpt_proofs.finite.instance import Case, FiniteInstance
 from clusckpt_proofs.mutation.classification import Classifier
 from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.mutants import Mutant, mutants
+from clusckpt_proofs.mutation.obligations import Prover
 from clusckpt_proofs.recheck.expectation import SPECIFICATIONS
 from clusckpt_proofs.witnesses import WitnessRun
 from clusckpt_spec.readings import READINGS, Reading
@@ -31,8 +32,8 @@ WIDE = Scope(node=3, resource=3, key=3, data=4)
 class Task:
     """An action, the readings that share its clause, and the number of mutants to sample.
 
-    A sample of 0 means all mutants. A `quick` task skips the larger scope, and does not look for a
-    failing claim when the mutant is already killed.
+    A sample of 0 means all mutants. A `quick` task checks the claims about one step in the small
+    scope only, and does not look for a failing claim when the mutant is already killed.
     """
 
     readings: tuple[str, ...]
@@ -65,13 +66,16 @@ def classifier_for(task: Task) -> Classifier:
     """Build the classifier for the mutants of a task."""
     specification = SPECIFICATIONS[task.specification]
     action = next(entry for entry in specification.actions if entry.name == task.action)
-    runs = {name: WitnessRun(specification, READINGS[name]) for name in task.readings}
-    witness_runs = {name: tuple(_cases(witness_run, action)) for name, witness_run in runs.items()}
-    scope = runs[task.readings[0]].program.scope
+    readings = [READINGS[name] for name in task.readings]
+    runs = [WitnessRun(specification, reading) for reading in readings]
+    scope = runs[0].program.scope
     small, large = (_instance(task, size) for size in (_narrowed(specification, scope), WIDE))
-    harness = Harness(small, action, witness_runs)
+    harness = Harness(small, action, [case for run in runs for case in _cases(run, action)])
     return Classifier(
-        harness, None if task.quick else Harness(large, action), thorough=not task.quick
+        harness,
+        None if task.quick else Harness(large, action),
+        thorough=not task.quick,
+        provers=[Prover(specification, entry, harness.clause, task.quick) for entry in readings],
     )
 
 

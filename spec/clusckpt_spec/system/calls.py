@@ -9,11 +9,11 @@ service. A cycle in the wait-for graph therefore requires a forwarded code.
 
 from collections.abc import Mapping
 
-from z3 import And, BoolVal, ForAll, Not, Or
+from z3 import And, BoolVal, ForAll, Implies, Not, Or
 
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.call_state import CallState, answerable
-from clusckpt_spec.system.clause import Claim, Transition, action, invariant
+from clusckpt_spec.system.clause import Claim, Transition, action, invariant, step_theorem
 from clusckpt_spec.system.rule_theorems import CALL_RULE
 from clusckpt_spec.system.symbols import bound
 from clusckpt_spec.system.system import Specification
@@ -114,6 +114,20 @@ def passed_means_issued(s: CallState, r: Term, x: Term) -> Claim:
     return Claim({"passed": s.passed(r, x)}, And(s.request(r, x), Not(s.checkpoint_code(r))))
 
 
+@invariant(RuleID.NOT_PASSED_TO_DLL, r="resource", x="resource")
+def issuer_is_in_an_entry_point(s: CallState, r: Term, x: Term) -> Claim:
+    """A resource DLL stays inside its entry point until its control code has returned."""
+    return Claim({"issued": s.request(r, x)}, s.runs(r))
+
+
+@step_theorem(RuleID.NOT_PASSED_TO_DLL, except_for=(answer,), r="resource", x="resource")
+def code_waits_until_it_returns(s: CallState, t: CallState, r: Term, x: Term) -> Claim:
+    """A control code keeps its target and kind, and stays forwarded, whatever other DLLs do."""
+    same_kind = t.checkpoint_code(r) == s.checkpoint_code(r)
+    forwarded = Implies(s.passed(r, x), t.passed(r, x))
+    return Claim({"issued": s.request(r, x)}, And(t.request(r, x), same_kind, forwarded))
+
+
 def initial(s: CallState) -> Mapping[str, Term]:
     """Initially no call is in progress."""
     r, x = bound(s, "resource", "r x")
@@ -139,6 +153,7 @@ CALLS = Specification(
         checkpoint_code_is_answerable,
         one_code_at_a_time,
         passed_means_issued,
+        issuer_is_in_an_entry_point,
     ),
-    step_theorems=(CALL_RULE,),
+    step_theorems=(CALL_RULE, code_waits_until_it_returns),
 )

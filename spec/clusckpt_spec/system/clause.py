@@ -10,7 +10,7 @@ satisfiable (by a witness) and necessary (dropping it yields a counterexample).
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from inspect import cleandoc
 from typing import Any
 
@@ -37,7 +37,7 @@ class Action:
     name: str
     parameters: tuple[tuple[str, str], ...]
     rules: tuple[RuleID, ...]
-    clause: Callable[..., Transition]
+    clause: Callable[..., Transition] = field(hash=False)  # mutation testing replaces it
     when: Callable[[Reading], bool]
     """Whether the action exists under a reading."""
 

@@ -232,13 +232,14 @@ class Compilation:
         self.state = state
         self.sorts = state.sorts
         self._actions = {action.name: action for action in specification.actions}
-        self._compiled: dict[str, CodeType] = {}
+        self._compiled: dict[str, tuple[object, CodeType]] = {}
 
     def action(self, name: str) -> CodeType:
         """Return code that computes an action's post-state, or None if its guard is false."""
-        if name not in self._compiled:
-            self._compiled[name] = self._compile_action(self._actions[name])
-        return self._compiled[name]
+        action = self._actions[name]
+        if name not in self._compiled or self._compiled[name][0] is not action.clause:
+            self._compiled[name] = action.clause, self._compile_action(action)
+        return self._compiled[name][1]
 
     def code(self, names: tuple[str, ...], body: str, marks: tuple[str, ...] = ("",)) -> CodeType:
         """Compile a function of one concrete state per suffix in `marks`, and of `names`."""

@@ -9,22 +9,18 @@ from clusckpt_spec.readings import MSCS_PAGE
 from tests.proofs.mutation.toy import SYSTEM, fates, harness
 
 
-def _of(fate: Fate, name: str, *, toured: bool) -> set[str]:
-    return {
-        mutant
-        for mutant, one in fates(name, toured=toured).items()
-        if one.fate(MSCS_PAGE.name) is fate
-    }
+def _of(fate: Fate, name: str) -> set[str]:
+    return {mutant for mutant, one in fates(name).items() if one.fate(MSCS_PAGE.name) is fate}
 
 
 def test_mutants_that_break_a_claim_are_killed_by_proof() -> None:
-    assert _of(Fate.PROOF, "light", toured=False) == {
+    assert _of(Fate.PROOF, "light") == {
         "light/known.1/drop-update/0",
         "light/known.1/and-or/0",
         "light/known.1/negate/1",
         "light/known.1/confuse-times/0",
     }
-    assert _of(Fate.PROOF, "dim", toured=False) == {
+    assert _of(Fate.PROOF, "dim") == {
         "dim/lit.1/drop-conjunct/0",
         "dim/lit.1/and-or/0",
         "dim/lit.1/negate/0",
@@ -33,31 +29,28 @@ def test_mutants_that_break_a_claim_are_killed_by_proof() -> None:
     }
 
 
-def test_mutants_that_block_the_witness_run_are_killed() -> None:
-    """These mutants survive without the witness run."""
-    caught = _of(Fate.WITNESS, "dim", toured=True)
+def test_mutants_of_history_variables_are_marked() -> None:
+    """A guard that reads one is not a mutant of it."""
+    marked = {one.mutant.where for one in fates("dim").values() if one.mutant.of_history}
+    marked |= {one.mutant.where for one in fates("light").values() if one.mutant.of_history}
 
-    assert caught == {
-        "dim/guard/negate/0",
-        "dim/guard/fix-condition/0",
-        "dim/guard/change-symbol/0",
-        "dim/guard/negate/1",
-    }
-    assert caught <= _of(Fate.SURVIVED, "dim", toured=False)
+    assert marked == {"known", "known.1"}
 
 
 def test_dropping_a_redundant_guard_is_equivalent() -> None:
     """A lit lamp is always known, so the guard need not check it."""
-    assert _of(Fate.EQUIVALENT, "dim", toured=True) == {"dim/guard/drop-guard/1"}
-    assert _of(Fate.EQUIVALENT, "light", toured=True) == set()
+    assert _of(Fate.EQUIVALENT, "dim") == {"dim/guard/drop-guard/1"}
+    assert _of(Fate.EQUIVALENT, "light") == set()
 
 
 def test_mutants_of_unconstrained_behavior_survive() -> None:
-    """No claim constrains these changes, and the witness run still executes."""
-    assert _of(Fate.SURVIVED, "light", toured=True) == {
+    """No claim constrains these changes, and the toy has no executed obligations."""
+    assert _of(Fate.SURVIVED, "light") == {
         "light/dusty/skip-frame/0",
         "light/guard/change-symbol/0",
         "light/guard/drop-guard/0",
+        "light/guard/fix-condition/0",
+        "light/guard/negate/0",
         "light/known.1/change-symbol/0",
         "light/known.1/change-symbol/1",
         "light/known.1/drop-disjunct/0",
@@ -111,7 +104,8 @@ def test_mutants_and_their_names_are_unique(name: str) -> None:
 
 
 def test_solver_timeout_gives_unknown() -> None:
-    chosen = harness("dim", toured=False)
+    chosen = harness("dim")
+    chosen.cases.clear()
     chosen.instance.timeout_milliseconds = 1
     judge = Classifier(chosen, timeout_milliseconds=1)
     chosen.instance.solver.set("rlimit", 1)

@@ -8,7 +8,6 @@ from clusckpt_proofs.mutation.disagreement import AgreementCheck, ScopeCheck
 from clusckpt_proofs.mutation.mutants import Mutant, mutants
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.actions.lifecycle import delete
-from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
@@ -55,14 +54,8 @@ def test_model_agrees_with_original_clause(ground: ScopeCheck, clause: Clause) -
     assert not ground.disagrees(clause)
 
 
-def test_history_variables_and_other_systems_are_skipped(
-    clause: Clause, slips: dict[str, Mutant]
-) -> None:
-    """The model has no history variables and does not cover the `calls` system."""
-    calls = TransitionSystem(CALLS, MSCS_PAGE, unbounded())
-    answer = straight_line(calls, next(one for one in CALLS.actions if one.name == "answer"))
+def test_history_variables_are_skipped(clause: Clause, slips: dict[str, Mutant]) -> None:
+    """The model has no history variables."""
+    mutant = slips["inconsistent.1/drop-update/0"]
 
-    assert AgreementCheck(clause).disagreement(slips["inconsistent.1/drop-update/0"].clause) is None
-    assert {AgreementCheck(answer).disagreement(one.clause) for one in mutants(calls, answer)} == {
-        None
-    }
+    assert AgreementCheck(CHECKPOINTS, clause).disagreement(mutant.clause) is None

@@ -1,5 +1,6 @@
 """The report explains every mutant that was not killed, and counts the others."""
 
+from dataclasses import replace
 from io import StringIO
 
 from rich.console import Console
@@ -61,3 +62,17 @@ def test_json_report_counts_outcomes_and_kills() -> None:
     assert told["readings"]["two"]["equivalent"] == 1
     assert told["killers"] == {"claim": 1}
     assert [entry["fate"] for entry in told["listed"]] == ["survived", "survived", "equivalent"]
+
+
+def test_history_variables_have_their_own_score() -> None:
+    history = replace(_finding("one", "negate", Fate.SURVIVED), of_history=True)
+    score, stream = Score((*SCORE.findings, history)), StringIO()
+    show(Console(file=stream, width=200), score, seed=3)
+    record = document(score, seed=3)
+
+    assert stream.getvalue().splitlines()[-3:-1] == [
+        "score for guards and state: 50.00%",
+        "score for history variables: 0.00%",
+    ]
+    assert (record["score"], record["score_without_history"]) == (0.4, 0.5)
+    assert record["parts"]["checkpoints: history variables"]["survived"] == 1

@@ -5,7 +5,10 @@ from dataclasses import replace
 import pytest
 import z3
 
-from clusckpt_proofs.mutation.classification import Classifier, Fate
+from clusckpt_proofs import Result
+from clusckpt_proofs.agreement import ALL_SCOPES
+from clusckpt_proofs.mutation import disagreement
+from clusckpt_proofs.mutation.classification import Fate
 from clusckpt_proofs.mutation.equivalence import relation
 from clusckpt_proofs.mutation.findings import Finding, run_task
 from clusckpt_proofs.mutation.mutants import mutants
@@ -82,8 +85,13 @@ def test_identical_actions_share_results_across_readings(calls: Score) -> None:
 
 
 @pytest.mark.parametrize("specification", [one for one in SPECIFICATIONS if one != "checkpoints"])
-def test_every_small_system_can_be_mutated(specification: str) -> None:
+def test_every_small_system_can_be_mutated(
+    specification: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """A few mutants of every action of every small system are classified without an error."""
+    small = {"lists, one view", "containers, new keys", "calls"}
+    scopes = [scope for scope in ALL_SCOPES if scope.name in small]
+    monkeypatch.setattr(disagreement, "ALL_SCOPES", scopes)
     chosen = [
         replace(task, sample=2, quick=True)
         for task in plan_tasks([MSCS_PAGE])
@@ -96,29 +104,28 @@ def test_every_small_system_can_be_mutated(specification: str) -> None:
 
 
 def test_quick_mode_kills_the_same_mutants() -> None:
-    """Quick mode skips the solver for mutants that the witness run kills."""
-    task = Task(("mscs-page",), "calls", "answer")
+    """Quick mode skips the solver for mutants that the reference model kills."""
+    task = Task(("mscs-page",), "calls", "return_from_entry_point")
     every, fewer = (
         {one.name: one.fate for one in run_task(replace(task, quick=quick))}
         for quick in (False, True)
     )
-    killed = {Fate.PROOF, Fate.WITNESS}
+    killed = {Fate.PROOF, Fate.AGREEMENT, Fate.WITNESS}
 
     assert {name for name, fate in every.items() if fate in killed} == {
         name for name, fate in fewer.items() if fate in killed
     }
 
 
-def test_witness_kills_are_per_reading() -> None:
-    """The mutants survive under a reading whose witness run lacks the action."""
-    harness = classifier_for(Task(("mscs-page",), "calls", "answer")).harness
-    two = replace(harness, witness_runs={**harness.witness_runs, "idle": ()})
-    judge = Classifier(two)
-    every = [judge.classify(one) for one in mutants(two.instance.system, two.clause)]
-    caught = [one for one in every if one.fate("mscs-page") is Fate.WITNESS]
+def test_failed_obligations_count_per_reading() -> None:
+    """A mutant survives under a reading whose obligations hold. An unknown one kills nothing."""
+    judge = classifier_for(Task(("mscs-page",), "calls", "pass_on"))
+    every = mutants(judge.harness.instance.system, judge.harness.clause)
+    caught = next(one for one in map(judge.classify, every) if one.failures)
+    undecided = replace(caught.failures["mscs-page"], result=Result.UNKNOWN)
 
-    assert caught
-    assert {one.fate("idle") for one in caught} == {Fate.SURVIVED}
+    assert (caught.fate("mscs-page"), caught.fate("other")) == (Fate.WITNESS, Fate.SURVIVED)
+    assert replace(caught, failures={"mscs-page": undecided}).fate("mscs-page") is Fate.UNKNOWN
 
 
 def test_violated_claim_is_not_provable_for_the_mutant() -> None:

@@ -70,15 +70,13 @@ WITNESS_RUN = {
 """The first lamp is lit and put out again."""
 
 
-def harness(name: str, *, toured: bool = True) -> Harness:
-    """The harness of one of the two actions, with its moments of the witness run or without."""
+def harness(name: str) -> Harness:
+    """The harness of one of the two actions, with its step of the witness run."""
     chosen = next(entry for entry in LAMPS.actions if entry.name == name)
-    return Harness(
-        FiniteInstance(SYSTEM, SCOPE), chosen, {MSCS_PAGE.name: WITNESS_RUN[name]} if toured else {}
-    )
+    return Harness(FiniteInstance(SYSTEM, SCOPE), chosen, list(WITNESS_RUN[name]))
 
 
-def fates(name: str, *, toured: bool = True) -> dict[str, Classification]:
+def fates(name: str) -> dict[str, Classification]:
     """Return the outcome of every mutant of one of the two actions, by mutant name."""
-    judge = Classifier(harness(name, toured=toured))
+    judge = Classifier(harness(name))
     return {mutant.name: judge.classify(mutant) for mutant in mutants(SYSTEM, judge.harness.clause)}

@@ -81,8 +81,10 @@ capture(resource : Resource, root : Key)
 when
   in  ms-cmrp, vcs-regrep, live-pair
       dirty(resource, root) ∧ exists(owner(resource), root)
+      ∧ (¬pending(resource) ∨ restored(resource, root))
   in  windows-observed
       dirty(resource, root) ∧ ¬severed(resource, root) ∧ exists(owner(resource), root)
+      ∧ (¬pending(resource) ∨ restored(resource, root))
 
 then  stored′(r, p) ↔ stored(r, p) ∨ (r = resource ∧ p = root)
       copy′(r, p, k) =

@@ -110,7 +110,9 @@ def capture(s: State, resource: Term, root: Term) -> Transition:
     """
     node = s.owner(resource)
     after = with_new_copies(s, lambda r, p: And(r == resource, p == root))
-    guard = And(capturable(s, resource, root), exists(s, node, root))
+    guard = And(
+        capturable(s, resource, root), exists(s, node, root), _past_restore(s, resource, root)
+    )
     return Transition(guard=guard, after=with_history(s, after))
 
 

@@ -103,8 +103,12 @@ def run_offline(s: ContainerState, resource: Term) -> Transition:
 
 @action(RuleID.OFFLINE_STATES, RuleID.CRYPTO_CONTAINERS, resource="resource")
 def run_terminate(s: ContainerState, resource: Term) -> Transition:
-    """The resource DLL's Terminate runs instead of Offline. Nothing more is saved (A2)."""
-    return Transition(guard=stopping(s, resource), after=in_phase(s, resource, OFFLINE))
+    """The resource DLL's Terminate runs instead of Offline, or clears a failure.
+
+    Nothing more is saved (A2).
+    """
+    failed = And(s.phase(resource) == FAILED, s.active(s.host(resource)))
+    return Transition(guard=Or(stopping(s, resource), failed), after=in_phase(s, resource, OFFLINE))
 
 
 @action(RuleID.OFFLINE_STATES, RuleID.CRYPTO_CONTAINERS, resource="resource")
@@ -115,8 +119,11 @@ def fail_resource(s: ContainerState, resource: Term) -> Transition:
 
 @action(RuleID.MOVE_GROUP, RuleID.CRYPTO_CONTAINERS, resource="resource", node="node")
 def move_resource(s: ContainerState, resource: Term, node: Term) -> Transition:
-    """An offline or failed resource moves to another active node. No keys are copied."""
-    guard = And(resting(s, resource), s.active(s.host(resource)), s.active(node))
+    """A resource that is not running moves to another active node. No keys are copied.
+
+    The group of a deleted resource can move too, which decides where the resource is recreated.
+    """
+    guard = And(Not(running(s, resource)), s.active(s.host(resource)), s.active(node))
     return Transition(
         guard=And(guard, s.host(resource) != node), after=_with_host(s, resource, node)
     )
@@ -125,7 +132,7 @@ def move_resource(s: ContainerState, resource: Term, node: Term) -> Transition:
 @action(RuleID.FAILOVER, RuleID.CRYPTO_CONTAINERS, resource="resource", node="node")
 def fail_over(s: ContainerState, resource: Term, node: Term) -> Transition:
     """A resource whose host is down moves to an active node."""
-    guard = And(resting(s, resource), Not(s.active(s.host(resource))), s.active(node))
+    guard = And(Not(s.active(s.host(resource))), s.active(node))
     return Transition(guard=guard, after=_with_host(s, resource, node))
 
 

@@ -150,6 +150,17 @@ def nothing_waits_to_be_captured(s: State, r: Term, p: Term) -> Claim:
     return Claim({}, Not(s.dirty(r, p)))
 
 
+def never_stops_monitoring(reading: Reading) -> bool:
+    """Whether a root that is deleted and recreated is always monitored again (A45)."""
+    return not may_stop_monitoring(reading)
+
+
+@invariant(RuleID.ROOT_DELETED, when=never_stops_monitoring, r="resource", p="key")
+def nothing_is_severed(s: State, r: Term, p: Term) -> Claim:
+    """If a recreated root is always monitored, no root is severed."""
+    return Claim({}, Not(s.severed(r, p)))
+
+
 @invariant(RuleID.KB_SAVE_AT_OFFLINE, when=never_saves_while_pending, r="resource", p="key")
 def nothing_is_saved_in_between(s: State, r: Term, p: Term) -> Claim:
     """If the reading has no separate save step, no root is marked saved."""
@@ -200,6 +211,7 @@ WELL_FORMEDNESS = (
     severed_only_while_running,
     saved_only_while_stopping,
     nothing_waits_to_be_captured,
+    nothing_is_severed,
     nothing_is_saved_in_between,
     nothing_diverges,
     unchanged_means_listed,
