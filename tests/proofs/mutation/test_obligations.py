@@ -58,7 +58,7 @@ def test_harness_kills_what_prove_rejects() -> None:
     """The reference model has no counterpart of this action, so only obligations kill."""
     classifier, every = _mutants("calls", "pass_on")
     harness, fates = classifier.harness, set()
-    for mutant in list(every.values())[::8]:
+    for mutant in list(every.values())[::5]:
         fate = classifier.classify(mutant).fate("mscs-page")
         with substituted(harness.action, source_clause(harness.clause, mutant.clause)):
             results = {entry.result for entry in prove([MSCS_PAGE], RuleID.NOT_PASSED_TO_DLL)}
