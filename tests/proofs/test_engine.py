@@ -17,12 +17,12 @@ from clusckpt_spec.system.terms import Term
 from tests.undecided import undecided
 
 COUNTS = {
-    "mscs-page": (60, 1233, 557, 28, 60, 0, 163, 110),
-    "kb174070": (60, 1233, 558, 28, 60, 0, 164, 110),
-    "ms-cmrp": (54, 1223, 528, 155, 60, 6, 157, 90),
-    "windows-observed": (54, 1231, 600, 154, 60, 6, 163, 98),
-    "vcs-regrep": (52, 1175, 576, 154, 60, 6, 160, 95),
-    "live-pair": (51, 1119, 473, 147, 52, 5, 151, 88),
+    "mscs-page": (59, 1227, 557, 28, 60, 0, 162, 109),
+    "kb174070": (59, 1227, 558, 28, 60, 0, 163, 109),
+    "ms-cmrp": (53, 1217, 528, 155, 60, 6, 156, 89),
+    "windows-observed": (53, 1225, 600, 154, 60, 6, 162, 97),
+    "vcs-regrep": (51, 1169, 576, 154, 60, 6, 159, 94),
+    "live-pair": (50, 1113, 473, 147, 52, 5, 150, 87),
 }
 """How many obligations each reading has of each kind, in the order of `Kind`."""
 

@@ -114,18 +114,13 @@ def passed_means_issued(s: CallState, r: Term, x: Term) -> Claim:
     return Claim({"passed": s.passed(r, x)}, And(s.request(r, x), Not(s.checkpoint_code(r))))
 
 
-@invariant(RuleID.NOT_PASSED_TO_DLL, r="resource", x="resource")
-def issuer_is_in_an_entry_point(s: CallState, r: Term, x: Term) -> Claim:
-    """A resource DLL stays inside its entry point until its control code has returned."""
-    return Claim({"issued": s.request(r, x)}, s.runs(r))
-
-
 @step_theorem(RuleID.NOT_PASSED_TO_DLL, except_for=(answer,), r="resource", x="resource")
 def code_waits_until_it_returns(s: CallState, t: CallState, r: Term, x: Term) -> Claim:
-    """A control code keeps its target and kind, and stays forwarded, whatever other DLLs do."""
+    """Until it returns, a code keeps its target, its kind, its forwarding and its waiting DLL."""
     same_kind = t.checkpoint_code(r) == s.checkpoint_code(r)
     forwarded = Implies(s.passed(r, x), t.passed(r, x))
-    return Claim({"issued": s.request(r, x)}, And(t.request(r, x), same_kind, forwarded))
+    waits = And(t.request(r, x), Implies(s.runs(r), t.runs(r)))
+    return Claim({"issued": s.request(r, x)}, And(waits, same_kind, forwarded))
 
 
 def initial(s: CallState) -> Mapping[str, Term]:
@@ -153,7 +148,6 @@ CALLS = Specification(
         checkpoint_code_is_answerable,
         one_code_at_a_time,
         passed_means_issued,
-        issuer_is_in_an_entry_point,
     ),
     step_theorems=(CALL_RULE, code_waits_until_it_returns),
 )

@@ -98,7 +98,7 @@ def test_solver_state_satisfies_axioms_and_invariants() -> None:
 
 def test_evaluation_confirms_solver_violations() -> None:
     """Evaluating the solver's case violates the claims that the solver reported."""
-    lamps = harness("dim", toured=False)
+    lamps = harness("dim")
     entry = lamps.clause.by_name["lit.1"]
     mutant = lamps.clause.redefined(entry, z3.Not(entry.body))
     example = lamps.example(lamps.broken(lamps.terms, mutant))
