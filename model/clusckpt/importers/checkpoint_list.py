@@ -84,6 +84,7 @@ def resources_after(changes: Iterable[Change]) -> tuple[ResourceFacts, ...]:
             groups[name] = change.group or groups.get(name, "")
         elif change.action is Action.REMOVE_CHECKPOINT and change.certain and name in lists:
             lists[name].remove(change.checkpoint)
+            lists[name].retain((), change.kinds)
     return tuple(replace(kept.facts(), group=groups[name] or None) for name, kept in lists.items())
 
 

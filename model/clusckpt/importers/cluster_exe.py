@@ -7,61 +7,59 @@ The options `/removecheck[points]`, `/addcryptocheck[points]:Type\Name\Key` and
 Server 2003.
 
 The result is the state after the last command, plus any tables in the same file. In a batch file
-with branches, a removal may be skipped and does not count. The output of
-`/check[points]` is undocumented, so that command is reported unless the file has a table of
-resources and checkpoints. In a batch file, the other switches that `effects` lists as applied
-become changes, and every command that it does not list is reported.
+with branches, a removal may be skipped and does not count. The output of `/check[points]` is
+undocumented, so in a console session that command is reported unless the file has a table of
+resources and checkpoints. In a batch file, the switches for owners and resources become changes
+too, and every other command is classified by `effects`.
 """
 
 import re
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import NamedTuple
 
 from clusckpt.core.names import fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import CONTROL_CHARACTER
 from clusckpt.files.messages import cut, quoted
 from clusckpt.importers.checkpoint_list import parse_checkpoint, resources_after
+from clusckpt.importers.cluster_call import ClusterCall, Switch, parse_call, unquoted
+from clusckpt.importers.effects import (
+    NOT_KNOWN,
+    SWITCHES,
+    Effect,
+    command_name,
+    effect_of,
+    is_sentence,
+    named_effects,
+    names_database,
+)
 from clusckpt.importers.facts import Action, Change, Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT, normalize_command
+from clusckpt.importers.powershell.commands import unapplied_commands
 from clusckpt.importers.powershell.console_text import PRINTED
-from clusckpt.importers.powershell.edits import CheckpointEdit
-from clusckpt.importers.powershell.effects import (
-    NOT_MODELLED,
-    changing_commands,
-    is_harmless,
-    is_sentence,
-    unapplied_commands,
-)
 from clusckpt.importers.powershell.values import PLACEHOLDER
 from clusckpt.importers.reader import FileContents, NoUsableData, Reader, UnclearInput, reject_if
 
-_PROMPT = re.compile(r"\s*+(?:PS\b[^>]*+>|[A-Za-z]:\\[^>]*+>|@)?+\s*+")
-_PROGRAM = re.compile(r'(?:"[^"]*\\|[^\s"]*\\)?cluster(?:\.exe)?"?\s', re.IGNORECASE)
-_WORD = re.compile(r'(?:"[^"]*+"|[^\s"])++')
-_OPTION = re.compile(
-    r"/(?P<change>add|remove)?(?P<crypto>crypto)?check(?:points?)?(?P<given>:.*)?", re.IGNORECASE
-)
+_CHECKPOINT_SWITCH = re.compile("(?P<change>add|remove)?(?P<crypto>crypto)?check(?:points?)?")
 _CHECKPOINT_OPTION = re.compile("/(?:add|remove)?(?:crypto)?check", re.IGNORECASE)
-"""The common prefix of these options, used to rule out most files quickly."""
+"""The common prefix of these switches, used to rule out most files quickly."""
 _ONE_ARGUMENT = '(?:"[^",]++"|[^",]++)'
 _ARGUMENT_LIST = re.compile(f"{_ONE_ARGUMENT}(?:,{_ONE_ARGUMENT})*+")
-_NEXT_COMMAND = re.compile("[0-9]?[<>&|]")
+_ACTIONS = {
+    "addowner": Action.ADD_OWNERS,
+    "removeowner": Action.REMOVE_OWNERS,
+    "create": Action.ADD_RESOURCE,
+    "delete": Action.REMOVE_RESOURCE,
+}
 _BRANCHES = re.compile(
     r"(?:^|&)[ \t@(]*+(?:(?:if|for|goto|call|exit|return|function)\b|:\w|#)|[({]\s*?$|<#|\|\||&&",
     re.MULTILINE | re.IGNORECASE,
 )
-_RESOURCE_CALL = re.compile(
-    r'(?:(?:/cluster:)?(?P<cluster>[^\s/]++)\s++)?res(?:ource)?\s++(?P<name>"[^"]++"|[^\s"/]++)\s++'
-    r'/(?:(?P<switch>addowner|removeowner):\s*+"?(?P<node>[\w.-]++)"?|(?P<delete>delete)'
-    r'|create(?:\s++/(?:group:(?P<group>"[^"]++"|[^\s"]++)|type:(?:"[^"]++"|\S++)|separate))++)'
-    r"\s*+(?:[0-9]?>[^&|]*+(?:&[0-9])?\s*+)*+",
-    re.IGNORECASE,
-)
+_PROMPT = re.compile(r"PS\b[^>]*+>|[A-Za-z]:\\[^>]*+>")
+_NAME = re.compile(r'(?:"[^"]*+"|[^\s"/<>])*+')
 _STATEMENT = re.compile(r'(?:"[^"]*+"|>&|[^&|])++')
 _CONTROL = re.compile(
-    r"(?:[\s@()]|else\b|if\s++(?:/i\s++)?(?:not\s++)?(?:(?:exist|defined|errorlevel)\s++|{0}\s*+"
+    r"(?:[\s@()]|(?:else|call)\b|if\s++(?:/i\s++)?(?:not\s++)?(?:(?:exist|defined|errorlevel)\s++|{0}\s*+"
     r"(?:==|equ|neq|lss|leq|gtr|geq)\s*+){0}|for\s[^(]*+\((?:[^)']*+\)\s*+do\b|'))*+".format(
         r'(?:"[^"]*+"|[^\s"=])++'
     ),
@@ -72,43 +70,41 @@ _COMMENT = re.compile(r"[\s@]*+(?:rem\b|:|#)", re.IGNORECASE)
 _EXPORT_ADVICE = r"export the cluster database instead: reg.exe export HKLM\Cluster cluster.reg"
 
 
-class _Command(NamedTuple):
-    """A checkpoint command. `words` follow `res`, and `option` is the checkpoint option in them."""
-
-    line: int
-    text: str
-    cluster: str
-    words: list[str]
-    option: re.Match[str]
-
-
-def _commands(text: str) -> Iterator[_Command]:
-    for number, line in enumerate(normalize_command(text).split("\n"), 1):
-        prompt = _PROMPT.match(line)
-        start = prompt.end() if prompt else 0
-        words = _WORD.findall(line, start) if _PROGRAM.match(line, start) else []
-        position = next(
-            (
-                index
-                for index in (1, 2)
-                if words[index : index + 1] and _is_resource_keyword(words[index])
-            ),
-            None,
-        )
-        if position is None:
-            continue
-        options = [*filter(None, map(_OPTION.fullmatch, words[position + 1 : position + 3]))]
-        if options:
-            cluster = _unquoted("".join(words[1:position])).removeprefix("/cluster:").strip(".")
-            yield _Command(number, line.strip(), cluster, words[position + 1 :], options[0])
+def _lines(text: str) -> Iterator[tuple[range, str]]:
+    """Yield each line that is not a comment with its numbers, joined where `^` continues it."""
+    parts: list[str] = []
+    for number, line in enumerate([*normalize_command(text).split("\n"), ""], 1):
+        parts.append(line.rstrip().removesuffix("^"))
+        if _COMMENT.match(parts[0]) or not line.rstrip().endswith("^"):
+            if not _COMMENT.match(parts[0]):
+                yield range(number + 1 - len(parts), number + 1), "".join(parts).strip()
+            parts = []
 
 
-def _is_resource_keyword(word: str) -> bool:
-    return word.lower() in {"res", "resource"}
+def _commands(line: str) -> Iterator[tuple[str, str]]:
+    """Yield the name and the arguments of each command in a line."""
+    prompt = _PROMPT.match(line)
+    for statement in _STATEMENT.findall(line, prompt.end() if prompt else 0):
+        command = _CONTROL.sub("", statement, count=1)
+        if _COMMENT.match(command):
+            return
+        written = "".join(_NAME.findall(command)[:1])
+        arguments = command[len(written) :]
+        if arguments.count(")") > arguments.count("("):  # the end of a block
+            arguments = arguments.rpartition(")")[0].rstrip("'")
+        if name := re.sub(r"(?<=^echo)\W.*", "", command_name(written)):
+            yield name, arguments
 
 
-def _unquoted(word: str) -> str:
-    return word.replace('"', "")
+def _checkpoint_switches(name: str, arguments: str) -> list[re.Match[str]]:
+    switches = parse_call(arguments).switches if name == "cluster" else []
+    return [*filter(None, (_CHECKPOINT_SWITCH.fullmatch(switch.name) for switch in switches))]
+
+
+def _switches_in(text: str) -> Iterator[re.Match[str]]:
+    for _, line in _lines(text):
+        for command in _commands(line) if _CHECKPOINT_OPTION.search(line) else ():
+            yield from _checkpoint_switches(*command)
 
 
 def _recognises(contents: FileContents) -> bool:
@@ -117,58 +113,78 @@ def _recognises(contents: FileContents) -> bool:
     if not _CHECKPOINT_OPTION.search(text):
         return False
     no_cmdlets = "Get-Cluster" not in text
-    return any(no_cmdlets or command.option["change"] for command in _commands(text))
+    return any(no_cmdlets or switch["change"] for switch in _switches_in(text))
+
+
+class _LineReader:
+    """Collects the changes and the unknown commands of a batch file or a console session."""
+
+    def __init__(self, contents: FileContents, printed: Facts | None) -> None:
+        lines = [line.strip() for line in contents.text.split("\n")]
+        self._contents, self._printed = contents, printed
+        self.is_batch = printed is None and not any(map(PROMPT.match, lines))
+        has_prose = contents.may_have_prose and any(map(is_sentence, lines))
+        self._has_branches = has_prose or _BRANCHES.search(contents.text) is not None
+        self._near_database = names_database(contents.text)
+        self._has_checkpoints = printed is not None and any(
+            entry.registry_checkpoints or entry.crypto_checkpoints for entry in printed.resources
+        )
+        self.cluster = ""
+        self.changes: list[Change] = []
+        self.unread: list[Unread] = []
+
+    def read(self, numbers: range, line: str) -> None:
+        """Read one line. With tables in the file, their reader reports the other commands."""
+        number, prompt = numbers[0], PROMPT.match(line)
+        is_code = self.is_batch and not (self._contents.may_have_prose and is_sentence(line))
+        certain = bool(prompt) or not self._has_branches
+        if not self._contents.may_have_prose:
+            self._contents.understood.update(numbers)
+        for name, arguments in _commands(line):
+            switches = _checkpoint_switches(name, arguments)
+            if not switches and not is_code:
+                continue
+            effect = effect_of(name, arguments, near_database=self._near_database)
+            try:
+                if switches:
+                    self._check_checkpoint_call(numbers, line, parse_call(arguments), switches)
+                self.changes += (
+                    replace(change, certain=certain, line=number, text=cut(line))
+                    for change in _changes(name, arguments, effect)
+                )
+            except UnclearInput as unclear:
+                effect = Effect.CHECKPOINTS if switches else effect
+                self.unread.append(Unread(number, cut(line), str(unclear), effect=effect))
+        if self._printed is None and not is_code and not _CHECKPOINT_OPTION.search(line):
+            others = unapplied_commands(prompt["command"]) if prompt else named_effects(line)
+            if effect_or_none := max(others.values(), default=None):
+                reason = NOT_KNOWN[effect_or_none]
+                self.unread.append(Unread(number, cut(line), reason, effect=effect_or_none))
+
+    def _check_checkpoint_call(
+        self, numbers: range, line: str, call: ClusterCall, switches: list[re.Match[str]]
+    ) -> None:
+        if len(_CHECKPOINT_OPTION.findall(line)) == len(switches):
+            self._contents.understood.update(numbers)
+        if not any(switch["change"] for switch in switches):
+            has_output = self._contents.may_have_prose and not self._has_checkpoints
+            reject_if(has_output, "the output format of this command is undocumented")
+            return
+        self.cluster = self.cluster or call.cluster
+        another = call.cluster and fold(call.cluster) != fold(self.cluster)
+        reject_if(another, f"the command targets a cluster other than {quoted(self.cluster)}")
 
 
 def _read(contents: FileContents) -> Facts:
-    changes: list[Change] = []
-    unread: list[Unread] = []
-    cluster = ""
-    printed = Facts()
-    has_output = PRINTED.recognises(contents)
     try:
-        printed = PRINTED.read(contents) if has_output else printed
+        tables = PRINTED.read(contents) if PRINTED.recognises(contents) else None
     except NoUsableData as refusal:  # no table in the file describes the cluster
-        printed = Facts(unread=refusal.unread)
-    has_checkpoints = any(
-        resource.registry_checkpoints or resource.crypto_checkpoints
-        for resource in printed.resources
-    )
-    has_prose = any(is_sentence(line.strip()) for line in contents.text.split("\n"))
-    has_branches = has_prose or _BRANCHES.search(contents.text) is not None
-    for command in _commands(contents.text):
-        if len(_CHECKPOINT_OPTION.findall(command.text)) == 1:
-            contents.understood.add(command.line)
-        else:
-            contents.understood.discard(command.line)
-        if has_checkpoints and not command.option["change"]:
-            continue
-        cluster = cluster or command.cluster
-        try:
-            another = command.cluster and fold(command.cluster) != fold(cluster)
-            reject_if(another, f"the command targets a cluster other than {quoted(cluster)}")
-            certain = not has_branches or PROMPT.match(command.text) is not None
-            changes += (
-                replace(edit.change(), certain=certain, line=command.line, text=command.text)
-                for edit in _edits(command)
-            )
-        except UnclearInput as unclear:
-            unread.append(Unread(command.line, command.text, str(unclear)))
-    lines = [] if has_output else normalize_command(contents.text).split("\n")
-    is_batch = bool(lines) and not any(map(PROMPT.match, lines))
-    for number, line in enumerate(map(str.strip, lines), 1):
-        prompt, text = PROMPT.match(line), cut(line)
-        try:
-            reject_if(prompt and unapplied_commands(prompt["command"]), NOT_MODELLED)
-            if not prompt and not _COMMENT.match(line):
-                found = [*_batch_changes(line, is_batch=is_batch)]
-                changes += (
-                    replace(c, certain=not has_branches, line=number, text=text) for c in found
-                )
-        except UnclearInput as unclear:
-            unread.append(Unread(number, text, str(unclear)))
-    changes.sort(key=lambda change: change.line)
-    edits = changes or any(command.option["change"] for command in _commands(contents.text))
+        tables = Facts(unread=refusal.unread)
+    reader, printed = _LineReader(contents, tables), tables or Facts()
+    for numbers, line in _lines(contents.text):
+        reader.read(numbers, line)
+    changes, unread = reader.changes, reader.unread
+    edits = changes or any(switch["change"] for switch in _switches_in(contents.text))
     if not edits and not printed.resources:
         first = unread[0] if unread else Unread(None, "", "no checkpoint command found")
         problem = f"no usable data: {first.reason}"
@@ -178,79 +194,64 @@ def _read(contents: FileContents) -> Facts:
         raise error
     return replace(
         printed,
-        cluster=cluster or printed.cluster,
+        cluster=reader.cluster or printed.cluster,
         resources=(*printed.resources, *resources_after(changes)),
-        changes=tuple(changes) if is_batch else (),
+        changes=tuple(changes) if reader.is_batch else (),
         unread=(*printed.unread, *unread),
     )
 
 
-def _batch_changes(line: str, *, is_batch: bool) -> Iterator[Change]:
-    """Yield the changes in a line without a prompt, except those to checkpoints."""
-    for statement in _STATEMENT.findall(line):
-        command = _CONTROL.sub("", statement, count=1)
-        words = [_unquoted(word).lower().rpartition("\\")[2] for word in _WORD.findall(command)]
-        words = words[1:] if words[:1] == ["call"] else words
-        name = re.sub(r"\.exe$|(?<=^echo)\W.*|^[:>].*", "", words[0]) if words else ""
-        switches = [found for found in changing_commands(command) if "check" not in found]
-        if name == "cluster" and is_batch:
-            hides_switch = command.endswith("^") or ("/" not in command and "%" in command)
-            reject_if(hides_switch, NOT_MODELLED)
-            yield from cluster_exe_changes(command) if switches else ()
-        elif name != "echo" or ">" in command:
-            reject_if(switches, NOT_MODELLED)
-            if is_batch and name and not is_harmless(name) and not is_sentence(command):
-                yield Change(Action.CALL, name)
+def _changes(name: str, arguments: str, effect: Effect) -> list[Change]:
+    if effect is Effect.HARMLESS:
+        return []
+    if name == "cluster":
+        return cluster_exe_changes(arguments)
+    return [Change(Action.START, "") if effect is Effect.STARTS else Change(Action.CALL, name)]
 
 
-def cluster_exe_changes(line: str) -> list[Change]:
-    """Return the changes of one call that is not harmless, or raise `UnclearInput`."""
-    if commands := [*_commands(line)]:
-        is_single = len(commands) == len([*changing_commands(line)]) == 1
-        reject_if(not is_single, "the command does not have one resource and one checkpoint option")
-        return [edit.change() for edit in _edits(commands[0])]
-    program = _PROGRAM.match(line)
-    call = _RESOURCE_CALL.fullmatch(line[program.end() :].strip()) if program else None
-    if call is None or "%" in line:
-        raise UnclearInput(NOT_MODELLED)
-    name, group = _unquoted(call["name"]), _unquoted(call["group"] or "")
+def cluster_exe_changes(arguments: str) -> list[Change]:
+    """Return the changes of a call, or raise `UnclearInput` if its text does not determine them."""
+    call, effect = parse_call(arguments), effect_of("cluster", arguments)
+    name = call.names[0] if len(call.names) == 1 else ""
+    start = Change(
+        Action.START, name * (call.kind == "resource"), group=name * (call.kind == "group")
+    )
+    if effect not in NOT_KNOWN:
+        return [start] * (effect is Effect.STARTS)
+    reject_if(call.kind != "resource" or not call.switches, NOT_KNOWN[effect])
+    reject_if(re.search("%|!\\w++!", str(call)), "the command contains a variable")
+    reject_if(arguments.count('"') % 2, "the command has an unclosed quote")
+    reject_if(not name or CONTROL_CHARACTER.search(name), "the command names no resource")
     reject_if(PLACEHOLDER.search(name), "the command has a placeholder")
-    if call["switch"]:
-        action = Action.ADD_OWNERS if call["switch"].lower() == "addowner" else Action.REMOVE_OWNERS
-    else:
-        reject_if(not (group or call["delete"]), "the command names no group")
-        action = Action.ADD_RESOURCE if group else Action.REMOVE_RESOURCE
-    cluster, nodes = _unquoted(call["cluster"] or "").strip("."), (call["node"] or "",)
-    return [Change(action, name, group=group, nodes=nodes, cluster=cluster, certain=True)]
+    group = next((unquoted(s.value) for s in call.switches if s.name == "group"), "")
+    change = Change(Action.START, name, cluster=call.cluster, certain=True)
+    changes: list[Change] = []
+    for switch in call.switches:
+        if (edit := _CHECKPOINT_SWITCH.fullmatch(switch.name)) and edit["change"]:
+            action = Action.ADD_CHECKPOINT if edit["change"] == "add" else Action.REMOVE_CHECKPOINT
+            kind = CheckpointKind.CRYPTO if edit["crypto"] else CheckpointKind.REGISTRY
+            keys = (parse_checkpoint(key, kind) for key in _values(switch, "checkpoint"))
+            changes += (replace(change, action=action, checkpoint=key) for key in keys)
+        elif switch.name in _ACTIONS:
+            reject_if(switch.name == "create" and not group, "the command names no group")
+            nodes = _values(switch, "node") if "owner" in switch.name else ()
+            changes.append(replace(change, action=_ACTIONS[switch.name], group=group, nodes=nodes))
+        else:
+            other = SWITCHES.get((call.kind, switch.name), effect)
+            reject_if(other in NOT_KNOWN or switch.operands, NOT_KNOWN[effect])
+            changes += [change] * (other is Effect.STARTS)
+    return changes
 
 
-def _edits(command: _Command) -> list[CheckpointEdit]:
-    """Return the edits of an add or remove command.
-
-    Raises:
-        UnclearInput: The command only lists, or its effect cannot be determined from its text.
-    """
-    reject_if(not command.option["change"], "the output format of this command is undocumented")
-    reject_if("%" in command.text, "the command contains a variable")
-    reject_if(command.text.count('"') % 2, "the command has an unclosed quote")
-    name = _unquoted(command.words[0])
-    no_name = not name or name.startswith("/") or CONTROL_CHARACTER.search(name)
-    reject_if(no_name, "the command names no resource")
-    reject_if(any(map(PLACEHOLDER.search, command.words[:2])), "the command has a placeholder")
-    more = command.words[2:]
-    words = [word for word in ((command.option["given"] or "")[1:], *more) if word]
-    reject_if(not words, "the command names no checkpoint")
-    reject_if(
-        words[1:] and not _NEXT_COMMAND.match(words[1]), "the argument has spaces outside quotes"
-    )
-    reject_if(
-        not _ARGUMENT_LIST.fullmatch(words[0]),
-        "the argument has commas or other text outside quotes",
-    )
-    kind = CheckpointKind.CRYPTO if command.option["crypto"] else CheckpointKind.REGISTRY
-    checkpoints = [parse_checkpoint(_unquoted(entry), kind) for entry in words[0].split(",")]
-    adds = command.option["change"].lower() == "add"
-    return [CheckpointEdit(adds, name, entry, command.cluster) for entry in checkpoints]
+def _values(switch: Switch, noun: str) -> tuple[str, ...]:
+    """Return the items of the comma-separated list after a switch."""
+    words = [word for word in (switch.value, *switch.operands) if word]
+    reject_if(not words, f"the command names no {noun}")
+    reject_if(PLACEHOLDER.search(words[0]), "the command has a placeholder")
+    reject_if(words[1:], "the argument has spaces outside quotes")
+    is_list = _ARGUMENT_LIST.fullmatch(words[0])
+    reject_if(not is_list, "the argument has commas or other text outside quotes")
+    return tuple(map(unquoted, words[0].split(",")))
 
 
 CLUSTER_EXE = Reader("cluster.exe commands", _recognises, _read, by_line=True)

@@ -7,6 +7,7 @@ from typing import BinaryIO, Final, cast
 
 from clusckpt.files.conversion import SEE_FORMAT_DOCS
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import quoted
 from clusckpt.files.source_text import declares_encoding, opened, read_source
 from clusckpt.importers import hives, logs, powershell
 from clusckpt.importers.backstop import names_checkpoint_subject, with_overlooked_lines
@@ -15,9 +16,11 @@ from clusckpt.importers.code_pages import Transcoder, is_utf8
 from clusckpt.importers.console import CONSOLE
 from clusckpt.importers.facts import NO_KINDS, Facts, Unread
 from clusckpt.importers.native_formats import CLUSTER
-from clusckpt.importers.pasted_text import is_structured
+from clusckpt.importers.pasted_text import PROMPT, is_structured
+from clusckpt.importers.powershell.console_lines import ERROR
 from clusckpt.importers.reader import FileContents, NoUsableData, Reader
 from clusckpt.importers.script_detection import language_by_name, script_language
+from clusckpt.importers.script_notes import other_tool, with_notes, with_one_report
 from clusckpt.importers.scripts import SCRIPT
 from clusckpt.importers.scripts.source import MAX_SCRIPT_BYTES
 
@@ -33,7 +36,8 @@ ALL_READERS: Final[tuple[Reader, ...]] = (
     powershell.CSV,
     powershell.PRINTED,
 )
-
+_COMMENTS: Final = {SCRIPT: "#", CLUSTER_EXE: "& rem"}
+"""What starts a trailing comment in each kind of script."""
 
 HEAD_BYTES = 64 * 1024
 """The number of leading bytes used to detect binary and streamed formats."""
@@ -80,6 +84,8 @@ def read_contents(contents: FileContents, readers: Iterable[Reader] = ALL_READER
 def _read_decodable(contents: FileContents, readers: tuple[Reader, ...]) -> Facts:
     reader = _detect_from_head(contents.path, contents.raw[:HEAD_BYTES], readers)
     reader = reader or _detect(contents, readers)
+    if SCRIPT in readers and (other := _read_other_tool(contents, reader)) is not None:
+        return other
     if SCRIPT in readers and (script := _read_other_script(contents, reader)) is not None:
         return script
     if reader is None:
@@ -94,9 +100,26 @@ def _read_decodable(contents: FileContents, readers: tuple[Reader, ...]) -> Fact
         # A damaged paste must not end the review of the other files.
         unread = refusal.unread or (Unread(refusal.line, "", refusal.description),)
         facts = Facts(unread=tuple(replace(part, decides=True, kinds=NO_KINDS) for part in unread))
+    if reader is SCRIPT or (reader is CLUSTER_EXE and not _has_prompt(contents)):
+        facts = with_notes(facts, contents, _COMMENTS[reader])
     if reader.by_line:
         return with_overlooked_lines(facts, contents.text, contents.understood)
     return facts
+
+
+def _has_prompt(contents: FileContents) -> bool:
+    return any(map(PROMPT.match, contents.text.split("\n")))
+
+
+def _read_other_tool(contents: FileContents, detected: Reader | None) -> Facts | None:
+    """Report a playbook or recipe as a whole, or return None for any other file."""
+    is_candidate = detected in {None, CLUSTER, SCRIPT, CLUSTER_EXE, powershell.PRINTED}
+    if not is_candidate or len(contents.raw) > MAX_SCRIPT_BYTES or not contents.may_have_prose:
+        return None
+    if not (kind := other_tool(contents.text)) or _has_prompt(contents):
+        return None
+    facts = SCRIPT.read(contents)
+    return with_one_report(facts, contents, kind, 1, contents.text.count("\n") + 1)
 
 
 def _read_other_script(contents: FileContents, detected: Reader | None) -> Facts | None:
@@ -119,6 +142,7 @@ def _read_other_script(contents: FileContents, detected: Reader | None) -> Facts
     if is_too_large:
         reason = f"the script is larger than {MAX_SCRIPT_BYTES} bytes"
         facts = replace(facts, unread=(Unread(None, "", reason), *facts.unread))
+    facts = with_notes(facts, contents, _COMMENTS[reader])
     return with_overlooked_lines(facts, contents.text, contents.understood)
 
 
@@ -129,6 +153,12 @@ def _report_mentions(contents: FileContents, readers: Iterable[Reader]) -> Facts
     """
     structured = is_structured(contents.text)
     unread = () if structured else with_overlooked_lines(Facts(), contents.text, ()).unread
+    lines = [] if unread or not _has_prompt(contents) else contents.text.split("\n")
+    for number, line in enumerate(lines, 1):
+        if ERROR.match(line):
+            problem = f"the pasted command failed: {quoted(line.strip())}"
+            advice = "correct the command, run it again and paste its output"
+            raise UnusableInput(contents.path, number, problem, "the output of a command", advice)
     if not unread:
         raise UnusableInput(
             contents.path,

@@ -16,6 +16,7 @@ from typing import Final
 from clusckpt.core.names import Path
 from clusckpt.core.registry import RegistryKey
 from clusckpt.core.state import CheckpointKind
+from clusckpt.importers.effects import Effect
 from clusckpt_spec.formats.cluster import Platform, RegistryCheckpoint
 
 Kinds = frozenset[CheckpointKind]
@@ -32,7 +33,7 @@ class Unread:
     `decides` is true if the part blocks a clean verdict; it is false if the part cannot affect
     whether checkpoints collide. If the part may list checkpoints, `kinds` holds their possible
     kinds and `resource` their resource (empty if unknown). A complete list of those checkpoints
-    from elsewhere then makes up for it.
+    from elsewhere then makes up for it. For a command, `effect` is what it can change.
     """
 
     line: int | None
@@ -41,6 +42,8 @@ class Unread:
     decides: bool = field(default=True, compare=False)
     resource: str = field(default="", compare=False)
     kinds: Kinds = field(default=NO_KINDS, compare=False)
+    effect: Effect = field(default=Effect.CHECKPOINTS, compare=False)
+    next_step: str = field(default="", compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -199,8 +202,19 @@ class Action(Enum):
     SET_OWNERS = auto()
     ADD_OWNERS = auto()
     REMOVE_OWNERS = auto()
+    START = auto()
     CALL = auto()
     DEFINE = auto()
+
+
+ADDITIONS: Final = frozenset(Action) - {
+    Action.REMOVE_CHECKPOINT,
+    Action.REMOVE_OWNERS,
+    Action.START,
+    Action.CALL,
+    Action.DEFINE,
+}
+"""The actions that can create a collision. A removed resource no longer restricts its group."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -208,7 +222,10 @@ class Change:
     """A change that a script makes to a `resource`, in the `text` of a `line`.
 
     `certain` is true if every run makes it. `cluster` is the cluster that the command names, if
-    any. A checkpoint has a `group` only if it is added together with that role.
+    any. A checkpoint has a `group` only if it is added together with that role. A removal with
+    `kinds` removes every checkpoint of those kinds. A start names a resource, a group, or neither.
+
+    `guards` is true for a change that may be skipped, but then so is every later addition.
     """
 
     action: Action
@@ -220,6 +237,27 @@ class Change:
     certain: bool = False
     line: int = 0
     text: str = ""
+    kinds: Kinds = NO_KINDS
+    guards: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class ScriptNotes:
+    """The lines of a script that a comment has `accepted`, and those that change checkpoints."""
+
+    comment: str
+    accepted: frozenset[int] = frozenset()
+    visible: frozenset[int] = frozenset()
+
+    def next_step(self, line: int | None, *, is_call: bool) -> str:
+        """Return what the user can do about a line whose effect is not known."""
+        export = "export the cluster after the script ran"
+        if line in self.visible:
+            return (
+                f"use literal arguments, or {export}; a change of a checkpoint cannot be accepted"
+            )
+        accept = f'accept the line with the trailing comment "{self.comment} clusckpt: harmless"'
+        return f"{'pass the called file too, ' * is_call}{export}, or {accept}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -254,4 +292,5 @@ class Facts:
     registries: tuple[NodeRegistry, ...] = ()
     early_edits: tuple[EarlyEdit, ...] = ()
     changes: tuple[Change, ...] = field(default=(), compare=False)
+    script: ScriptNotes | None = field(default=None, compare=False)
     guessed_words: tuple[tuple[bytes, int], ...] = field(default=(), compare=False)

@@ -3,7 +3,8 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import BinaryIO
+from pathlib import PurePath
+from typing import BinaryIO, Final, Literal
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import Fault
@@ -11,6 +12,15 @@ from clusckpt.files.messages import describe
 from clusckpt.files.source_text import decoded_text
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted_text import normalize_text, strip_markup
+
+Language = Literal["powershell", "batch"]
+
+SCRIPT_SUFFIXES: Final[dict[str, Language]] = {
+    ".ps1": "powershell",
+    ".psm1": "powershell",
+    ".bat": "batch",
+    ".cmd": "batch",
+}
 
 
 @dataclass(frozen=True)
@@ -41,6 +51,12 @@ class FileContents:
             UnusableInput: the file is not text, or contains only whitespace.
         """
         return normalize_text(self.written)
+
+    @cached_property
+    def may_have_prose(self) -> bool:
+        """Whether this is pasted text or Markdown, and not a file that a shell runs."""
+        is_script = PurePath(self.path).suffix.lower() in SCRIPT_SUFFIXES
+        return not is_script and not self.text.lstrip().lower().startswith("@echo off")
 
 
 @dataclass(frozen=True, slots=True)

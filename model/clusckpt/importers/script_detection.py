@@ -6,7 +6,7 @@ code in another language are not scripts.
 
 import re
 from pathlib import PurePath
-from typing import Final, Literal
+from typing import Final
 
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.console import CONSOLE
@@ -17,16 +17,8 @@ from clusckpt.importers.powershell.console_lines import BARE_COMMAND, ERROR
 from clusckpt.importers.powershell.console_text import has_table_or_list
 from clusckpt.importers.powershell.objects import is_header
 from clusckpt.importers.powershell.trimmed_tables import checkpoint_row
-from clusckpt.importers.reader import FileContents
+from clusckpt.importers.reader import SCRIPT_SUFFIXES, FileContents, Language
 
-Language = Literal["powershell", "batch"]
-
-_SUFFIXES: Final[dict[str, Language]] = {
-    ".ps1": "powershell",
-    ".psm1": "powershell",
-    ".bat": "batch",
-    ".cmd": "batch",
-}
 _MAX_CHARACTERS: Final = 1024 * 1024
 """The length of the start of a file that is inspected."""
 _NOT_CODE = re.compile(
@@ -81,7 +73,7 @@ _MAX_LINE: Final = 500
 
 def language_by_name(contents: FileContents) -> Language | None:
     """Return the script language that the extension of a file indicates, if any."""
-    return _SUFFIXES.get(PurePath(contents.path).suffix.lower())
+    return SCRIPT_SUFFIXES.get(PurePath(contents.path).suffix.lower())
 
 
 def script_language(contents: FileContents) -> Language | None:

@@ -281,6 +281,7 @@ class Unread(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     """A part of an input file that could not be read, with the reason.
 
     If `unused` is true, the file was read, but the input has nothing to compare it with.
+    `next_step`, if present, is what the user can do about it.
     """
 
     file: str
@@ -288,6 +289,7 @@ class Unread(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     line: int | None = None
     text: str = ""
     unused: bool = False
+    next_step: str = ""
 
 
 class UndecidedPair(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

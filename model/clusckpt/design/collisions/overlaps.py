@@ -16,7 +16,7 @@ from typing import cast
 
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import SEPARATOR, Folded, fold, fold_path, join_path, parse_path
-from clusckpt.core.registry import canonical
+from clusckpt.core.registry import ALTERNATE, canonical
 from clusckpt.design.collisions.graph import Relation, checkpoint_graph
 from clusckpt.design.collisions.roots import (
     CheckpointedRoot,
@@ -207,3 +207,16 @@ def _by_rank(
 def _first_other(entries: list[CheckpointedRoot], own: CheckpointedRoot) -> list[CheckpointedRoot]:
     """Return the first entry of a different resource, if any. No resource appears twice."""
     return [entry for entry in entries[:2] if entry.resource != own.resource][:1]
+
+
+def has_32bit_keys(cluster: Cluster) -> bool:
+    """Return whether any root lies under the key that stores the 32-bit view.
+
+    If none does, a key that turns out to be in the 32-bit view cannot gain an overlap.
+    """
+    alternate = SEPARATOR.join(fold_path(("Software", ALTERNATE)))
+    return any(
+        comparison_key(entry, cluster.platform).startswith(alternate)
+        for resource in cluster.resources
+        for entry in resource.registry_checkpoints
+    )

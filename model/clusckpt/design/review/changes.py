@@ -1,65 +1,151 @@
 """Apply the changes of scripts and batch files to the design that the other files describe.
 
 The result has every checkpoint and possible owner that a run can leave behind. A change that adds
-is therefore always applied, and one that removes only if it is certain.
+is therefore always applied, and one that removes only if it is certain. If a group starts while it
+has a collision, no later removal counts for the colliding groups, so the result keeps it.
+
+A removal that `guards` counts if there is no collision before it: a run that skips it adds nothing.
 """
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import PureWindowsPath
+from typing import Final, NamedTuple
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.review.partial_objects import PartialResource
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import resources_after
-from clusckpt.importers.facts import Action, Change, ResourceFacts
+from clusckpt.importers.facts import ADDITIONS, Action, Change, ResourceFacts
 from clusckpt.importers.reader import UnclearInput, reject_if
 
+MAX_ANALYSES: Final = 20
+"""The limit on the intermediate states that are analysed. After it, no removal counts."""
+
 _OWNERS = "possible owners"
+_REMOVALS = {action for action in Action if action.name.startswith("REMOVE")} | {Action.SET_OWNERS}
+_CHANGES = ADDITIONS | _REMOVALS
+
+
+class Uncounted(NamedTuple):
+    """A change that might have repaired a collision of `group`, and why it was not counted."""
+
+    path: str
+    change: Change
+    group: Folded
+    reason: str
+
+
+class _Scripts:
+    """How the scripts relate. Their order is not known, nor whether one of them calls another."""
+
+    def __init__(self, files: Mapping[str, Sequence[Change]]) -> None:
+        self._providers = {fold(PureWindowsPath(path).name): path for path in files}
+        self._files_with: dict[object, set[str]] = defaultdict(set)
+        every = [(path, change) for path, changes in files.items() for change in changes]
+        for path, change in every:
+            self._files_with[change.action].add(path)
+            if change.action is Action.DEFINE:
+                self._providers[fold(change.resource)] = path
+            if change.action is not Action.START:
+                for subject in (_subject(change), (fold(change.resource), ""), None):
+                    self._files_with[subject].add(path)
+        self._called = {self.provider(c) for _, c in every if c.action is Action.CALL}
+
+    def provider(self, call: Change) -> str | None:
+        """Return the file that a call runs, if it was read."""
+        return self._providers.get(fold(call.resource))
+
+    def may_start(self, path: str, change: Change) -> bool:
+        """Return whether a command can start a group, by itself or through another script."""
+        elsewhere = self._files_with[Action.START] - {path}
+        return change.action is Action.START or (change.action is Action.CALL and bool(elsewhere))
+
+    def runs(self, path: str, change: Change) -> bool:
+        """Return whether a change is certain or guards, whatever the other scripts do."""
+        guards = change.guards and all(self._files_with[add] <= {path} for add in ADDITIONS)
+        is_alone = path not in self._called and self._files_with[_subject(change)] == {path}
+        return is_alone and (change.certain or guards)
 
 
 @dataclass(slots=True)
 class ChangeApplier:
-    """Changes `resources` in place. `group_of` has their groups before any change."""
+    """Changes `resources` in place. `group_of` has their groups before any change.
+
+    `collisions` returns the groups of each pair that may collide in the current `resources`.
+    """
 
     resources: dict[Folded, PartialResource]
     group_of: Mapping[Folded, str]
     nodes: Sequence[str]
     cluster: str
+    collisions: Callable[[], Iterable[frozenset[Folded]]]
+    uncounted: list[Uncounted] = field(default_factory=list)
+    _held: dict[Folded, str] = field(default_factory=dict)
+    _pairs: list[frozenset[Folded]] | None = None
+    _analyses: int = 0
     _installed: dict[Folded, list[PartialResource]] = field(default_factory=dict)
 
     def apply(self, files: Mapping[str, Sequence[Change]]) -> Iterator[tuple[str, Change, str]]:
         """Apply all changes. Yield the file and the reason for each one with an unknown effect."""
         for name, group in self.group_of.items():
             self._installed.setdefault(fold(group), []).append(self.resources[name])
-        providers = {fold(PureWindowsPath(path).name): path for path in files}
-        changed_by: dict[object, set[str]] = defaultdict(set)
+        scripts = _Scripts(files)
         for path, changes in files.items():
-            for change in changes:
-                if change.action is Action.DEFINE:
-                    providers[fold(change.resource)] = path
-                for subject in (_subject(change), (fold(change.resource), ""), None):
-                    changed_by[subject].add(path)
-        calls = [c for changes in files.values() for c in changes if c.action is Action.CALL]
-        called = {providers.get(fold(call.resource)) for call in calls}
-        for path, changes in files.items():
-            for change in changes:
-                # The order of the files is not known, nor whether one of them calls another.
-                is_alone = path not in called and changed_by[_subject(change)] == {path}
+            last_removal = max(
+                (at for at, c in enumerate(changes) if c.action in _REMOVALS), default=0
+            )
+            for at, change in enumerate(changes):
+                if at < last_removal and scripts.may_start(path, change):
+                    group = self._group(change) if change.action is Action.START else ""
+                    reason = f"a group can start before it, at line {change.line}"
+                    self._held = dict.fromkeys(self._colliding(group), reason) | self._held
                 is_here = fold(change.cluster) in {"", fold(self.cluster)}
+                counts = self._counts(path, change, runs=is_here and scripts.runs(path, change))
                 try:
-                    if change.action is Action.CALL:
-                        reject_if(
-                            providers.get(fold(change.resource), path) == path,
-                            f"the line runs {quoted(change.resource)}, which was not read and may "
-                            "change the cluster",
-                        )
-                    self._apply(replace(change, certain=change.certain and is_alone and is_here))
+                    reject_if(
+                        change.action is Action.CALL and scripts.provider(change) in {None, path},
+                        f"the line runs {quoted(change.resource)}, which was not read and may "
+                        "change checkpoints",
+                    )
+                    self._apply(replace(change, certain=counts))
                 except UnclearInput as unclear:
                     yield path, change, str(unclear)
 
+    def _group(self, change: Change) -> Folded:
+        """Return the group that a change concerns, or "" if the design does not have it."""
+        name = fold(change.resource)
+        resource = self.resources.get(name)
+        own = (resource.get_text("group") or self.group_of.get(name, "")) if resource else ""
+        return fold(own or (change.group if fold(change.group) in self._installed else ""))
+
+    def _colliding(self, group: str) -> set[Folded]:
+        """Return the groups that may now collide with a group, or with any if it is ""."""
+        if self._pairs is None:
+            self._analyses += 1
+            self._pairs = [*self.collisions()] if self._analyses <= MAX_ANALYSES else []
+        return {name for pair in self._pairs if not group or group in pair for name in pair}
+
+    def _counts(self, path: str, change: Change, *, runs: bool) -> bool:
+        """Return whether a change counts as a removal, and record a removal that does not."""
+        if change.action not in _REMOVALS:
+            return False
+        group = self._group(change)
+        if not runs or (not change.certain and self._colliding("")):
+            reason = "it may not run"
+        elif self._analyses > MAX_ANALYSES:
+            reason = f"the script has more than {MAX_ANALYSES} states to analyse"
+        elif not (reason := self._held.get(group, "")):
+            return True
+        owners = self.resources.get(fold(change.resource), PartialResource("")).get_list(_OWNERS)
+        widens = owners and {*map(fold, owners)} <= {*map(fold, change.nodes)}
+        if change.action is not Action.SET_OWNERS or not widens:
+            self.uncounted.append(Uncounted(path, change, group, reason))
+        return False
+
     def _apply(self, change: Change) -> None:
+        self._pairs = None if change.action in _CHANGES else self._pairs
         resource = self.resources.get(fold(change.resource))
         installed = self._installed.get(fold(change.group), [])
         match change.action:
@@ -72,6 +158,7 @@ class ChangeApplier:
                 self._add(*resources_after([change]))
             case Action.REMOVE_CHECKPOINT if resource and change.certain:
                 resource.remove(change.checkpoint)
+                resource.remove_all(change.kinds)
             case Action.ADD_ROLE if installed:
                 pass
             case Action.ADD_ROLE | Action.ADD_RESOURCE:

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterable, Sequence
+from pathlib import PurePath
 from typing import Final
 
 import msgspec
@@ -18,6 +19,7 @@ from clusckpt_spec.formats.review import (
     NotKnown,
     ReviewDocument,
     Severity,
+    Unread,
 )
 
 SEVERITY_TEXT: Final[dict[Severity, str]] = {
@@ -198,3 +200,12 @@ def event_text(event: AnyEvent) -> str:
     written = msgspec.to_builtins(event)
     arguments = (f'{name}="{value}"' for name, value in written.items() if name != "call")
     return f"{type(event).__name__}({', '.join(arguments)})"
+
+
+def next_steps(parts: Iterable[Unread]) -> list[str]:
+    """Return each next step of some unreadable parts once, with the lines that it is for."""
+    places: dict[str, dict[str, None]] = {}
+    for part in parts:
+        if part.next_step:
+            places.setdefault(part.next_step, {})[f"{PurePath(part.file).name}:{part.line}"] = None
+    return [f"Next, for {abbreviated_list([*lines])}: {step}." for step, lines in places.items()]

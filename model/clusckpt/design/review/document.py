@@ -244,7 +244,7 @@ def _undecided(pair: Undecided, review: Review) -> written.UndecidedPair:
 
 
 def _unread(part: Unreadable, *, unused: bool = False) -> written.Unread:
-    return written.Unread(part.path, part.reason, part.line, part.text, unused)
+    return written.Unread(part.path, part.reason, part.line, part.text, unused, part.next_step)
 
 
 def _command(step: PlanStep) -> written.Command:

@@ -6,7 +6,8 @@ A key shared by five instances is a single finding, because it is repaired as a 
 import hashlib
 import json
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from pathlib import PurePath
 from typing import Literal
 
 from clusckpt.core.components import connected_components
@@ -18,12 +19,14 @@ from clusckpt.design.collisions.conflicts import incompletely_known
 from clusckpt.design.collisions.failures import failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt.design.collisions.pairs import Pair
+from clusckpt.design.collisions.roots import CheckpointedRoot
 from clusckpt.design.repairs import Repair, repair_design
 from clusckpt.design.review.descriptions import natural_key
 from clusckpt.design.review.evidence import evidence_warnings
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.options import ReviewOptions
 from clusckpt.files.secondary_output import secondary_output
+from clusckpt.importers.facts import Action, Change
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Failover, Severity
 from clusckpt_spec.register import RuleID
@@ -91,6 +94,27 @@ def find_findings(
     beside = (_finding(cause, None, owners, options) for cause in _separated_causes(analysis))
     findings += [finding for finding in beside if finding.fingerprint not in taken]
     return tuple(sorted(findings, key=_sort_key))
+
+
+def with_uncounted(finding: Finding, given: ReviewInput) -> Finding:
+    """Withdraw the repair of a finding that a script may remove itself, and name that removal.
+
+    The cluster after the script may then differ from the design that the repair was made for.
+    """
+    entries = [entry for _, pair in finding.conflicts for entry in (pair.first, pair.second)]
+    reasons = dict.fromkeys(
+        f"the removal at {PurePath(path).name}:{change.line} was not counted, because {reason}"
+        for path, change, group, reason in given.uncounted
+        if any(fold(entry.group) == group and _may_repair(change, entry) for entry in entries)
+    )
+    return replace(finding, repair=Repair(refusal="; ".join(reasons))) if reasons else finding
+
+
+def _may_repair(change: Change, entry: CheckpointedRoot) -> bool:
+    if change.action is not Action.REMOVE_CHECKPOINT:
+        return True
+    name = change.checkpoint if isinstance(change.checkpoint, str) else change.checkpoint.key
+    return fold(change.resource) == fold(entry.resource) and fold(name) in {"", fold(entry.given)}
 
 
 def _separated_causes(analysis: Analysis) -> Iterator[Cause]:

@@ -3,19 +3,25 @@
 File formats are detected from the contents. Unreadable parts are reported, never guessed.
 """
 
+import dataclasses
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from pathlib import Path
+from pathlib import Path, PurePath
 from typing import Final
 
 from msgspec.structs import replace
 
 from clusckpt.core.names import Folded, fold
+from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.collisions.corrections import PossibleCollision, possible_collisions
 from clusckpt.design.collisions.links import with_links_resolved
+from clusckpt.design.collisions.overlaps import has_32bit_keys
+from clusckpt.design.review.changes import Uncounted
+from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed, quoted
+from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.code_pages import with_misread_names
 from clusckpt.importers.detection import read_facts
 from clusckpt.importers.facts import ALL_KINDS, ExportedKey, Facts, NodeRegistry, Unread
@@ -42,6 +48,10 @@ class ReviewInput:
     `restores` compare stored copies with exports. `unused` lists the files that nothing used.
     `doubts` are the collisions that appear if a doubtful key is corrected. `hand_written` is
     true if no tool exported the resources.
+
+    `movable` names the resources for which it matters where they run, if an unreadable part may
+    change that. `uncounted` holds the removals of scripts that were not counted. `script_notes`
+    count the lines of scripts that need no report.
     """
 
     cluster: Cluster
@@ -56,6 +66,9 @@ class ReviewInput:
     unused: tuple[Unreadable, ...] = ()
     doubts: tuple[PossibleCollision, ...] = ()
     hand_written: bool = False
+    movable: frozenset[str] = frozenset()
+    uncounted: tuple[Uncounted, ...] = ()
+    script_notes: tuple[str, ...] = ()
 
     def exported(self) -> Cluster:
         """Return the cluster with `not_known` extended to cover unreadable parts of the files."""
@@ -69,7 +82,7 @@ class ReviewInput:
 
         Only a damaged checkpoint of a known resource is limited to that resource.
         """
-        names = {fold(part.resource) for part in self.unreadable if part.decides}
+        names = {fold(part.resource) for part in self.unreadable if part.decides and not part.moves}
         resources = tuple(
             replace(resource, not_known=tuple(dict.fromkeys((*resource.not_known, *_LISTS))))
             if not names.isdisjoint({"", fold(resource.name)})
@@ -134,10 +147,21 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     keys = [key for facts in files.values() for key in facts.keys]
     exports = dict(exported_registries(keys, cluster.nodes))
     saved = predict_restores(files.values())
+    unreadable = [*merging.unreadable, *map(_as_unreadable, refused)]
+    unreadable.sort(key=lambda part: not (part.next_step and mentions_checkpoint(part.text)))
+    moving = [part for part in unreadable if part.moves]
+    movable = _movable(files) if moving else frozenset()
+    notes = [*_count_lines([*merging.accepted], "accepted as harmless by a comment")]
+    if not movable:
+        unreadable = [part for part in unreadable if not part.moves]
+        reason = "can change only where resources run, and no keys overlap"
+        notes += _count_lines(
+            [(part.path, part.line) for part in moving], f"ignored, because each {reason}"
+        )
     return ReviewInput(
         cluster=cluster,
         files=tuple(files),
-        unreadable=(*merging.unreadable, *map(_as_unreadable, refused)),
+        unreadable=tuple(unreadable),
         listed=merging.listed(),
         facts=tuple(files.values()),
         unclear_owners=merging.unclear_owners,
@@ -159,7 +183,38 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         doubts=(*possible_collisions(cluster), *possible_collisions(cluster, replicates=True)),
         hand_written={_is_hand_written(facts) for facts in files.values() if facts.resources}
         == {True},
+        movable=movable,
+        uncounted=tuple(merging.uncounted),
+        script_notes=tuple(notes),
     )
+
+
+def _count_lines(lines: Sequence[tuple[str, int | None]], what: str) -> Iterator[str]:
+    if places := dict.fromkeys(f"{PurePath(path).name}:{line}" for path, line in lines):
+        count = "1 line is" if len(places) == 1 else f"{len(places)} lines are"
+        yield f"{count} {what}: {abbreviated_list([*places])}."
+
+
+def _movable(files: Mapping[str, Facts]) -> frozenset[str]:
+    """Return the resources that may collide at some time in a script, wherever they run."""
+    merging = DesignMerger({path: _without_removals(facts) for path, facts in files.items()})
+    cluster = with_links_resolved(merging.design())
+    nodes, every = cluster.nodes or ("node",), frozenset(entry.name for entry in cluster.resources)
+    resources = (replace(entry, possible_owners=nodes) for entry in cluster.resources)
+    anywhere = replace(cluster, nodes=nodes, resources=tuple(resources))
+    if merging.listed() and has_32bit_keys(cluster):
+        return every
+    try:
+        free = find_conflicts(anywhere).free
+    except TooManyOverlaps:
+        return every
+    doubts = possible_collisions(anywhere)
+    return every.difference(free).union(*((*doubt.resources, *doubt.others) for doubt in doubts))
+
+
+def _without_removals(facts: Facts) -> Facts:
+    changes = (dataclasses.replace(entry, certain=False, guards=False) for entry in facts.changes)
+    return dataclasses.replace(facts, changes=tuple(changes))
 
 
 def _is_hand_written(facts: Facts) -> bool:

@@ -14,13 +14,17 @@ from itertools import groupby
 from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
-from clusckpt.design.review.changes import ChangeApplier
+from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
+from clusckpt.design.collisions.links import with_links_resolved
+from clusckpt.design.review.changes import ChangeApplier, Uncounted
 from clusckpt.design.review.partial_objects import PartialGroup, PartialObject, PartialResource
 from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.messages import quoted
+from clusckpt.importers.effects import Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
     NO_KINDS,
+    Action,
     Facts,
     GroupFacts,
     OwnerList,
@@ -59,7 +63,8 @@ class Unreadable:
     """A part of a file that could not be read or used, with the reason.
 
     `decides` is true if the part could affect the result of the review. `resource` is set if the
-    part can only be a checkpoint of that resource.
+    part can only be a checkpoint of that resource. `moves` is true if it can change only where
+    resources run. `next_step` is what the user can do about it.
     """
 
     path: str
@@ -68,6 +73,8 @@ class Unreadable:
     reason: str
     decides: bool = field(default=True, compare=False)
     resource: str = field(default="", compare=False)
+    moves: bool = field(default=False, compare=False)
+    next_step: str = field(default="", compare=False)
 
 
 class DesignMerger:
@@ -87,6 +94,8 @@ class DesignMerger:
         self.resources: dict[Folded, PartialResource] = {}
         self.unreadable: list[Unreadable] = []
         self.unclear_owners: dict[Folded, tuple[str, str]] = {}
+        self.accepted: dict[tuple[str, int], None] = {}
+        self.uncounted: list[Uncounted] = []
         self.whole = NO_KINDS.union(*(facts.whole for facts in all_facts))
         self._first_file: dict[Folded, str] = {}
         # Add files that list the nodes first: they describe a whole cluster, so their spelling
@@ -95,12 +104,15 @@ class DesignMerger:
             self._add(path, replace(facts, resources=()) if facts.changes else facts)
         if "name" in self.cluster.disputed:
             self.whole = NO_KINDS  # all that one cluster has says nothing of another
-        self.unreadable[:0] = (
-            Unreadable(path, part.line, part.text, part.reason, part.decides, _only_resource(part))
+        self._files = files
+        self._edits_checkpoints = any(c.checkpoint or c.kinds for f in all_facts for c in f.changes)
+        self.unreadable[:0] = [
+            entry
             for path, facts in files.items()
             for part in facts.unread
             if not self._is_covered_elsewhere(part)
-        )
+            for entry in self._unless_accepted(path, part)
+        ]
         self.every_resource = any(self._has_every_resource(facts) for facts in all_facts)
         self.group_of = self._groups_of_resources()
         groups = self.groups.keys() | set(map(fold, self.group_of.values()))
@@ -114,15 +126,48 @@ class DesignMerger:
 
     def _apply_changes(self, files: Mapping[str, Facts]) -> None:
         before, nodes = {*self.resources}, self.cluster.get_list("nodes") or ()
-        applier = ChangeApplier(self.resources, self.group_of, nodes, self.cluster.get_text("name"))
+        name = self.cluster.get_text("name")
+        applier = ChangeApplier(self.resources, self.group_of, nodes, name, self._collisions)
         changes = {path: facts.changes for path, facts in files.items()}
-        self.unreadable += dict.fromkeys(
-            Unreadable(path, change.line, change.text, reason)
-            for path, change, reason in applier.apply(changes)
-        )
+        unknown = dict[Unreadable, None]()
+        for path, change, reason in applier.apply(changes):
+            is_call = change.action is Action.CALL
+            effect = Effect.CHECKPOINTS if is_call or change.checkpoint else Effect.PLACEMENT
+            part = Unread(change.line, change.text, reason, effect=effect)
+            unknown |= dict.fromkeys(self._unless_accepted(path, part, is_call=is_call))
+        self.unreadable += unknown
+        self.uncounted = applier.uncounted
         added = self.resources.keys() - before
         self.every_resource &= all(self.resources[name].get_text("group") for name in added)
         self.group_of = self._groups_of_resources()
+
+    def _unless_accepted(
+        self, path: str, part: Unread, *, is_call: bool = False
+    ) -> Iterator[Unreadable]:
+        """Yield a part with its next step, or else count its line as accepted."""
+        script = self._files[path].script
+        if script and part.line in script.accepted:
+            self.accepted[path, part.line or 0] = None
+            return
+        step = part.next_step or (script.next_step(part.line, is_call=is_call) if script else "")
+        renames_only = part.effect is Effect.NAMES and not self._edits_checkpoints
+        moves = part.effect is Effect.PLACEMENT or renames_only
+        resource = _only_resource(part)
+        yield Unreadable(
+            path, part.line, part.text, part.reason, part.decides, resource, moves, step
+        )
+
+    def _collisions(self) -> set[frozenset[Folded]]:
+        """Return the groups of each pair that may collide, in the middle of a script."""
+        self.group_of, reported = self._groups_of_resources(), len(self.unreadable)
+        cluster = with_links_resolved(self.design())
+        del self.unreadable[reported:]  # the final design reports these again
+        try:
+            analysis = find_conflicts(cluster)
+        except TooManyOverlaps:
+            return {frozenset(map(fold, self.group_of.values()))}
+        pairs = (*analysis.conflicts, *analysis.undecided)
+        return {frozenset({fold(pair.first.group), fold(pair.second.group)}) for pair in pairs}
 
     def _unknown_owners(self) -> Iterator[Unreadable]:
         """Report possible owners that are not nodes: they are misread or from another cluster."""

@@ -13,12 +13,11 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.names import SEPARATOR, Folded, fold, fold_path
-from clusckpt.core.registry import ALTERNATE
+from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions import Analysis, Undecided, find_conflicts
 from clusckpt.design.collisions.conflicts import has_complete_lists, incompletely_known
 from clusckpt.design.collisions.hosts import stranded_resources, with_current_owners
-from clusckpt.design.collisions.overlaps import comparison_key
+from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.collisions.pairs import PROVIDER_LEFT_OUT
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.files.messages import listed, quoted
@@ -76,19 +75,6 @@ def owner_dependent_pairs(cluster: Cluster, analysis: Analysis) -> tuple[Undecid
     return tuple(pairs)
 
 
-def has_32bit_keys(cluster: Cluster) -> bool:
-    """Return whether any root lies under the key that stores the 32-bit view.
-
-    If none does, a key that turns out to be in the 32-bit view cannot gain an overlap.
-    """
-    alternate = SEPARATOR.join(fold_path(("Software", ALTERNATE)))
-    return any(
-        comparison_key(entry, cluster.platform).startswith(alternate)
-        for resource in cluster.resources
-        for entry in resource.registry_checkpoints
-    )
-
-
 def _names(resources: tuple[str, str]) -> tuple[Folded, Folded]:
     return fold(resources[0]), fold(resources[1])
 
@@ -138,8 +124,10 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
         )
         names = dict.fromkeys((*doubt.resources, *doubt.others))
         yield NotKnown(tuple(name for name in names if name in unaffected), missing, "")
-    if any(part.decides for part in given.unreadable):
-        affected = incompletely_known(given.with_open_lists())
+    if deciding := [part for part in given.unreadable if part.decides]:
+        affected = given.movable
+        if not all(part.moves for part in deciding):
+            affected |= incompletely_known(given.with_open_lists())
         if unproved := tuple(name for name in analysis.free if name in affected):
             yield NotKnown(unproved, UNREAD_PARTS, "")
 

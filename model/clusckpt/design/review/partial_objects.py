@@ -97,6 +97,11 @@ class PartialResource(PartialObject):
         listed_entries += (entry for facts in self.listings for entry in facts.registry_checkpoints)
         return any(is_same(entry, checkpoint) for entry in listed_entries)
 
+    def remove_all(self, kinds: Kinds) -> None:
+        """Remove every checkpoint of some kinds."""
+        cleared = {f"{kind}_checkpoints": () for kind in kinds}
+        self.listings[:] = (replace(facts, **cleared) for facts in self.listings)  # type: ignore[arg-type]
+
     def remove(self, checkpoint: Checkpoint) -> None:
         """Remove a checkpoint, unless its name is ambiguous because it is listed in two views."""
         for index, facts in enumerate(self.listings):

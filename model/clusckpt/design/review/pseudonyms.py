@@ -10,10 +10,11 @@ from clusckpt.core.registry import ALTERNATE, RegistryKey, Value, canonical
 from clusckpt.core.registry.views import CURRENT_CONTROL_SET
 from clusckpt.design.collisions.corrections import PossibleCollision
 from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_key
+from clusckpt.design.review.changes import Uncounted
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput, design_of
 from clusckpt.design.review.merging import Unreadable
 from clusckpt.files.pseudonyms import Pseudonyms
-from clusckpt.importers.facts import EarlyEdit, NodeRegistry, Sighting
+from clusckpt.importers.facts import Action, Change, EarlyEdit, NodeRegistry, Sighting
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.native_formats import facts_of_cluster
 from clusckpt_spec.formats.cluster import Cluster
@@ -35,6 +36,7 @@ def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
         restores=tuple(map(hide.restore, given.restores)),
         doubts=tuple(map(hide.doubt, given.doubts)),
         hand_written=given.hand_written,
+        uncounted=tuple(map(hide.uncounted, given.uncounted)),
         node_of_file={
             hide.file(restore.live): stand_ins.node(given.node_of_file[restore.live])
             for restore in given.restores
@@ -66,6 +68,11 @@ class _Pseudonyms:
         resource = part.resource and self.stand_ins.of("resources", part.resource)
         reason = f"part of the input{resource and f' about {resource}'} could not be read"
         return Unreadable(WITHOUT_FILE, None, "", reason, resource=resource)
+
+    def uncounted(self, removal: Uncounted) -> Uncounted:
+        change = Change(Action.REMOVE_RESOURCE, "", line=removal.change.line)
+        group = removal.group and fold(self.stand_ins.of("groups", removal.group))
+        return Uncounted("a script", change, group, removal.reason)
 
     def doubt(self, doubt: PossibleCollision) -> PossibleCollision:
         resources, others = (

@@ -23,7 +23,13 @@ from clusckpt.design.collisions.failures import Failure, FailureSimulator
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.coverage.failover import simulate_failovers
 from clusckpt.design.review.descriptions import abbreviated_list
-from clusckpt.design.review.findings import Finding, FoundAdvice, find_advice, find_findings
+from clusckpt.design.review.findings import (
+    Finding,
+    FoundAdvice,
+    find_advice,
+    find_findings,
+    with_uncounted,
+)
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
 from clusckpt.design.review.missing_input import (
@@ -172,7 +178,7 @@ def review_design(given: ReviewInput, options: ReviewOptions | None = None) -> R
     return Review(
         given=replace(given, unreadable=(*given.unreadable, *_unclear_owners(given, affected))),
         options=options,
-        findings=find_findings(cluster, analysis, options),
+        findings=tuple(with_uncounted(f, given) for f in find_findings(cluster, analysis, options)),
         advice=find_advice(given, options, failovers),
         failures=find_failures(cluster, analysis, options.failed),
         undecided=undecided,
@@ -207,6 +213,7 @@ def _assumptions(given: ReviewInput, analysis: Analysis) -> Iterator[str]:
     """Yield the assumptions that the review makes about missing information."""
     for facts in given.facts:
         yield from facts.assumed
+    yield from given.script_notes
     if given.listed:
         yield ASSUMPTION
     if given.node_of_file:

@@ -25,6 +25,7 @@ from clusckpt.design.review.descriptions import (
     join_names,
     missing_text,
     natural_key,
+    next_steps,
     not_known_names,
     one_of,
 )
@@ -46,6 +47,7 @@ from clusckpt.design.review.text_layout import (
     visible_items,
 )
 from clusckpt.files.messages import counted
+from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import (
     Advice,
@@ -415,12 +417,13 @@ def _closing_sections(review: ReviewDocument) -> Iterator[RenderableType]:
     )
     yield from section("Accepted", accepted)
     for title, unused in (("Could not be read", False), ("Read, but not used", True)):
-        parts = (
+        parts = [part for part in review.unreadable if part.unused is unused]
+        lines = (
             f"{part.file}{'' if part.line is None else f':{part.line}'}: {part.reason}"
             f"{part.text and ': '}{' '.join(part.text.split())}"
-            for part in review.unreadable
-            if part.unused is unused
+            for part in parts
         )
-        yield from section(title, parts)
+        kept = sum(bool(part.next_step) and mentions_checkpoint(part.text) for part in parts)
+        yield from section(title, lines, next_steps(parts), kept=kept)
     yield from section("Assumptions", review.assumptions)
     yield from section("Baseline", review.notes)

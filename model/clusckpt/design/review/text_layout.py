@@ -81,17 +81,22 @@ def omitted_note(number: int) -> Iterator[Text]:
 
 
 def section(
-    title: str, lines: Iterable[str], advice: Iterable[str] = (), indent: int = 0
+    title: str, lines: Iterable[str], advice: Iterable[str] = (), indent: int = 0, kept: int = 0
 ) -> Iterator[RenderableType]:
-    """Yield a titled list followed by advice, or nothing if the list is empty."""
+    """Yield a titled list followed by advice, or nothing if the list is empty.
+
+    The first `kept` lines are shown however long the list is.
+    """
     items = list(lines)
     if not items:
         return
     if not indent:
         yield ""
     yield indented(plain(title, "bold"), indent)
-    yield from (indented(plain(line), indent + 2) for line in visible_items(items))
-    yield from (indented(line, indent + 2) for line in overflow_note(items))
+    yield from (
+        indented(plain(line), indent + 2) for line in (*items[:kept], *visible_items(items[kept:]))
+    )
+    yield from (indented(line, indent + 2) for line in overflow_note(items[kept:]))
     yield from (indented(plain(line, "dim"), indent + 2) for line in advice)
 
 

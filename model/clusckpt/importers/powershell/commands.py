@@ -9,9 +9,12 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import lru_cache
+from typing import cast
 
 from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.backstop import mentions_checkpoint
+from clusckpt.importers.cluster_call import parse_call
+from clusckpt.importers.effects import APPLIED, Effect, command_name, effect_of, effects_in
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Kinds
 from clusckpt.importers.pasted_text import normalize_command
 from clusckpt.importers.powershell.edits import ADD, EDIT_CMDLET, CheckpointEdit, edits_in_line
@@ -34,7 +37,11 @@ _GETS: dict[str, ObjectKind | None] = {
     "get-clustercheckpoint": "checkpoint",
 }
 _CHANGES = re.compile(r"(?!get-|test-)[a-z]+-cluster\w*")
-_CHANGES_BY_CLUSTER_EXE = re.compile("/(?:add|remove|set|move|on|off|create|delete|fail).*")
+_EDITS_CHECKPOINT = re.compile(r"\w++-clustercheckpoint|cluster .*/(?:add|remove)(?:crypto)?check")
+_FOR_GROUP = re.compile(
+    r"(?:get-clustergroup[^|;]*+\|\s*+set-|set-[^|;]*\s-g)[^|;]*+$", re.IGNORECASE
+)
+"""Set-ClusterOwnerNode for a group, whose preferred owners do not restrict it."""
 _QUERIES = {"get-wmiobject", "gwmi", "get-ciminstance", "gcim"}
 _CLASSES: dict[str, ObjectKind] = {
     "mscluster_node": "node",
@@ -45,14 +52,7 @@ _CLASSES: dict[str, ObjectKind] = {
 _WMI_LOCATION_OPTION = re.compile("-(?:n[a-z]*|co[a-z]*|cn)")
 _WMI_CLASS_OPTION = re.compile("-cl[a-z]*")
 """The -Class option of the WMI cmdlets, which may be abbreviated."""
-_CLUSTER_EXE = re.compile(r"(?:.*\\)?cluster(?:\.exe)?")
-_NOUNS: dict[str, ObjectKind] = {
-    "node": "node",
-    "group": "group",
-    "res": "resource",
-    "resource": "resource",
-}
-_LISTS_CHECKPOINTS = re.compile("/(crypto)?check(?:points?)?")
+_LISTS_CHECKPOINTS = re.compile("(crypto)?check(?:points?)?")
 _NAMES: dict[str, ObjectKind | None] = {
     "-name": None,
     "-resource": "resource",
@@ -128,6 +128,20 @@ def parse_commands(command: str) -> tuple[ParsedCommand, ...]:
             for edit in edits_in_line(command)
         ] or [ParsedCommand(simulated=True)]
     return tuple(parsed for parsed in commands if parsed.kind or not parsed.whole)
+
+
+def unapplied_commands(line: str, *, is_command: bool = True) -> dict[str, Effect]:
+    """Return the changes in a command line of a transcript that the review does not apply.
+
+    A transcript applies checkpoint commands. A new resource matters only once it has a checkpoint.
+    """
+    return {
+        command: effect
+        for command, effect in effects_in(line, is_command=is_command).items()
+        if not _EDITS_CHECKPOINT.match(command)
+        and not (command.startswith("set-clusterownernode") and _FOR_GROUP.match(line.strip()))
+        and not (command.startswith("add-") and command.split()[0] in APPLIED)
+    }
 
 
 def only_lists(command: str) -> bool:
@@ -253,7 +267,7 @@ def _parse_other(before: ParsedCommand, name: str, stage: _Stage) -> ParsedComma
     """Parse a WMI query, a cluster.exe call or a modifying cmdlet; otherwise return None."""
     if name in _QUERIES:
         return _parse_wmi_query(stage)
-    if _CLUSTER_EXE.fullmatch(name):
+    if command_name(name) == "cluster":
         return _parse_cluster_exe(stage)
     if not _CHANGES.fullmatch(name):
         return None
@@ -283,24 +297,23 @@ def _parse_cluster_exe(stage: _Stage) -> ParsedCommand:
 
     The output formats of the last two are undocumented, so they never count as complete.
     """
-    words = [word[0] for word in stage.words[1:]]
-    place = next((index for index, word in enumerate(words[:2]) if word.lower() in _NOUNS), None)
-    if place is None:
+    arguments = " ".join(f'"{word}"' for word, *_ in stage.words[1:])
+    call = parse_call(arguments)
+    if not call.kind:
         return ParsedCommand()
-    cluster = short_name(words[0].rpartition(":")[2]) if place else ""
-    noun, options = _NOUNS[words[place].lower()], [word.lower() for word in words[place + 1 :]]
-    names = tuple(word for word in words[place + 1 :] if not word.startswith("/"))
-    whole = stage.is_literal and not names[1:]
+    noun, names = cast("ObjectKind", call.kind), tuple(call.names)
+    whole = stage.is_literal and not names[1:] and not any(s.operands for s in call.switches)
+    cluster = short_name(call.cluster)
     parsed = ParsedCommand(noun, noun, names, whole=whole, cluster=cluster, cmdlet=False)
-    match [option for option in options if option.startswith("/")]:
-        case [] | ["/status"]:
+    match [switch.name for switch in call.switches]:
+        case [] | ["status"]:
             return parsed
-        case ["/listowners"] if names:
+        case ["listowners"] if names:
             return replace(parsed, kind="owners", owned=noun, whole=False)
-        case [option] if noun == "resource" and (lists := _LISTS_CHECKPOINTS.fullmatch(option)):
+        case [switch] if noun == "resource" and (lists := _LISTS_CHECKPOINTS.fullmatch(switch)):
             kind = CheckpointKind.CRYPTO if lists[1] else CheckpointKind.REGISTRY
             return replace(parsed, kind="checkpoint", checkpoints=frozenset({kind}), whole=False)
-    return ParsedCommand(changes=any(map(_CHANGES_BY_CLUSTER_EXE.fullmatch, options)))
+    return ParsedCommand(changes=effect_of("cluster", arguments) is not Effect.HARMLESS)
 
 
 def short_name(name: str) -> str:

@@ -13,13 +13,19 @@ from itertools import pairwise, takewhile
 
 from clusckpt.core.names import fold
 from clusckpt.importers.backstop import is_title, mentions_checkpoint
+from clusckpt.importers.effects import named_effects
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT, is_structured, strip_colours
 from clusckpt.importers.powershell.columns import (
     Columns,
     is_dashed,
 )
-from clusckpt.importers.powershell.commands import ParsedCommand, is_understood, parse_commands
+from clusckpt.importers.powershell.commands import (
+    ParsedCommand,
+    is_understood,
+    parse_commands,
+    unapplied_commands,
+)
 from clusckpt.importers.powershell.console_lines import (
     BARE_COMMAND,
     CONTINUATION,
@@ -35,7 +41,6 @@ from clusckpt.importers.powershell.console_lines import (
     command_in_prose,
     ends_output,
 )
-from clusckpt.importers.powershell.effects import changing_commands, unapplied_commands
 from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.list_format import ListEntry, is_property
 from clusckpt.importers.powershell.objects import CmdletObject, is_header
@@ -101,9 +106,7 @@ def _recognises(contents: FileContents) -> bool:
 def _shows_change(text: str) -> bool:
     prompts = filter(None, map(PROMPT.match, text.split("\n")))
     return any(
-        any(changing_commands(prompt["command"]))
-        for prompt in prompts
-        if "check" not in prompt[0].lower()
+        named_effects(prompt["command"]) for prompt in prompts if "check" not in prompt[0].lower()
     )
 
 
@@ -322,6 +325,7 @@ class _ConsoleParser:
         self.outputs.append(
             CommandOutput(commands=parse_commands(command), command=command, line=number)
         )
+        self.outputs[-1].prompted = prompted
         self.outputs[-1].in_script = (self._in_script and not prompted) or self._in_guide
         self._command, self._prompted, self._columns = command, prompted, None
         self._command_lines.clear()
@@ -366,7 +370,7 @@ class _ConsoleParser:
             output.failed = True
         elif command := command_in_prose(line):
             self._begin_in_prose(number, line, command)
-        elif _CODE.match(line) and unapplied_commands(line):
+        elif _CODE.match(line) and unapplied_commands(line, is_command=False):
             self._begin_command(number, line, prompted=False)
         elif "  " in line.strip() and names_a_key(line):
             self._report(number, line, _NO_TABLE)

@@ -10,8 +10,15 @@ from typing import TYPE_CHECKING, Final
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, parse_checkpoint
-from clusckpt.importers.facts import Action, Change
-from clusckpt.importers.powershell.syntax import Script, name_of, piped_into, source_of, words_of
+from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Action, Change, Kinds
+from clusckpt.importers.powershell.syntax import (
+    Script,
+    name_of,
+    parts_of,
+    piped_into,
+    source_of,
+    words_of,
+)
 from clusckpt.importers.powershell.values import PLACEHOLDER, Argument, Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput, reject_if
@@ -32,6 +39,15 @@ SIGNATURES: Final = {
     "add-clustergenericapplicationrole": Signature(f"{ROLE_PARAMETERS} commandline parameters"),
 }
 EDIT_CMDLET: Final = re.compile("|".join(SIGNATURES), re.IGNORECASE)
+CHANGES_CHECKPOINT: Final = re.compile(
+    rf"{EDIT_CMDLET.pattern}|/(?:add|remove)(?:crypto)?check|(?<!get)-clustercheckpoint"
+    r"|checkpointkey|(?:add|remove)\w*checkpoint",
+    re.IGNORECASE,
+)
+"""Text that changes a checkpoint if it runs."""
+_NO_NAME = " (new role)"
+_NOT_SELECTING = {"force", "confirm", "verbose", "erroraction", "ea"}
+_LISTING = Signature("resourcename checkpointname", "registrycheckpoint cryptocheckpoint")
 _MAY_NAME_KEY = re.compile(r"\s(?:-ch|@\w)", re.IGNORECASE)
 
 
@@ -40,7 +56,8 @@ class CheckpointEdit:
     """The addition or removal of a checkpoint. If `checkpoint` is None, `unclear` may say why.
 
     `group` is the role that the command creates. `skippable` is true with -Confirm, and if the
-    target cluster or the pipeline input is not known.
+    target cluster or the pipeline input is not known. A removal with `kinds` removes every
+    checkpoint of those kinds.
     """
 
     adds: bool
@@ -50,12 +67,14 @@ class CheckpointEdit:
     group: str = ""
     skippable: bool = False
     unclear: str = ""
+    kinds: Kinds = NO_KINDS
 
     def change(self) -> Change:
         """Return the edit as a change to a design."""
         action = Action.ADD_CHECKPOINT if self.adds else Action.REMOVE_CHECKPOINT
         checkpoint, certain = self.checkpoint or "", not self.skippable
-        return Change(action, self.resource, checkpoint, self.group, (), self.cluster, certain)
+        change = Change(action, self.resource, checkpoint, self.group, (), self.cluster, certain)
+        return replace(change, kinds=self.kinds)
 
 
 def edits_of(script: Script, command: Node, evaluator: Evaluator) -> list[CheckpointEdit]:
@@ -114,38 +133,53 @@ def _edits(command: Node, evaluator: Evaluator) -> Iterator[CheckpointEdit]:
     bound = evaluator.bind(command, SIGNATURES[cmdlet])
     if evaluator.text(bound.get("whatif", "false")) == "true":
         return
-    if selected := cmdlet == REMOVE and {*bound} <= {"force"} and _selected(command, evaluator):
+    asks = evaluator.text(bound.get("confirm", "false")) != "false"
+    takes_input = cmdlet == REMOVE and not asks and {*bound} <= _NOT_SELECTING
+    if selected := takes_input and _selected(command, evaluator):
         command, bound = selected
     cluster, skippable = target_of(command, bound, evaluator)
     edit = CheckpointEdit(cmdlet != REMOVE, cluster=cluster, skippable=skippable)
     if cmdlet in {ADD, REMOVE}:
         resource = evaluator.resource(command, bound, "resourcename")
-        yield replace(edit, resource=resource, checkpoint=_checkpoint(cmdlet, bound, evaluator))
+        if selected and "checkpointname" not in bound:
+            kinds = frozenset(kind for kind in CheckpointKind if f"{kind}checkpoint" in bound)
+            yield replace(edit, resource=resource, kinds=kinds or ALL_KINDS)
+        else:
+            yield replace(edit, resource=resource, checkpoint=_checkpoint(cmdlet, bound, evaluator))
     elif "checkpointkey" in bound:
-        # Windows chooses the name of the new resource, so the role's name is used for it.
-        named_by = next((n for n in ("name", "servicename", "commandline") if n in bound), "name")
-        name = evaluator.resource(command, bound, named_by)
-        name, group = (name, name) if named_by == "name" else (f"{name} (new role)", "")
+        name = role_name(command, bound, evaluator)
         for key in evaluator.texts(bound["checkpointkey"]):
-            yield replace(edit, resource=name, checkpoint=_registry_checkpoint(key), group=group)
-        if not group:
+            yield replace(edit, resource=name, checkpoint=_registry_checkpoint(key), group=name)
+        if name.endswith(_NO_NAME):
             yield replace(edit, unclear="the role has no name, so it may be added several times")
 
 
-def _selected(removal: Node, evaluator: Evaluator) -> tuple[Node, dict[str, Argument]] | None:
-    """Return the first command and the arguments of the pipeline that our own repairs print.
+def role_name(command: Node, bound: Mapping[str, Argument], evaluator: Evaluator) -> str:
+    """Return the name of a new role. It also names its resource, whose name Windows chooses."""
+    named_by = next((n for n in ("name", "servicename", "commandline") if n in bound), "")
+    reject_if(not named_by, "the role has no name")
+    return evaluator.resource(command, bound, named_by) + _NO_NAME * (named_by != "name")
 
-    That is `Get-ClusterCheckpoint ... | Where-Object Name -eq KEY | Remove-ClusterCheckpoint`.
+
+def _selected(removal: Node, evaluator: Evaluator) -> tuple[Node, dict[str, Argument]] | None:
+    """Return the command that lists what is piped into a removal, and the arguments that select.
+
+    That is `Get-ClusterCheckpoint`, also in a variable, or before `Where-Object Name -eq KEY`.
     """
-    where = piped_into(removal)
-    listing = piped_into(where) if where and name_of(where) == "where-object" else None
-    if not where or not listing or name_of(listing) != "get-clustercheckpoint":
+    listing, key = piped_into(removal), dict[str, Argument]()
+    if listing and name_of(listing) in {"where-object", "where", "?"}:
+        words = words_of(listing)
+        if ["".join(map(source_of, word)).lower() for word in words[:-1]] != ["name", "-eq"]:
+            return None
+        listing, key = piped_into(listing), {"checkpointname": words[-1]}
+    if listing and source_of(listing).startswith("$"):
+        listing = parts_of(evaluator.variables.definition(source_of(listing), listing))[-1]
+        while listing.type != "command" and listing.named_children:
+            listing = listing.named_children[-1]
+    if not listing or name_of(listing) != "get-clustercheckpoint":
         return None
-    words = words_of(where)
-    if ["".join(map(source_of, word)).lower() for word in words[:-1]] != ["name", "-eq"]:
-        return None
-    bound = evaluator.bind(listing, Signature("resourcename", "registrycheckpoint"))
-    return listing, bound | {"checkpointname": words[-1]}
+    bound = evaluator.bind(listing, _LISTING)
+    return None if key.keys() & bound.keys() else (listing, bound | key)
 
 
 def _checkpoint(cmdlet: str, bound: Mapping[str, Argument], evaluator: Evaluator) -> Checkpoint:

@@ -6,6 +6,7 @@ module decides the kind of each object, applies edit commands and tracks which l
 `inventory` extracts the properties.
 """
 
+import re
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from functools import lru_cache
@@ -14,6 +15,7 @@ from typing import Final
 from clusckpt.core.names import fold
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.backstop import Backstop, mentions_checkpoint
+from clusckpt.importers.effects import NOT_KNOWN, Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
     NO_KINDS,
@@ -23,9 +25,8 @@ from clusckpt.importers.facts import (
 from clusckpt.importers.powershell.checkpoints import WMI_LIST_PROPERTIES, is_checkpoint
 from clusckpt.importers.powershell.cluster_identity import ClusterIdentity
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS
-from clusckpt.importers.powershell.commands import ParsedCommand
+from clusckpt.importers.powershell.commands import ParsedCommand, unapplied_commands
 from clusckpt.importers.powershell.edits import CheckpointEdit
-from clusckpt.importers.powershell.effects import NOT_MODELLED, unapplied_commands
 from clusckpt.importers.powershell.inventory import Inventory
 from clusckpt.importers.powershell.objects import (
     CMDLETS,
@@ -62,6 +63,8 @@ _NAMED_BY: Final[dict[ObjectKind, str]] = {
 _COMMON = {"cluster", "id", "name", "ownernode", "state"}
 _FROM_CMDLETS = {"clusterobject", "dependencyexpression", "resource", "resourcetype"}
 """Properties that imply x64: only the cmdlets have them, and those start with 64-bit 2008 R2."""
+
+_CHANGES_OWNERS = re.compile("set-clusterownernode|cluster .*/(?:add|remove)owner")
 
 
 def build_facts(
@@ -152,11 +155,13 @@ class _FactsBuilder:
 
         Any other change is reported, until the lists that it can affect are shown again.
         """
-        if names := unapplied_commands(self._output.command):
-            self._changed = True
-            unread = Unread(self._output.line, self._output.command.strip(), NOT_MODELLED)
+        line, text = self._output.line, self._output.command.strip()
+        if names := unapplied_commands(text, is_command=self._output.prompted):
+            self._changed, effect = True, max(names.values())
+            step = "list the resources, their owners and their checkpoints again after the command"
+            unread = Unread(line, text, NOT_KNOWN[effect], effect=effect, next_step=step)
             self._unapplied[unread] = {"owners"}
-            if not all("owner" in name for name in names):
+            if not all(map(_CHANGES_OWNERS.match, names)):
                 self._unapplied[unread] |= {"resource", "checkpoint"}
         adds = [command.edit for command in self._commands if command.edit and command.edit.adds]
         printed = [c for c in self._commands if c.kind == "checkpoint" and c.changes and c.prints]
@@ -212,7 +217,11 @@ class _FactsBuilder:
 
     def unread(self) -> tuple[Unread, ...]:
         """Return the unreadable parts, other than those held by the backstop."""
-        return (*self._inventory.unread, *self._uncertain_edits.values(), *self._unapplied)
+        unapplied = (
+            part if "checkpoint" in lists else replace(part, effect=Effect.PLACEMENT)
+            for part, lists in self._unapplied.items()
+        )
+        return (*self._inventory.unread, *self._uncertain_edits.values(), *unapplied)
 
     def is_empty(self) -> bool:
         """Return whether no information about the cluster was found."""

@@ -39,6 +39,7 @@ class CommandOutput:
     missing, and `refused` if the command ended in an error or was declined. `tables` holds the
     first line of each printed table. `command` is the text of the command, which starts at `line`.
     `in_script` is true if the command is part of a pasted script or guide, and may not have run.
+    `prompted` is true if it follows a prompt.
     """
 
     objects: list[CmdletObject] = field(default_factory=list)
@@ -50,6 +51,7 @@ class CommandOutput:
     line: int | None = None
     refused: bool = False
     in_script: bool = False
+    prompted: bool = False
 
     def table_of(self, obj: CmdletObject) -> int:
         """Return the first line of the table that contains an object, or 0 if there is none."""

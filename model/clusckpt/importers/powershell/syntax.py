@@ -14,6 +14,8 @@ from collections.abc import Iterator
 from functools import cache, cached_property
 from typing import TYPE_CHECKING, Final
 
+from clusckpt.importers.effects import command_name
+
 if TYPE_CHECKING:
     from tree_sitter import Language, Node
 
@@ -84,11 +86,17 @@ class Script:
 
     def always_runs(self, command: Node) -> bool:
         """Return whether every run of the script executes a command."""
-        return command.start_byte < self._first_exit and all(
-            node.type in _UNCONDITIONAL
-            and not (node.prev_sibling and node.prev_sibling.type == "pipeline_chain_tail")
-            for node in ancestors(command)
-        )
+        return command.start_byte < self._first_exit and self.scope_of(command) == self.root
+
+    def scope_of(self, command: Node) -> Node | None:
+        """Return the largest node whose later code runs only after a command has run."""
+        scope = None
+        for node in ancestors(command) if self._first_exit else ():
+            is_chained = node.prev_sibling and node.prev_sibling.type == "pipeline_chain_tail"
+            if node.type not in _UNCONDITIONAL or is_chained:
+                break
+            scope = node
+        return scope
 
     @cached_property
     def _first_exit(self) -> int:
@@ -141,10 +149,15 @@ def source_of(node: Node) -> str:
 
 
 def name_of(command: Node) -> str:
-    """Return the name of a command in lower case, without quotes, folder, module or `.exe`."""
+    """Return the `command_name` of a command."""
     name = command.child_by_field_name("command_name")
-    written = source_of(name).strip("'\"").lower() if name else ""
-    return written.rpartition("\\")[2].removesuffix(".exe")
+    return command_name(source_of(name)) if name else ""
+
+
+def arguments_of(command: Node) -> str:
+    """Return the text after the name of a command, on one line."""
+    elements = command.child_by_field_name("command_elements")
+    return source_of(elements).replace("`\n", " ") if elements else ""
 
 
 def words_of(command: Node) -> list[list[Node]]:

@@ -2,8 +2,8 @@
 
 A transcript shows what ran, and a script only what may run. Start with `script_reader`. `source`
 finds the code in a file, `cmdlet_changes` the changes to resources and owners, `other_code` what
-may change a cluster in other ways, and `early_edits` the registry edits that get lost. The parser,
-the evaluation of arguments and the table of commands are in `powershell`: transcripts use them too.
+may change a cluster in other ways, and `early_edits` the registry edits that get lost. `order` has
+the order of the changes. The parser and the evaluation of arguments are in `powershell`.
 """
 
 from clusckpt.importers.scripts.script_reader import SCRIPT

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from clusckpt.importers.facts import Action, Change
-from clusckpt.importers.powershell.edits import ROLE_PARAMETERS, target_of
+from clusckpt.importers.powershell.edits import ROLE_PARAMETERS, role_name, target_of
 from clusckpt.importers.powershell.syntax import name_of, parts_of, piped_into, source_of
 from clusckpt.importers.powershell.values import NEW_RESOURCE, Evaluator, Signature
 from clusckpt.importers.reader import UnclearInput, reject_if
@@ -22,6 +23,8 @@ _SIGNATURES = {
     "remove-clustergroup": Signature("name", "removeresources force confirm whatif"),
     "set-clusterownernode": Signature("resource group owners", positional=0),
 }
+_STARTS_ONE = re.compile("(?:start|move)-cluster(?:(group)|resource)")
+_START = Signature("name node wait", "ignorelocked choosebestnode", positional=2)
 _GROUP = re.compile(r"\(?(?:get-clustergroup|add-cluster\w+role)\b[^|.]*+", re.IGNORECASE)
 
 
@@ -39,6 +42,15 @@ def cmdlet_changes(command: Node, evaluator: Evaluator) -> list[Change]:
         raise
 
 
+def started_by(command: Node, evaluator: Evaluator) -> Change:
+    """Return the start that a command may cause: of any group, unless it names one."""
+    if named := _STARTS_ONE.fullmatch(name_of(command)):
+        with suppress(UnclearInput, RecursionError):
+            name = evaluator.resource(command, evaluator.bind(command, _START), "name")
+            return Change(Action.START, "", group=name) if named[1] else Change(Action.START, name)
+    return Change(Action.START, "")
+
+
 def _changes(command: Node, evaluator: Evaluator) -> Iterator[Change]:
     cmdlet = name_of(command)
     bound = evaluator.bind(command, _SIGNATURES.get(cmdlet, _NEW_ROLE))
@@ -52,8 +64,13 @@ def _changes(command: Node, evaluator: Evaluator) -> Iterator[Change]:
         action, name = Action.SET_OWNERS, evaluator.resource(command, bound, "resource")
         nodes = evaluator.texts(bound.get("owners", ""))
     else:
-        reject_if("name" not in bound and cmdlet != "remove-clusterresource", "it has no -Name")
-        name = evaluator.resource(command, bound, "name")
+        is_role = cmdlet.endswith("role")
+        reject_if("name" not in bound and cmdlet == "remove-clustergroup", "it has no -Name")
+        name = (
+            role_name(command, bound, evaluator)
+            if is_role
+            else evaluator.resource(command, bound, "name")
+        )
         if cmdlet == "add-clusterresource":
             action, group = Action.ADD_RESOURCE, evaluator.text(bound.get("group", ""))
             reject_if(not group, "the command names no group")

@@ -1,13 +1,14 @@
 """Read the changes that a script may make to a cluster.
 
-Any addition outside a comment may run. A removal counts only where it always runs. Each part of the
-script that is understood is blanked out, and whatever then still concerns a cluster is reported.
+Any addition outside a comment may run. A removal counts only where it always runs, or where the
+later additions depend on it. Every other command is classified by `effects`. What is understood is
+blanked out, and any change of a checkpoint that then remains in the text is reported.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -16,42 +17,54 @@ from clusckpt.files.messages import cut, quoted
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.checkpoint_list import resources_after
 from clusckpt.importers.cluster_exe import cluster_exe_changes
+from clusckpt.importers.effects import (
+    APPLIED,
+    CMDLETS,
+    NOT_KNOWN,
+    Effect,
+    command_name,
+    effect_of,
+    effects_in,
+    is_sentence,
+    named_effects,
+    names_database,
+)
 from clusckpt.importers.facts import Action, Change, Facts, Unread
 from clusckpt.importers.powershell.commands import short_name
-from clusckpt.importers.powershell.edits import EDIT_CMDLET, SIGNATURES, edits_of
-from clusckpt.importers.powershell.effects import (
-    CMDLETS,
-    NOT_MODELLED,
-    Effect,
-    changing_commands,
+from clusckpt.importers.powershell.edits import (
+    CHANGES_CHECKPOINT,
+    EDIT_CMDLET,
+    SIGNATURES,
+    edits_of,
 )
 from clusckpt.importers.powershell.outputs import text_before_key
 from clusckpt.importers.powershell.syntax import (
-    DEFERRED,
     MAX_DEPTH,
     Script,
     ancestors,
+    arguments_of,
     descendants,
-    is_inside,
     name_of,
     source_of,
 )
 from clusckpt.importers.powershell.values import Evaluator
-from clusckpt.importers.powershell.variables import Variables
+from clusckpt.importers.powershell.variables import VARIABLE, Variables
 from clusckpt.importers.reader import FileContents, Reader, UnclearInput, reject_if
-from clusckpt.importers.scripts.cmdlet_changes import cmdlet_changes
+from clusckpt.importers.scripts.cmdlet_changes import cmdlet_changes, started_by
 from clusckpt.importers.scripts.early_edits import early_edits
-from clusckpt.importers.scripts.other_code import other_code, unparsed_code
-from clusckpt.importers.scripts.source import CLUSTER_EXE_EDIT, Source, is_script, source_in
+from clusckpt.importers.scripts.order import in_running_order
+from clusckpt.importers.scripts.other_code import (
+    command_effect,
+    holds_block,
+    is_unparsed_stage,
+    member_effects,
+    unparsed_lines,
+)
+from clusckpt.importers.scripts.source import Source, is_script, source_in
 
 if TYPE_CHECKING:
     from tree_sitter import Node
 
-_EDIT = re.compile(f"{EDIT_CMDLET.pattern}|{CLUSTER_EXE_EDIT.pattern}", re.IGNORECASE)
-_CONCERNS_CHECKPOINT = re.compile(
-    rf"{_EDIT.pattern}|(?<!get)-clustercheckpoint|checkpointkey|(?:add|remove)\w*checkpoint",
-    re.IGNORECASE,
-)
 _CALL = re.compile(rf"{EDIT_CMDLET.pattern}|\bcluster(?:\.exe)? (?=.*/add)", re.IGNORECASE)
 _ONLY_PRINTS = re.compile(r"write-\w+|echo|throw|get-clustercheckpoint|where(?:-object)?|\?")
 _CODE = frozenset({"command", "invokation_expression", "assignment_expression", "ERROR"})
@@ -64,14 +77,14 @@ _NATIVE_TEXT = re.compile(r"""'([^']*+)'|(?:"[^"]*+"|[^'"])++""")
 
 def _read(contents: FileContents) -> Facts:
     source = source_in(contents)
-    reader = _ScriptReader(source)
+    reader = _ScriptReader(source, may_have_prose=contents.may_have_prose)
     for number, rest in enumerate(reader.remaining_lines(), 1):
-        if _CONCERNS_CHECKPOINT.search(rest) or reader.could_be_row(rest):
+        if CHANGES_CHECKPOINT.search(rest) or reader.could_be_row(rest):
             reader.recover(number, rest)
-        elif any(changing_commands(rest)):
-            reader.report(number, NOT_MODELLED)
-        elif mentions_checkpoint(rest):
-            continue  # for the backstop
+        elif reader.is_prose(number):
+            reader.report_commands(number, named_effects(rest))
+            if mentions_checkpoint(rest):
+                continue  # for the backstop
         contents.understood.add(number)
     return reader.facts()
 
@@ -79,51 +92,73 @@ def _read(contents: FileContents) -> Facts:
 class _ScriptReader:
     """Applies the commands of a script in source order."""
 
-    def __init__(self, source: Source) -> None:
-        self._source = source
+    def __init__(self, source: Source, *, may_have_prose: bool) -> None:
+        self._source, self._may_have_prose = source, may_have_prose
         self._script = script = Script("\n".join(source.code))
         self._variables = Variables(script, source.fences)
         self._is_one_run = source.is_one_run
+        self._near_database = names_database(script.text)
         self._rest = bytearray(script.source)
         self._resources: set[Folded] = set()
-        self._changes: list[Change] = []
-        self._deferred: list[Change] = []
+        self._changes: list[tuple[Node | None, Change]] = []
         self._added_on: set[Folded] = set()
         self._cluster = ""
         self._unread: dict[int, Unread] = {}
         self._changes_of: dict[Node, list[Change]] = {}
         names = (source_of(node).lower() for node in script.nodes if node.type == "function_name")
         self._functions = {name.rpartition(":")[2] for name in names} - {*CMDLETS, "cluster"}
+        self._unparsed = unparsed_lines(script)
         for node in script.too_deep[:1]:
             self.report(script.line_of(node), f"the code has more than {MAX_DEPTH} syntax levels")
         for command in script.commands:
             self._read_command(command)
-        for node, name in other_code(script, self._variables, self._functions):
-            if name:
-                self._add(script.line_of(node), Change(Action.CALL, name))
-            else:
-                self.report(script.line_of(node), "the code may change an object of the cluster")
-        for line in unparsed_code(script):
-            self.report(line, "the code cannot be parsed, and may change the cluster")
+        for node in filter(is_unparsed_stage, script.nodes):
+            self._read_other(node, source_of(node).lower(), effect_of(source_of(node).lower(), "{"))
+        for node, effect in member_effects(script, self._variables):
+            self.report(script.line_of(node), NOT_KNOWN[effect], effect)
+        for line in self._unparsed:
+            code = "" if self.is_prose(line) else "".join(source.code[line - 1 : line])
+            self.report_commands(line, effects_in(code, is_command=False))
+
+    def is_prose(self, line: int) -> bool:
+        """Return whether a line is outside the code, or is a sentence in a text with prose."""
+        code = "".join(self._source.code[line - 1 : line]).strip()
+        return self._may_have_prose and (not code or is_sentence(code))
 
     def _read_command(self, command: Node) -> None:
-        script, evaluator = self._script, Evaluator(self._variables)
-        self._is_one_run &= not _PROSE.match(source_of(command))
-        if not _is_applied(command) or not script.is_complete(command):
-            return
+        script, evaluator, name = self._script, Evaluator(self._variables), name_of(command)
         line = script.line_of(command)
+        self._is_one_run &= not (self._may_have_prose and _PROSE.match(source_of(command)))
+        effect = command_effect(command, self._variables, near_database=self._near_database)
+        if not (_is_applied(command) and script.is_complete(command)):
+            if not self.is_prose(line):
+                self._read_other(command, name, effect)
+            return
         self._changes_of[command] = changes = self._changes_in(script, command, evaluator, line)
         for node in {command, *evaluator.used}:
             # A nested call is read on its own, or else must remain to be reported.
-            if len([*changing_commands(source_of(node))]) <= (node == command):
+            if len(named_effects(source_of(node))) <= (node == command):
                 self._blank(node, keep_body=node.type == "foreach_statement")
-        always = self._is_one_run and script.always_runs(command)
-        is_deferred = is_inside(command, DEFERRED)
         for change in changes:
-            elsewhere = self._added_on - {fold(change.cluster)}
-            self._add(line, replace(change, certain=change.certain and always and not elsewhere))
-            if is_deferred:  # it may run after any removal
-                self._deferred += self._changes[-1:]
+            is_sure = (
+                self._is_one_run and change.certain and self._added_on <= {fold(change.cluster)}
+            )
+            certain = is_sure and script.always_runs(command)
+            self._add(line, replace(change, certain=certain, guards=is_sure), command)
+
+    def _read_other(self, command: Node, name: str, effect: Effect) -> None:
+        line = self._script.line_of(command)
+        words = [name, *re.findall(VARIABLE, arguments_of(command))]
+        if name in self._functions or any(holds_block(word, self._variables) for word in words):
+            self._add(line, Change(Action.CALL, ""), command)
+        if name in self._functions:
+            return
+        if effect is Effect.STARTS:
+            self._add(line, started_by(command, Evaluator(self._variables)), command)
+        elif effect is Effect.CHECKPOINTS and name not in {*CMDLETS, "cluster"}:
+            self._add(line, Change(Action.CALL, _called(command, name)), command)
+        elif effect in NOT_KNOWN:
+            self.report(line, NOT_KNOWN[effect], effect)
 
     def _changes_in(
         self, script: Script, command: Node, evaluator: Evaluator, line: int
@@ -137,16 +172,18 @@ class _ScriptReader:
             elif not name.endswith("checkpoint"):
                 changes += cmdlet_changes(command, evaluator)
         except (UnclearInput, RecursionError) as unclear:
-            self.report(line, f"the effect of the command is not known: {unclear}")
+            effect = effect_of(name, arguments_of(command))
+            reason = NOT_KNOWN[effect := max(effect, Effect.PLACEMENT)]
+            self.report(line, reason if str(unclear) == reason else f"{reason}: {unclear}", effect)
         for edit in edits_of(script, command, evaluator) if name in SIGNATURES else ():
-            if edit.checkpoint:
+            if edit.checkpoint or edit.kinds:
                 changes.append(edit.change())
             else:
                 verb = "adds" if edit.adds else "removes"
                 self.report(line, f"a command {verb} a checkpoint, but {edit.unclear}")
         return changes
 
-    def _add(self, line: int, change: Change) -> None:
+    def _add(self, line: int, change: Change, command: Node | None = None) -> None:
         cluster = short_name(change.cluster)
         if change.action is Action.ADD_CHECKPOINT:
             self._cluster = self._cluster or cluster
@@ -158,14 +195,21 @@ class _ScriptReader:
             self._resources.add(fold(change.resource))
             self._added_on.add(fold(change.cluster))
         cluster, text = cluster or change.cluster.strip("."), self._text(line)
-        self._changes.append(replace(change, cluster=cluster, line=line, text=text))
+        self._changes.append((command, replace(change, cluster=cluster, line=line, text=text)))
 
     def _text(self, line: int) -> str:
         return cut(self._source.lines[line - 1].strip())
 
-    def report(self, line: int, reason: str) -> None:
-        """Record that the effect of a line is not known, unless it is already reported."""
-        self._unread.setdefault(line, Unread(line, self._text(line), reason))
+    def report(self, line: int, reason: str, effect: Effect = Effect.CHECKPOINTS) -> None:
+        """Record what a line may change, unless as much is already reported."""
+        if line not in self._unread or self._unread[line].effect < effect:
+            self._unread[line] = Unread(line, self._text(line), reason, effect=effect)
+
+    def report_commands(self, line: int, effects: Mapping[str, Effect]) -> None:
+        """Report the commands of a line that is not parsed, except the script's own functions."""
+        for command, effect in effects.items():
+            if command.split()[0] not in self._functions:
+                self.report(line, NOT_KNOWN[effect], effect)
 
     def _blank(self, node: Node, *, keep_body: bool = False) -> None:
         span = slice(node.start_byte, node.children[-1].start_byte if keep_body else node.end_byte)
@@ -203,13 +247,13 @@ class _ScriptReader:
         is_quoted = (
             rest.count("`") % 2 == 0 and self._source.lines[line - 1].strip() == rest.strip()
         )
-        if not (added and alone and is_quoted and len([*changing_commands(rest)]) == 1):
+        if not (added and alone and is_quoted and len(named_effects(rest)) == 1):
             self.report(line, "the line concerns a checkpoint, but is not a readable command")
 
     def facts(self) -> Facts:
         """Return the changes that the script may make."""
         functions = (Change(Action.DEFINE, name) for name in sorted(self._functions))
-        changes = (*self._changes, *self._deferred, *functions)
+        changes = (*in_running_order(self._script, self._changes), *functions)
         resources = resources_after(changes)
         return Facts(
             cluster=self._cluster,
@@ -223,8 +267,15 @@ class _ScriptReader:
 
 def _is_applied(command: Node) -> bool:
     if name_of(command) == "cluster":
-        return any(changing_commands(source_of(command)))
-    return CMDLETS.get(name_of(command)) is Effect.APPLIED
+        return effect_of("cluster", arguments_of(command)) in NOT_KNOWN
+    return name_of(command) in APPLIED
+
+
+def _called(command: Node, name: str) -> str:
+    """Return the file or function that a command runs. That of an import is the module."""
+    first = arguments_of(command).split()[:1]
+    is_import = name in {"import-module", "ipmo"} and first and not first[0].startswith("-")
+    return command_name(first[0]) if is_import else name
 
 
 def _is_harmless(node: Node, functions: set[str]) -> bool:
@@ -237,34 +288,29 @@ def _is_harmless(node: Node, functions: set[str]) -> bool:
         return _is_message(node, functions)
     if node.type != "command" or not _ONLY_PRINTS.fullmatch(name_of(node)):
         return False
-    return not _METHOD.search(source_of(node)) and not any(changing_commands(source_of(node)))
+    return not _METHOD.search(source_of(node)) and not named_effects(source_of(node))
 
 
 def _is_message(string: Node, functions: set[str]) -> bool:
     """Return whether a string is a sentence that is thrown, logged or stored, and runs no code."""
     text = source_of(string)
-    names_command = any(changing_commands(text)) or _CONCERNS_CHECKPOINT.search(text)
-    if " " not in text or not (names_command or mentions_checkpoint(text)):
+    if " " not in text or any(part.type in _CODE for part in descendants(string)):
         return False
-    if any(part.type in _CODE for part in descendants(string)):
-        return False
+    if not CHANGES_CHECKPOINT.search(text):
+        return True
     for node in ancestors(string):
         if node.type == "flow_control_statement":
-            return node.children[0].type == "throw" or not names_command
+            return node.children[0].type == "throw"
         if node.type == "command":
-            name = name_of(node)
-            is_logged = name in {"add-content", "out-file"} and not names_command
-            prints = _ONLY_PRINTS.fullmatch(name) and node.next_named_sibling is None
-            return bool(prints) or is_logged or name in functions
+            prints = _ONLY_PRINTS.fullmatch(name_of(node)) and node.next_named_sibling is None
+            return bool(prints) or name_of(node) in functions
         if node.type == "statement_list":
             break
-    return not names_command
+    return False
 
 
 def _native_command(command: Node, evaluator: Evaluator) -> str:
-    """Return the command line that cluster.exe receives."""
-    elements = command.child_by_field_name("command_elements")
-    text = source_of(elements).replace("`\n", " ") if elements else ""
+    """Return the arguments that cluster.exe receives."""
 
     def converted(word: re.Match[str]) -> str:
         outside_quotes = re.sub("\"[^\"]*+\"|'[^']*+'", "", word[0])
@@ -278,7 +324,7 @@ def _native_command(command: Node, evaluator: Evaluator) -> str:
         option, value = re.findall("(?s)(/[a-zA-Z]++:)?+(.*)", "".join(parts))[0]
         return f'{option}"{value}"'
 
-    return "cluster " + re.sub(r"""(?:"[^"]*+"|'[^']*+'|\S)++""", converted, text)
+    return re.sub(r"""(?:"[^"]*+"|'[^']*+'|\S)++""", converted, arguments_of(command))
 
 
 SCRIPT = Reader("a PowerShell script or Markdown guide", is_script, _read, by_line=True)

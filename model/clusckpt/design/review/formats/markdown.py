@@ -113,7 +113,7 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
         "Could not be read",
         (
             f"{code(part.file)}{'' if part.line is None else f' line {part.line}'}: "
-            f"{code(part.reason)}"
+            f"{code(part.reason)}{part.next_step and f' Next: {code(part.next_step)}'}"
             for part in review.unreadable
         ),
     )

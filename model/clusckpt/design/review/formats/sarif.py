@@ -234,9 +234,10 @@ class _LogBuilder:
     def _unreadable(self, part: Unread) -> JsonObject:
         place = self._location(Origin(part.file or self.review.files[0], part.line), part.text)
         fingerprint = fingerprint_of(NOT_KNOWN, part.reason, part.text)
-        return self._result(
-            NOT_KNOWN, "note", [f"Could not be read: {part.reason}."], [place], fingerprint
+        message = (
+            f"Could not be read: {part.reason}.{part.next_step and f' Next: {part.next_step}.'}"
         )
+        return self._result(NOT_KNOWN, "note", [message], [place], fingerprint)
 
     def _checkpoint_location(self, root: Root) -> JsonObject:
         origin = self.origins.get((fold(root.resource), fold(root.given)), self._default_origin())

@@ -1,0 +1,82 @@
+"""What a user can do about the lines of a script whose effect is not known.
+
+A line can be accepted with a comment, unless it visibly changes a checkpoint. A playbook, a recipe
+or a DSC configuration is not a sequence of commands, so it gets a single report.
+"""
+
+import re
+from dataclasses import replace
+from typing import Final
+
+from clusckpt.importers.effects import names_database
+from clusckpt.importers.facts import Action, Facts, ScriptNotes, Unread
+from clusckpt.importers.powershell.edits import CHANGES_CHECKPOINT
+from clusckpt.importers.reader import FileContents
+
+_ACCEPTS = re.compile(
+    r"""(?:"[^"]*+"|'[^']*+'|[^"'\#])*?  # the code, whose strings are no comments
+    (?:\#|&\s*+(?:rem\s|::))\s*+clusckpt:\s*+harmless\b""",
+    re.IGNORECASE | re.VERBOSE,
+)
+_CONTINUES: Final = ("`", "^", "|", ",")
+_OTHER_TOOLS: Final = {
+    "an Ansible playbook": r"^[ -]*+(?:(?:ansible|community)\.\w++\.\w++|win_\w++):(?:\s|$)",
+    "a Chef recipe": r"^ *+(?:powershell_script|batch|execute|dsc_\w++) ++['\"].* do\s*?$",
+    "a Puppet manifest": r"^ *+(?:exec|dsc\w*+) *+\{\s*+['\"].*['\"] *+:",
+}
+"""A line that is typical of each kind of file."""
+_CONFIGURATION = re.compile(r"^[ \t]*+configuration\s++[\w-]++\s*+\{", re.IGNORECASE | re.MULTILINE)
+
+
+def other_tool(text: str) -> str:
+    """Return the kind of a file for a configuration management tool, or "" for any other text."""
+    return next((kind for kind, line in _OTHER_TOOLS.items() if re.search(f"(?m){line}", text)), "")
+
+
+def with_notes(facts: Facts, contents: FileContents, comment: str) -> Facts:
+    """Return the facts of a script with its `ScriptNotes`. `comment` starts a trailing comment."""
+    accepted, visible, statement = set[int](), set[int](), dict[int, str]()
+    for number, line in enumerate([*contents.text.split("\n"), ""], 1):
+        statement[number] = line
+        if line.rstrip().endswith(_CONTINUES):
+            continue
+        code = " ".join(statement.values())
+        if CHANGES_CHECKPOINT.search(code) or names_database(code):
+            visible.update(statement)
+        elif "clusckpt" in line.lower() and _ACCEPTS.match(line):
+            accepted.update(statement)
+        statement = {}
+    for block in _CONFIGURATION.finditer(contents.text):
+        first = contents.text.count("\n", 0, block.start()) + 1
+        lines = contents.text.count("\n", block.start(), _end_of_block(contents.text, block.end()))
+        facts = with_one_report(facts, contents, "a DSC configuration", first, first + lines)
+        if not visible.isdisjoint(range(first, first + lines + 1)):
+            visible.add(first)
+    notes = ScriptNotes(comment, frozenset(accepted - visible), frozenset(visible))
+    return replace(facts, script=notes)
+
+
+def _end_of_block(text: str, start: int) -> int:
+    depth = 1
+    for brace in re.compile("[{}]").finditer(text, start):
+        depth += 1 if brace[0] == "{" else -1
+        if not depth:
+            return brace.end()
+    return len(text)
+
+
+def with_one_report(
+    facts: Facts, contents: FileContents, kind: str, first: int, last: int
+) -> Facts:
+    """Replace the reports about some lines with a single one. Their additions still count."""
+    lines = range(first, last + 1)
+    contents.understood.update(lines)
+    changes = (
+        replace(change, certain=False, guards=False) if change.line in lines else change
+        for change in facts.changes
+        if change.line not in lines or change.action is not Action.CALL
+    )
+    step = "export the cluster after it was applied, and review the export"
+    report = Unread(first, "", f"{kind} is not read, and may change checkpoints", next_step=step)
+    unread = (part for part in facts.unread if part.line not in lines)
+    return replace(facts, changes=tuple(changes), unread=(*unread, report))
