@@ -13,7 +13,7 @@ ADDED = r'cluster res "SQL Server" /addcheckpoints:"Software\A"'
 
 def read(text: str) -> Facts:
     """Read the commands in a text."""
-    contents = FileContents("a.cmd", text.encode())
+    contents = FileContents("a.txt", text.encode())
 
     assert CLUSTER_EXE.recognises(contents)
     return CLUSTER_EXE.read(contents)
@@ -108,7 +108,7 @@ def test_ambiguous_commands_are_reported(command: str, reason: str) -> None:
     ],
 )
 def test_other_commands_and_prose_are_not_recognized(text: str) -> None:
-    assert not CLUSTER_EXE.recognises(FileContents("a.cmd", f"rem\n{text}".encode()))
+    assert not CLUSTER_EXE.recognises(FileContents("a.txt", f"rem\n{text}".encode()))
 
 
 def test_listing_without_commands_is_rejected() -> None:
@@ -117,7 +117,7 @@ def test_listing_without_commands_is_rejected() -> None:
         read("C:\\>cluster res /checkpoints\n\nListing\n")
 
     assert str(refused.value) == (
-        "a.cmd:1: got no usable data: the output format of this command is undocumented; allowed: "
+        "a.txt:1: got no usable data: the output format of this command is undocumented; allowed: "
         "cluster.exe commands that add checkpoints; next: export the cluster database instead: "
         r"reg.exe export HKLM\Cluster cluster.reg"
     )

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from clusckpt.design.review.inputs import design_of
 from clusckpt.importers.detection import read_contents, read_facts
-from clusckpt.importers.powershell.effects import CMDLETS, SWITCHES, Effect
+from clusckpt.importers.effects import CMDLETS, NOT_KNOWN, SWITCHES
 from clusckpt.importers.reader import FileContents
 from tests.commands import run
 from tests.importers.reviews import HEALTHY, review, saved
@@ -95,13 +95,13 @@ ARGUMENTS = {
 CHANGING_CMDLETS = [
     f"{name} {ARGUMENTS.get(name, '-Name New')}"
     for name, effect in CMDLETS.items()
-    if effect is not Effect.HARMLESS
+    if effect in NOT_KNOWN
 ]
 CHANGING_SWITCHES = [
     f"cluster {noun} {'New' if switch == 'create' else 'Billing'} /{switch}"
     + ARGUMENTS.get(switch, r":1\P\K" if "crypto" in switch else r":Software\New")
     for (noun, switch), effect in SWITCHES.items()
-    if effect is not Effect.HARMLESS and not switch.startswith("remove")
+    if effect in NOT_KNOWN and not switch.startswith("remove")
 ] + [r"cluster res Payroll /removecheck:Software\Acme", "cluster res Billing /removeowner:N2"]
 FORMS = ["%s", "$null = %s", "%s | Out-Null", "Get-Date; %s # step 2"]
 CONDITIONAL_FORMS = [
@@ -159,6 +159,8 @@ def test_changing_switch_in_batch_file_is_never_ignored(command):
         f"{WIDEN}\n{NARROW} -Cluster Test",
         "foreach ($n in 'N1', 'N2') { cluster.exe . RES \"Billing\" /AddOwner:$n }",
         '& "$env:windir\\system32\\cluster.exe" res Billing /addowner:N1',
+        "cluster res Billing -addowner:N1",
+        "cluster res Billing /online /addowner:N1",
         ROLE,
         f"{ROLE}\nSet-ClusterOwnerNode -Group New -Owners N1",
         "Add-ClusterResource New G1 Disk\nAdd-ClusterCheckpoint New -Reg Software\\Acme",
@@ -217,15 +219,12 @@ def test_applied_change_collides(tmp_path, script):
         "Add-ClusterNode N3",
         "Add-ClusterFutureRole New",
         "cluster res Billing /addo:N1",
-        "cluster res Billing -addowner:N1",
         "cluster res Billing /move:G1",
         "cluster res Billing /prop Name=Other",
-        "cluster res Billing /online /addowner:N1",
         "cluster res Billing /online $more",
         "cluster.exe @arguments",
         "cluster res Billing '/move:G1'",
         "cluster res Billing `\n  /move:G1",
-        "$r = Get-ClusterResource Billing\n$r.RestartThreshold++",
         "Get-ClusterResource Billing | Set-ItemProperty -Name Name -Value Other",
         "$r = @{}\nGet-ClusterResource Billing -OutVariable r\n$r.Delete()",
         "Start-Job -FilePath steps.ps1 -InitializationScript { 1 }",
@@ -248,6 +247,7 @@ def test_other_change_is_not_known(tmp_path, script):
         "Get-ClusterResource Billing | Set-ClusterParameter ServiceName Billing",
         "Move-ClusterGroup G2 -Node N2\ncluster res Billing /priv A=1\ncluster group G2 /on",
         'try { Get-Date } catch { throw "Set-ClusterOwnerNode failed: $($_.Exception.Message)" }',
+        "$r = Get-ClusterResource Billing\n$r.RestartThreshold++",
         "Write-Warning 'Run Add-ClusterNode later'",
         "$p = @{}\n$p.Name = $name.Trim()\n$p.Add('A', 1)\n[IO.File]::WriteAllText('a', 'b')",
         "$acl = Get-Acl C:\\App\n$acl.SetAccessRule($rule)\nSet-Acl C:\\App $acl",
@@ -277,12 +277,14 @@ def test_only_unconditional_repair_passes(tmp_path, repair):
     assert status_of(tmp_path, f"if ($a) {{\n{repair}\n}}", COLLIDING) == 1
 
 
-@pytest.mark.parametrize("before", ["net stop App & exit /b", "To uninstall, run:"])
-def test_optional_removal_in_batch_file_hides_no_collision(tmp_path, before):
+@pytest.mark.parametrize(
+    ("before", "name"), [("net stop App & exit /b", "a.cmd"), ("To uninstall, run:", "a.txt")]
+)
+def test_optional_removal_in_batch_file_hides_no_collision(tmp_path, before, name):
     """An exit or an instruction may skip the removal."""
     script = f"{before}\ncluster res Billing /removecheck:Software\\Acme"
 
-    assert status_of(tmp_path, script, COLLIDING, "a.cmd") == 1
+    assert status_of(tmp_path, script, COLLIDING, name) == 1
 
 
 def test_restricted_role_does_not_collide(tmp_path):
@@ -321,7 +323,7 @@ def test_order_of_scripts_hides_no_collision(tmp_path):
         ("net stop App && cluster res Billing /addowner:N1", 1),
         ("for %%n in (N1 N2) do cluster res Billing /addowner:%%n", 3),
         ("%CLUSTER% res Billing /addowner:N1", 3),
-        ("cluster res Billing ^\n/addowner:N1", 3),
+        ("cluster res Billing ^\n/addowner:N1", 1),
         ("call owners.cmd", 3),
         ("if exist owners.cmd owners", 3),
         (f'powershell -Command "{WIDEN}"', 3),
@@ -348,8 +350,21 @@ def test_batch_file(tmp_path, line, status):
     ],
 )
 def test_change_in_transcript_is_not_known(tmp_path, prompt, command):
-    """The lists above the command are out of date."""
-    assert review(saved(tmp_path, f"{HEALTHY}{prompt}{command}\n"))[0] == 3
+    """The lists above the command are out of date, and only the owners keep the keys apart."""
+    apart = HEALTHY.replace("{NODE1, NODE2}", "{NODE1}", 1).replace("{NODE1, NODE2}", "{NODE2}")
+    apart = apart.replace("Acme\\Stock", "Acme\\App")
+
+    assert review(saved(tmp_path, f"{apart}PS C:\\>\n"))[0] == 0
+    assert review(saved(tmp_path, f"{apart}{prompt}{command}\n"))[0] == 3
+
+
+@pytest.mark.parametrize(
+    ("command", "status"),
+    [(WIDEN, 0), ("Move-ClusterResource Billing G1", 0), ("cls", 0), ("Install-WebPortal", 3)],
+)
+def test_transcript_without_overlapping_keys(tmp_path, command, status):
+    """Only a command that may change checkpoints matters."""
+    assert review(saved(tmp_path, f"{HEALTHY}PS C:\\> {command}\n"))[0] == status
 
 
 def test_later_owner_list_replaces_change_in_transcript(tmp_path):

@@ -194,7 +194,6 @@ def test_script_without_collision_passes(tmp_path, script):
         f"Set-Alias acc Add-ClusterCheckpoint\nacc Stock -Reg '{KEY}'",
         f'Invoke-Expression "{ADD_KEY} $key"',
         f"{ADD_KEY} {SAFE}\n$resource.AddRegistryCheckpoint($key)",
-        f"{ADD_KEY} {SAFE}\nSet-ClusterOwnerNode -Resource Stock -Owners $nodes",
         "$a = 1\ncluster res Stock /addcheck:$key",
         "$key = 1\n" + '$key = "$key$key"\n' * 60 + f"{ADD_KEY} $key",
         f"{ADD_KEY} {'(' * 400}$key{')' * 400}",

@@ -167,8 +167,11 @@ class _LineReader:
         if len(_CHECKPOINT_OPTION.findall(line)) == len(switches):
             self._contents.understood.update(numbers)
         if not any(switch["change"] for switch in switches):
-            has_output = self._contents.may_have_prose and not self._has_checkpoints
-            reject_if(has_output, "the output format of this command is undocumented")
+            is_pasted = self._contents.may_have_prose or not self.is_batch
+            reject_if(
+                is_pasted and not self._has_checkpoints,
+                "the output format of this command is undocumented",
+            )
             return
         self.cluster = self.cluster or call.cluster
         another = call.cluster and fold(call.cluster) != fold(self.cluster)

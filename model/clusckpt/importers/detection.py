@@ -36,8 +36,6 @@ ALL_READERS: Final[tuple[Reader, ...]] = (
     powershell.CSV,
     powershell.PRINTED,
 )
-_COMMENTS: Final = {SCRIPT: "#", CLUSTER_EXE: "& rem"}
-"""What starts a trailing comment in each kind of script."""
 
 HEAD_BYTES = 64 * 1024
 """The number of leading bytes used to detect binary and streamed formats."""
@@ -101,7 +99,7 @@ def _read_decodable(contents: FileContents, readers: tuple[Reader, ...]) -> Fact
         unread = refusal.unread or (Unread(refusal.line, "", refusal.description),)
         facts = Facts(unread=tuple(replace(part, decides=True, kinds=NO_KINDS) for part in unread))
     if reader is SCRIPT or (reader is CLUSTER_EXE and not _has_prompt(contents)):
-        facts = with_notes(facts, contents, _COMMENTS[reader])
+        facts = with_notes(facts, contents, is_batch=reader is CLUSTER_EXE)
     if reader.by_line:
         return with_overlooked_lines(facts, contents.text, contents.understood)
     return facts
@@ -142,7 +140,7 @@ def _read_other_script(contents: FileContents, detected: Reader | None) -> Facts
     if is_too_large:
         reason = f"the script is larger than {MAX_SCRIPT_BYTES} bytes"
         facts = replace(facts, unread=(Unread(None, "", reason), *facts.unread))
-    facts = with_notes(facts, contents, _COMMENTS[reader])
+    facts = with_notes(facts, contents, is_batch=reader is CLUSTER_EXE)
     return with_overlooked_lines(facts, contents.text, contents.understood)
 
 

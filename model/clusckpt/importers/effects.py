@@ -169,13 +169,14 @@ _IMPORT = re.compile(
     r"""namespace .*|-assemblyname [^-]*+|(?:module |-name )?(?P<modules>[\w'",. -]+?)(?: -.*)?"""
 )
 _WRITES_ITEM = re.compile(r"(?:set|new|remove|rename|copy|move|clear)-item\w*|[snr][ip]|reg")
-_REG_READS = re.compile(r"\s*+(?:query|export|save|compare)\s")
+_REG_READS = re.compile(r"(?:query|export|save|compare)\s")
+_EXPORT = re.compile(rf"\breg(?:\.exe)? ++{_REG_READS.pattern}\s*+\S++")
 _REDIRECTS = re.compile(r"(?:alias|function):|\s-inputo|^\s*+(?:import|restore|load)\s")
 _DATABASE = re.compile(r"(?:hklm|hkey_local_machine):?\\+(?:0\.)?cluster(?![\w.-]| \w)")
 _LITERAL_PATH = re.compile(r"(?:\b[a-z]:|hk\w++:?)\\\w")
 _HARMLESS_METHOD = re.compile(
     r"(?:get|to|trim|is|pad|sub|index|lastindex|compare)\w*|contains\w*|(?:starts|ends)with|split"
-    r"|replace|equals|where|refresh|update|close|dispose|waitforstatus"
+    r"|replace|equals|where|refresh|update|close|dispose|waitforstatus|open(?:sub|\w*base)key"
     r"|add(?:second|minute|hour|day)s"
 )
 
@@ -285,8 +286,8 @@ def effect_of_assignment(name: str) -> Effect:
 
 
 def names_database(text: str) -> bool:
-    """Return whether a text names the registry key of the cluster database."""
-    return _DATABASE.search(text.lower()) is not None
+    """Return whether a text names the key of the cluster database, except to export or query it."""
+    return _DATABASE.search(_EXPORT.sub("", text.lower())) is not None
 
 
 def is_sentence(text: str) -> bool:

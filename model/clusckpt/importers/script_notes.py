@@ -12,6 +12,7 @@ from clusckpt.importers.effects import names_database
 from clusckpt.importers.facts import Action, Facts, ScriptNotes, Unread
 from clusckpt.importers.powershell.edits import CHANGES_CHECKPOINT
 from clusckpt.importers.reader import FileContents
+from clusckpt.importers.script_detection import language_by_name
 
 _ACCEPTS = re.compile(
     r"""(?:"[^"]*+"|'[^']*+'|[^"'\#])*?  # the code, whose strings are no comments
@@ -33,8 +34,9 @@ def other_tool(text: str) -> str:
     return next((kind for kind, line in _OTHER_TOOLS.items() if re.search(f"(?m){line}", text)), "")
 
 
-def with_notes(facts: Facts, contents: FileContents, comment: str) -> Facts:
-    """Return the facts of a script with its `ScriptNotes`. `comment` starts a trailing comment."""
+def with_notes(facts: Facts, contents: FileContents, *, is_batch: bool) -> Facts:
+    """Return the facts of a script with its `ScriptNotes`."""
+    comment = "& rem" if is_batch or language_by_name(contents) == "batch" else "#"
     accepted, visible, statement = set[int](), set[int](), dict[int, str]()
     for number, line in enumerate([*contents.text.split("\n"), ""], 1):
         statement[number] = line

@@ -128,7 +128,7 @@ def test_color_codes_do_not_shift_columns() -> None:
 
 def test_prompt_ends_a_table() -> None:
     """After a prompt, lines belong to no table until the next header."""
-    assert unread(f"{HEAD}{REGISTRY}\nPS C:\\>x\n{REGISTRY}\n{HEAD}{REGISTRY}") == [
+    assert unread(f"{HEAD}{REGISTRY}\nPS C:\\>cd\n{REGISTRY}\n{HEAD}{REGISTRY}") == [
         (5, "the line is not part of a table or list")
     ]
 

@@ -208,4 +208,7 @@ def next_steps(parts: Iterable[Unread]) -> list[str]:
     for part in parts:
         if part.next_step:
             places.setdefault(part.next_step, {})[f"{PurePath(part.file).name}:{part.line}"] = None
-    return [f"Next, for {abbreviated_list([*lines])}: {step}." for step, lines in places.items()]
+    return [
+        f"Next, for {first}{f' and {len(others)} more' if others else ''}: {step}."
+        for step, (first, *others) in places.items()
+    ]

@@ -14,7 +14,14 @@ from typing import cast
 from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.cluster_call import parse_call
-from clusckpt.importers.effects import APPLIED, Effect, command_name, effect_of, effects_in
+from clusckpt.importers.effects import (
+    APPLIED,
+    Effect,
+    command_name,
+    effect_of,
+    effects_in,
+    is_sentence,
+)
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Kinds
 from clusckpt.importers.pasted_text import normalize_command
 from clusckpt.importers.powershell.edits import ADD, EDIT_CMDLET, CheckpointEdit, edits_in_line
@@ -135,8 +142,9 @@ def unapplied_commands(line: str, *, is_command: bool = True) -> dict[str, Effec
 
     A transcript applies checkpoint commands. A new resource matters only once it has a checkpoint.
     """
+    is_command &= not is_sentence(line.strip())
     return {
-        command: effect
+        command: Effect.CHECKPOINTS if effect is Effect.NAMES else effect
         for command, effect in effects_in(line, is_command=is_command).items()
         if not _EDITS_CHECKPOINT.match(command)
         and not (command.startswith("set-clusterownernode") and _FOR_GROUP.match(line.strip()))

@@ -156,7 +156,10 @@ class _FactsBuilder:
         Any other change is reported, until the lists that it can affect are shown again.
         """
         line, text = self._output.line, self._output.command.strip()
-        if names := unapplied_commands(text, is_command=self._output.prompted):
+        names = unapplied_commands(text, is_command=self._output.prompted)
+        if self._output.objects:  # a cmdlet of another module may list them
+            names = {name: names[name] for name in names if not name.startswith("get-")}
+        if names:
             self._changed, effect = True, max(names.values())
             step = "list the resources, their owners and their checkpoints again after the command"
             unread = Unread(line, text, NOT_KNOWN[effect], effect=effect, next_step=step)

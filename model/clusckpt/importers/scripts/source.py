@@ -5,6 +5,7 @@ from typing import Final, NamedTuple
 
 from clusckpt.files.source_text import decoded_text
 from clusckpt.importers.console import CONSOLE
+from clusckpt.importers.effects import named_effects
 from clusckpt.importers.pasted_text import PROMPT, normalize_command, normalize_text
 from clusckpt.importers.powershell import CSV
 from clusckpt.importers.powershell.console_lines import ERROR, PARAMETER
@@ -50,7 +51,8 @@ def is_script(contents: FileContents) -> bool:
         return False
     text = decoded_text(contents.raw, contents.path)
     starts = _STARTS.search(text) and re.search("HKLM|HKEY_LOCAL", text, re.IGNORECASE)
-    if not (starts or EDIT_CMDLET.search(text) or CLUSTER_EXE_EDIT.search(text)):
+    is_guide = "```" in text and any(map(named_effects, text.split("\n")))
+    if not (starts or is_guide or EDIT_CMDLET.search(text) or CLUSTER_EXE_EDIT.search(text)):
         return False
     source = source_in(contents)
     code = "\n".join(source.code)
