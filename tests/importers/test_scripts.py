@@ -180,7 +180,7 @@ def test_script_without_collision_passes(tmp_path, script):
         f"$p = @{{ Reg = {SAFE} }}\n$q = $p\n$q.Reg = '{KEY}'\nAdd-ClusterCheckpoint Stock @p",
         f"$p = @{{ Name = 'A' }}\n$p.Add($n, '{KEY}')\nAdd-ClusterGenericServiceRole @p",
         "Add-ClusterGenericServiceRole @PSBoundParameters",
-        f"Add-ClusterGenericServiceRole -ServiceName Ledger -CheckpointKey {KEY}",
+        f"Add-ClusterGenericServiceRole -ServiceName Ledger -CheckpointKey {SAFE}",
         f"```\n$key = '{KEY}'\n```\nor\n```\n$key = {SAFE}\n```\n```\n{ADD_KEY} $key\n```",
         f"function Main($key) {{ Go }}\n$key = {SAFE}\nfunction Go {{ {ADD_KEY} $key }}",
         f"{ADD_KEY} {SAFE}\nWrite-Host $resource.AddRegistryCheckpoint($key)",

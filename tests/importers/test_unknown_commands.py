@@ -64,7 +64,7 @@ def test_failed_command_is_named_as_the_cause():
 
 
 NEEDS_A_COMMENT = {"03", "14", "17", "25"}
-"""These install a package, call a table of blocks, schedule updates, or use a variable as a program."""
+"""These install a package, call a table of blocks, schedule updates, or run a variable."""
 
 
 @pytest.mark.parametrize("path", sorted(DATA.glob("harmless/*")), ids=lambda path: path.stem)
@@ -94,7 +94,7 @@ def test_unknown_placement_matters_only_to_overlapping_keys(tmp_path):
     assert report["status"] == 3
     assert "Ledger Disk" in report["free"]
     assert [entry["resources"] for entry in report["not_known"]] == [
-        ["Ledger Service", "Orders Service"]
+        ["Orders Service", "Ledger Service"]
     ]
 
 
@@ -261,6 +261,13 @@ def test_no_repair_is_written_if_a_removal_was_not_counted(tmp_path):
 )
 def test_piped_removal(tmp_path, listing, status):
     assert reviewed(tmp_path, f"{listing} | Remove-ClusterCheckpoint -Force", ADD)[0] == status
+
+
+def test_batch_file_that_lists_owners_is_no_transcript(tmp_path):
+    lines = ["cluster res Disk /listowners", "cluster res Disk /checkpoints"]
+
+    assert reviewed(tmp_path, *lines, name="a.cmd")[0] == 0
+    assert reviewed(tmp_path, *lines, "setup /quiet", name="a.cmd")[0] == 3
 
 
 @pytest.mark.parametrize(("name", "status"), [("a.ps1", 3), ("a.cmd", 3), ("a.txt", 0)])

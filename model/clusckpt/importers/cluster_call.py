@@ -10,9 +10,7 @@ _TOKEN = re.compile(
     r"""(?P<end>[&|])|(?P<redirection>[0-9]?>>?+\s*+(?:&[0-9]|"[^"]*+"|\S*+))"""
     r"""|/\w++(?=/)|(?:"[^"]*+"|<[^<>]*+>|[^\s&|>])++"""
 )
-_SWITCH = re.compile(
-    r"""["']?(?:/(?!cluster:)|-(?=[a-z]++:))([^:"']*+)["']?:?(.*)""", re.IGNORECASE
-)
+_SWITCH = re.compile(r"""(?:["']?/(?!cluster:)|-(?=[a-z]))([^:"']*+)["']?:?(.*)""", re.IGNORECASE)
 _KINDS: Final = {"res": "resource", "resource": "resource", "group": "group", "node": "node"}
 
 

@@ -58,8 +58,9 @@ _BRANCHES = re.compile(
 _PROMPT = re.compile(r"PS\b[^>]*+>|[A-Za-z]:\\[^>]*+>")
 _NAME = re.compile(r'(?:"[^"]*+"|[^\s"/<>])*+')
 _STATEMENT = re.compile(r'(?:"[^"]*+"|>&|[^&|])++')
+_ELSE = re.compile(r"\)\s*+else\b", re.IGNORECASE)
 _CONTROL = re.compile(
-    r"(?:[\s@()]|(?:else|call)\b|if\s++(?:/i\s++)?(?:not\s++)?(?:(?:exist|defined|errorlevel)\s++|{0}\s*+"
+    r"(?:[\s@()]|call\b|if\s++(?:/i\s++)?(?:not\s++)?(?:(?:exist|defined|errorlevel)\s++|{0}\s*+"
     r"(?:==|equ|neq|lss|leq|gtr|geq)\s*+){0}|for\s[^(]*+\((?:[^)']*+\)\s*+do\b|'))*+".format(
         r'(?:"[^"]*+"|[^\s"=])++'
     ),
@@ -84,15 +85,16 @@ def _lines(text: str) -> Iterator[tuple[range, str]]:
 def _commands(line: str) -> Iterator[tuple[str, str]]:
     """Yield the name and the arguments of each command in a line."""
     prompt = _PROMPT.match(line)
-    for statement in _STATEMENT.findall(line, prompt.end() if prompt else 0):
+    code = _ELSE.sub(") & ", line[prompt.end() if prompt else 0 :])
+    for statement in _STATEMENT.findall(code):
         command = _CONTROL.sub("", statement, count=1)
-        if _COMMENT.match(command):
+        if _COMMENT.match(statement):
             return
         written = "".join(_NAME.findall(command)[:1])
         arguments = command[len(written) :]
         if arguments.count(")") > arguments.count("("):  # the end of a block
             arguments = arguments.rpartition(")")[0].rstrip("'")
-        if name := re.sub(r"(?<=^echo)\W.*", "", command_name(written)):
+        if name := re.sub(r"(?<=^echo)\W.*|^:.*", "", command_name(written)):
             yield name, arguments
 
 
@@ -120,9 +122,9 @@ class _LineReader:
     """Collects the changes and the unknown commands of a batch file or a console session."""
 
     def __init__(self, contents: FileContents, printed: Facts | None) -> None:
-        lines = [line.strip() for line in contents.text.split("\n")]
+        lines = (line.strip() for line in contents.text.split("\n"))
         self._contents, self._printed = contents, printed
-        self.is_batch = printed is None and not any(map(PROMPT.match, lines))
+        self.is_batch = printed is None and not contents.has_prompt
         has_prose = contents.may_have_prose and any(map(is_sentence, lines))
         self._has_branches = has_prose or _BRANCHES.search(contents.text) is not None
         self._near_database = names_database(contents.text)
@@ -179,8 +181,9 @@ class _LineReader:
 
 
 def _read(contents: FileContents) -> Facts:
+    has_output = (contents.may_have_prose or contents.has_prompt) and PRINTED.recognises(contents)
     try:
-        tables = PRINTED.read(contents) if PRINTED.recognises(contents) else None
+        tables = PRINTED.read(contents) if has_output else None
     except NoUsableData as refusal:  # no table in the file describes the cluster
         tables = Facts(unread=refusal.unread)
     reader, printed = _LineReader(contents, tables), tables or Facts()

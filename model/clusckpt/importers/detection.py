@@ -16,7 +16,7 @@ from clusckpt.importers.code_pages import Transcoder, is_utf8
 from clusckpt.importers.console import CONSOLE
 from clusckpt.importers.facts import NO_KINDS, Facts, Unread
 from clusckpt.importers.native_formats import CLUSTER
-from clusckpt.importers.pasted_text import PROMPT, is_structured
+from clusckpt.importers.pasted_text import is_structured
 from clusckpt.importers.powershell.console_lines import ERROR
 from clusckpt.importers.reader import FileContents, NoUsableData, Reader
 from clusckpt.importers.script_detection import language_by_name, script_language
@@ -98,15 +98,11 @@ def _read_decodable(contents: FileContents, readers: tuple[Reader, ...]) -> Fact
         # A damaged paste must not end the review of the other files.
         unread = refusal.unread or (Unread(refusal.line, "", refusal.description),)
         facts = Facts(unread=tuple(replace(part, decides=True, kinds=NO_KINDS) for part in unread))
-    if reader is SCRIPT or (reader is CLUSTER_EXE and not _has_prompt(contents)):
+    if reader is SCRIPT or (reader is CLUSTER_EXE and not contents.has_prompt):
         facts = with_notes(facts, contents, is_batch=reader is CLUSTER_EXE)
     if reader.by_line:
         return with_overlooked_lines(facts, contents.text, contents.understood)
     return facts
-
-
-def _has_prompt(contents: FileContents) -> bool:
-    return any(map(PROMPT.match, contents.text.split("\n")))
 
 
 def _read_other_tool(contents: FileContents, detected: Reader | None) -> Facts | None:
@@ -114,7 +110,7 @@ def _read_other_tool(contents: FileContents, detected: Reader | None) -> Facts |
     is_candidate = detected in {None, CLUSTER, SCRIPT, CLUSTER_EXE, powershell.PRINTED}
     if not is_candidate or len(contents.raw) > MAX_SCRIPT_BYTES or not contents.may_have_prose:
         return None
-    if not (kind := other_tool(contents.text)) or _has_prompt(contents):
+    if not (kind := other_tool(contents.text)) or contents.has_prompt:
         return None
     facts = SCRIPT.read(contents)
     return with_one_report(facts, contents, kind, 1, contents.text.count("\n") + 1)
@@ -151,7 +147,7 @@ def _report_mentions(contents: FileContents, readers: Iterable[Reader]) -> Facts
     """
     structured = is_structured(contents.text)
     unread = () if structured else with_overlooked_lines(Facts(), contents.text, ()).unread
-    lines = [] if unread or not _has_prompt(contents) else contents.text.split("\n")
+    lines = [] if unread or not contents.has_prompt else contents.text.split("\n")
     for number, line in enumerate(lines, 1):
         if ERROR.match(line):
             problem = f"the pasted command failed: {quoted(line.strip())}"

@@ -163,6 +163,9 @@ SWITCHES: Final = {
 }
 """The switches of cluster.exe, by the kind of object. The kind is "" for all other objects."""
 
+_OF_WINDOWS = re.compile(r"|\w[\w.-]*+|.*\\sys(?:tem32|native|wow64)")
+"""No folder, the name of a module, or the system folder."""
+_BLOCK_IN_VARIABLE = re.compile(r"-(?:scriptblock|process)[ :]++[$(]")
 _RUNS_BLOCK = frozenset({"invoke-command", "icm", "start-job", "%", "foreach", "foreach-object"})
 _IMPORTS = frozenset({"import-module", "ipmo", "using", "add-type"})
 _IMPORT = re.compile(
@@ -191,7 +194,7 @@ _COMMAND = re.compile(
     (?P<name>(?(call)\S|[a-z.\\%])[^\s;|{}()=,]*+)(?!\s*+=)""",
     re.VERBOSE,
 )
-_CLEARLY_CODE = re.compile(r"iex|wmic|call|[^ ]*\.(?:ps1|bat|cmd|vbs)")
+_CLEARLY_CODE = re.compile(r"iex|wmic|call|[^ ]*\.(?:ps1|bat|cmd|vbs|exe)")
 _NAMED = re.compile(
     r"""(?<![\w$-])(?:[a-z]++-cluster\w*+(?![.-]\w)|cluster(?:\.exe)?(?=["']?\s))"""
 )
@@ -209,13 +212,17 @@ def _harmless() -> tuple[frozenset[str], frozenset[str]]:
 
 
 def command_name(written: str) -> str:
-    r"""Return the name of a command in lower case, without quotes, folder, module or `.exe`.
+    r"""Return the name of a command in lower case, without quotes, folder or module.
 
-    >>> command_name(r'"%windir%\system32\Cluster.exe"'), command_name(r".\Test-Setup.exe")
-    ('cluster', 'test-setup.exe')
+    Only a program of Windows loses its `.exe`, so that no other is taken for a listed command.
+
+    >>> command_name(r'"%windir%\system32\Net.exe"'), command_name(r"D:\Tools\net")
+    ('net', 'net.exe')
     """
-    name = re.split(r"[\\/]", written.strip("'\"").lower())[-1]
-    return name if "-" in name else name.removesuffix(".exe")
+    folder, _, name = written.strip("'\"").lower().replace("/", "\\").rpartition("\\")
+    if name in {"cluster", "cluster.exe"} or _OF_WINDOWS.fullmatch(folder):
+        return name if "-" in name else name.removesuffix(".exe")
+    return name if "." in name else f"{name}.exe"
 
 
 def effect_of(name: str, arguments: str = "", *, near_database: bool = False) -> Effect:
@@ -246,6 +253,7 @@ def _is_harmless(name: str, arguments: str, *, near_database: bool) -> bool:
         has_block = re.search(r"(?:^|[\s:])\{", arguments) and not re.search(
             r"\s-f", f" {arguments.partition('{')[0]}"
         )
+        has_block = has_block and not _BLOCK_IN_VARIABLE.search(arguments)
         return bool(has_block) or arguments == "name" or (name == "foreach" and "(" in arguments)
     if name in _IMPORTS:
         named = _IMPORT.fullmatch(arguments)

@@ -11,7 +11,7 @@ from clusckpt.files.locations import Fault
 from clusckpt.files.messages import describe
 from clusckpt.files.source_text import decoded_text
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.pasted_text import normalize_text, strip_markup
+from clusckpt.importers.pasted_text import PROMPT, normalize_text, strip_markup
 
 Language = Literal["powershell", "batch"]
 
@@ -51,6 +51,11 @@ class FileContents:
             UnusableInput: the file is not text, or contains only whitespace.
         """
         return normalize_text(self.written)
+
+    @cached_property
+    def has_prompt(self) -> bool:
+        """Whether a line starts with the prompt of a console."""
+        return any(PROMPT.match(line.strip()) for line in self.text.split("\n"))
 
     @cached_property
     def may_have_prose(self) -> bool:

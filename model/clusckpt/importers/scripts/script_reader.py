@@ -81,9 +81,10 @@ def _read(contents: FileContents) -> Facts:
     for number, rest in enumerate(reader.remaining_lines(), 1):
         if CHANGES_CHECKPOINT.search(rest) or reader.could_be_row(rest):
             reader.recover(number, rest)
-        elif reader.is_prose(number):
+        else:
+            # This finds the cluster commands in prose, and any that the parser took for other text.
             reader.report_commands(number, named_effects(rest))
-            if mentions_checkpoint(rest):
+            if reader.is_prose(number) and mentions_checkpoint(rest):
                 continue  # for the backstop
         contents.understood.add(number)
     return reader.facts()
@@ -275,7 +276,7 @@ def _called(command: Node, name: str) -> str:
     """Return the file or function that a command runs. That of an import is the module."""
     first = arguments_of(command).split()[:1]
     is_import = name in {"import-module", "ipmo"} and first and not first[0].startswith("-")
-    return command_name(first[0]) if is_import else name
+    return command_name(first[0]).removesuffix(".exe") if is_import else name
 
 
 def _is_harmless(node: Node, functions: set[str]) -> bool:
@@ -296,7 +297,7 @@ def _is_message(string: Node, functions: set[str]) -> bool:
     text = source_of(string)
     if " " not in text or any(part.type in _CODE for part in descendants(string)):
         return False
-    if not CHANGES_CHECKPOINT.search(text):
+    if not (CHANGES_CHECKPOINT.search(text) or ("$(" in text and named_effects(text))):
         return True
     for node in ancestors(string):
         if node.type == "flow_control_statement":
