@@ -163,6 +163,8 @@ SWITCHES: Final = {
 }
 """The switches of cluster.exe, by the kind of object. The kind is "" for all other objects."""
 
+_MAX_LINE: Final = 10_000
+"""A longer line that is not parsed may change anything."""
 _OF_WINDOWS = re.compile(r"|\w[\w.-]*+|.*\\sys(?:tem32|native|wow64)")
 """No folder, the name of a module, or the system folder."""
 _BLOCK_IN_VARIABLE = re.compile(r"-(?:scriptblock|process)[ :]++[$(]")
@@ -195,9 +197,8 @@ _COMMAND = re.compile(
     re.VERBOSE,
 )
 _CLEARLY_CODE = re.compile(r"iex|wmic|call|[^ ]*\.(?:ps1|bat|cmd|vbs|exe)")
-_NAMED = re.compile(
-    r"""(?<![\w$-])(?:[a-z]++-cluster\w*+(?![.-]\w)|cluster(?:\.exe)?(?=["']?\s))"""
-)
+_CMDLET = re.compile(r"(?<![\w$-])[a-z]++-cluster\w*+(?![.-]\w)")
+_CLUSTER_EXE = re.compile(r"""(?<![\w$-])cluster(?:\.exe)?["']?\s([^|&;`)}\n]*+)""")
 _METHOD_CALL = re.compile(r"[\w)\]]\.(\w++)\(")
 _PROPERTY = re.compile(r"[\w)\]]\.(\$?\w++)\s*+[-+]?=(?!=)")
 
@@ -209,6 +210,11 @@ def _harmless() -> tuple[frozenset[str], frozenset[str]]:
     words = re.sub("#.*", "", text).lower().split()
     modules = {word.removesuffix(":") for word in words if word.endswith(":")}
     return frozenset({*modules, "failoverclusters"}), frozenset(w for w in words if w[-1] != ":")
+
+
+@cache
+def _verbs() -> frozenset[str]:
+    return frozenset(name.partition("-")[0] for name in _harmless()[1] if "-" in name)
 
 
 def command_name(written: str) -> str:
@@ -309,11 +315,11 @@ def is_sentence(text: str) -> bool:
 
 def named_effects(text: str) -> dict[str, Effect]:
     """Return the cluster commands that are named anywhere in a text and need a report."""
-    text, found = text.lower().replace("`\n", " "), dict[str, Effect]()
-    for match in _NAMED.finditer(text) if "cluster" in text else ():
-        name, arguments = command_name(match[0]), text[match.end() :].lstrip("'\"")
-        if name in CMDLETS or (name == "cluster" and parse_call(arguments).switches):
-            found[match[0] + arguments] = effect_of(name, re.split("[;`)}\n]", arguments)[0])
+    text = text.lower().replace("`\n", " ")
+    found = {name: CMDLETS[name] for name in _CMDLET.findall(text) if name in CMDLETS}
+    for arguments in _CLUSTER_EXE.findall(text):
+        if parse_call(arguments).switches:
+            found[f"cluster {arguments}"] = effect_of("cluster", arguments)
     return {command: effect for command, effect in found.items() if effect in NOT_KNOWN}
 
 
@@ -323,14 +329,15 @@ def effects_in(line: str, *, is_command: bool) -> dict[str, Effect]:
     Unless the line `is_command`, only the words that look like cmdlets or scripts are commands.
     """
     line = line.lower().strip()
+    if len(line) > _MAX_LINE:
+        return {line: Effect.CHECKPOINTS}
     code = "" if line.startswith("#") else _STRING.sub(lambda m: "'" * len(m[0]), line)
-    verbs = {name.partition("-")[0] for name in _harmless()[1] if "-" in name}
     found = {}
     for match in _COMMAND.finditer(code):
-        end = re.compile(r"[;|]|\Z").search(code, match.end())
+        length = len(re.split("[;|]", code[match.end() :], maxsplit=1)[0])
         name = command_name(line[match.start("name") : match.end()])
-        arguments = line[match.end() : end.start() if end else None]
-        is_cmdlet = "-" in name and name.partition("-")[0] in verbs
+        arguments = line[match.end() : match.end() + length]
+        is_cmdlet = "-" in name and name.partition("-")[0] in _verbs()
         if is_command or is_cmdlet or match["call"] is not None or _CLEARLY_CODE.fullmatch(name):
             found[name + arguments] = effect_of(name, arguments)
     found |= {f".{name}": effect_of_method(name) for name in _METHOD_CALL.findall(code)}

@@ -48,11 +48,13 @@ def with_notes(facts: Facts, contents: FileContents, *, is_batch: bool) -> Facts
         elif "clusckpt" in line.lower() and _ACCEPTS.match(line):
             accepted.update(statement)
         statement = {}
-    for block in _CONFIGURATION.finditer(contents.text):
+    if block := _CONFIGURATION.search(contents.text):
+        # Several configurations get one report too, which covers the lines between them.
+        *_, last_block = _CONFIGURATION.finditer(contents.text)
         first = contents.text.count("\n", 0, block.start()) + 1
-        lines = contents.text.count("\n", block.start(), _end_of_block(contents.text, block.end()))
-        facts = with_one_report(facts, contents, "a DSC configuration", first, first + lines)
-        if not visible.isdisjoint(range(first, first + lines + 1)):
+        last = contents.text.count("\n", 0, _end_of_block(contents.text, last_block.end())) + 1
+        facts = with_one_report(facts, contents, "a DSC configuration", first, last)
+        if not visible.isdisjoint(range(first, last + 1)):
             visible.add(first)
     notes = ScriptNotes(comment, frozenset(accepted - visible), frozenset(visible))
     return replace(facts, script=notes)

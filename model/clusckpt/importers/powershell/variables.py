@@ -66,6 +66,7 @@ class Variables:
         self._script, self._fences = script, fences
         self._writes: dict[str, list[Node]] = defaultdict(list)
         self._unknown_writes: list[Node] = []
+        self._values: dict[str, list[str]] = {}
         self._steps = 0
         # The parser can miss an assignment in code that it rejects, so the text is counted too.
         self._unparsed = Counter(map(variable_name, _ASSIGNED.findall(script.text)))
@@ -91,6 +92,11 @@ class Variables:
     def assigned(self, written: str) -> list[str]:
         """Return the source of each value that a variable can get, or "" where it has none."""
         name = variable_name(written)
+        if name not in self._values:
+            self._values[name] = self._assigned(name)
+        return self._values[name]
+
+    def _assigned(self, name: str) -> list[str]:
         return [""] * bool(self._unknown_writes) + [
             source_of(parts_of(node)[-1]) if node.type == "assignment_expression" else ""
             for node in self._writes[name]
