@@ -167,24 +167,30 @@ _MAX_LINE: Final = 10_000
 """A longer line that is not parsed may change anything."""
 _OF_WINDOWS = re.compile(r"|\w[\w.-]*+|.*\\sys(?:tem32|native|wow64)")
 """No folder, the name of a module, or the system folder."""
+_BLOCK = re.compile(r"(?:(?!\s-f)[^{])*?[\s:]\{")
+"""Arguments with a block, and without -FilePath before it."""
 _BLOCK_IN_VARIABLE = re.compile(r"-(?:scriptblock|process)[ :]++[$(]")
 _RUNS_BLOCK = frozenset({"invoke-command", "icm", "start-job", "%", "foreach", "foreach-object"})
 _IMPORTS = frozenset({"import-module", "ipmo", "using", "add-type"})
 _IMPORT = re.compile(
     r"""namespace .*|-assemblyname [^-]*+|(?:module |-name )?(?P<modules>[\w'",. -]+?)(?: -.*)?"""
 )
+
+# Writes to the registry, which holds the cluster database.
 _WRITES_ITEM = re.compile(r"(?:set|new|remove|rename|copy|move|clear)-item\w*|[snr][ip]|reg")
 _REG_READS = re.compile(r"(?:query|export|save|compare)\s")
 _EXPORT = re.compile(rf"\breg(?:\.exe)? ++{_REG_READS.pattern}\s*+\S++")
 _REDIRECTS = re.compile(r"(?:alias|function):|\s-inputo|^\s*+(?:import|restore|load)\s")
 _DATABASE = re.compile(r"(?:hklm|hkey_local_machine):?\\+(?:0\.)?cluster(?![\w.-]| \w)")
 _LITERAL_PATH = re.compile(r"(?:\b[a-z]:|hk\w++:?)\\\w")
+
 _HARMLESS_METHOD = re.compile(
     r"(?:get|to|trim|is|pad|sub|index|lastindex|compare)\w*|contains\w*|(?:starts|ends)with|split"
     r"|replace|equals|where|refresh|update|close|dispose|waitforstatus|open(?:sub|\w*base)key"
     r"|add(?:second|minute|hour|day)s"
 )
 
+# Text that is not parsed: prose, transcripts, and lines with a syntax error.
 _SENTENCE = re.compile(
     r"(?!(?i:rem|echo|net|reg|cluster)\b)[A-Z][A-Za-z']*+(?![-.]\w).*?(?:[.:!?,]\Z|(?:\s[a-z']++){2})"
 )
@@ -256,11 +262,9 @@ def effect_of(name: str, arguments: str = "", *, near_database: bool = False) ->
 def _is_harmless(name: str, arguments: str, *, near_database: bool) -> bool:
     modules, commands = _harmless()
     if name in _RUNS_BLOCK:  # the code in the block is classified on its own
-        has_block = re.search(r"(?:^|[\s:])\{", arguments) and not re.search(
-            r"\s-f", f" {arguments.partition('{')[0]}"
-        )
-        has_block = has_block and not _BLOCK_IN_VARIABLE.search(arguments)
-        return bool(has_block) or arguments == "name" or (name == "foreach" and "(" in arguments)
+        is_loop = name == "foreach" and re.match(r"\(\$\w++ in ", arguments)
+        has_block = _BLOCK.match(f" {arguments}") and not _BLOCK_IN_VARIABLE.search(arguments)
+        return bool(is_loop or has_block) or arguments == "name"
     if name in _IMPORTS:
         named = _IMPORT.fullmatch(arguments)
         return named is not None and {*re.findall(r"[\w.-]++", named["modules"] or "")} <= modules
