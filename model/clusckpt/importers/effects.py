@@ -336,7 +336,7 @@ def effects_in(line: str, *, is_command: bool) -> dict[str, Effect]:
     if len(line) > _MAX_LINE:
         return {line: Effect.CHECKPOINTS}
     code = "" if line.startswith("#") else _STRING.sub(lambda m: "'" * len(m[0]), line)
-    found = {}
+    found = named_effects(code)
     for match in _COMMAND.finditer(code):
         length = len(re.split("[;|]", code[match.end() :], maxsplit=1)[0])
         name = command_name(line[match.start("name") : match.end()])
