@@ -152,7 +152,10 @@ def test_a_comment_hides_no_change_that_is_understood(tmp_path):
 
 
 def test_no_line_about_a_checkpoint_is_cut_off(tmp_path):
-    additions = [f"Add-ClusterCheckpoint R{number} -Reg $key" for number in range(30)]
+    condition = f"${'long' * 20} -eq 1"
+    additions = [
+        f"if ({condition}) {{ Add-ClusterCheckpoint R{number} -Reg $key }}" for number in range(30)
+    ]
     _, text, _ = reviewed(tmp_path, *["setup.exe"] * 30, *additions)
 
     assert all(addition in text for addition in additions)
@@ -233,6 +236,23 @@ def test_removal_counts_if_the_addition_depends_on_it(tmp_path, form, status):
 
     assert actual == status
     assert ("was not counted" in text) == bool(status)
+
+
+@pytest.mark.parametrize(
+    ("name", "lines"),
+    [
+        ("a.ps1", ["Remove-ClusterCheckpoint $from -CheckpointName $key -Force", ADD]),
+        (
+            "a.cmd",
+            ["cluster res %1 /removecheck:%2", 'cluster res "Ledger Service" /addcheck:SOFTWARE'],
+        ),
+    ],
+)
+def test_removal_with_unknown_arguments_is_named_in_the_finding(tmp_path, name, lines):
+    status, text, _ = reviewed(tmp_path, *lines, name=name)
+
+    assert status == 1
+    assert f"{name}:1 was not counted, because its arguments are not known" in text
 
 
 def test_no_repair_is_written_if_a_removal_was_not_counted(tmp_path):

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from itertools import takewhile
 from typing import Final
 
+from clusckpt.files.messages import cut
 from clusckpt.importers.facts import NO_KINDS, Facts, Unread
 
 MAX_REPORTED: Final = 10
@@ -46,6 +47,11 @@ def mentions_checkpoint(text: str) -> bool:
     (True, False)
     """
     return _MENTION.search(text.lower()) is not None
+
+
+def excerpt(line: str) -> str:
+    """Return a line for a report. One that mentions a checkpoint is cut only if it is very long."""
+    return cut(line, _MAX_TEXT) if mentions_checkpoint(line) else cut(line)
 
 
 def names_checkpoint_subject(text: str) -> bool:

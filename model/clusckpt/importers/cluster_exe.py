@@ -20,7 +20,8 @@ from dataclasses import replace
 from clusckpt.core.names import fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import CONTROL_CHARACTER
-from clusckpt.files.messages import cut, quoted
+from clusckpt.files.messages import quoted
+from clusckpt.importers.backstop import excerpt
 from clusckpt.importers.checkpoint_list import parse_checkpoint, resources_after
 from clusckpt.importers.cluster_call import ClusterCall, Switch, parse_call, unquoted
 from clusckpt.importers.effects import (
@@ -33,7 +34,7 @@ from clusckpt.importers.effects import (
     named_effects,
     names_database,
 )
-from clusckpt.importers.facts import Action, Change, Facts, Unread
+from clusckpt.importers.facts import UNKNOWN_REMOVAL, Action, Change, Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT, normalize_command
 from clusckpt.importers.powershell.commands import unapplied_commands
 from clusckpt.importers.powershell.console_text import PRINTED
@@ -151,17 +152,19 @@ class _LineReader:
                 if switches:
                     self._check_checkpoint_call(numbers, line, parse_call(arguments), switches)
                 self.changes += (
-                    replace(change, certain=certain, line=number, text=cut(line))
+                    replace(change, certain=certain, line=number, text=excerpt(line))
                     for change in _changes(name, arguments, effect)
                 )
             except UnclearInput as unclear:
                 effect = Effect.CHECKPOINTS if switches else effect
-                self.unread.append(Unread(number, cut(line), str(unclear), effect=effect))
+                self.unread.append(Unread(number, excerpt(line), str(unclear), effect=effect))
+                if any(switch["change"] == "remove" for switch in switches):
+                    self.changes.append(replace(UNKNOWN_REMOVAL, line=number))
         if self._printed is None and not is_code and not _CHECKPOINT_OPTION.search(line):
             others = unapplied_commands(prompt["command"]) if prompt else named_effects(line)
             if effect_or_none := max(others.values(), default=None):
                 reason = NOT_KNOWN[effect_or_none]
-                self.unread.append(Unread(number, cut(line), reason, effect=effect_or_none))
+                self.unread.append(Unread(number, excerpt(line), reason, effect=effect_or_none))
 
     def _check_checkpoint_call(
         self, numbers: range, line: str, call: ClusterCall, switches: list[re.Match[str]]

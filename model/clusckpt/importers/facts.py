@@ -241,6 +241,10 @@ class Change:
     guards: bool = False
 
 
+UNKNOWN_REMOVAL: Final = Change(Action.REMOVE_CHECKPOINT, "")
+"""The removal of a checkpoint whose resource or name is not known."""
+
+
 @dataclass(frozen=True, slots=True)
 class ScriptNotes:
     """The lines of a script that a comment has `accepted`, and those that change checkpoints."""

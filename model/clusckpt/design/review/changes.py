@@ -132,7 +132,9 @@ class ChangeApplier:
         if change.action not in _REMOVALS:
             return False
         group = self._group(change)
-        if not runs or (not change.certain and self._colliding("")):
+        if not change.resource:
+            reason = "its arguments are not known"
+        elif not runs or (not change.certain and self._colliding("")):
             reason = "it may not run"
         elif self._analyses > MAX_ANALYSES:
             reason = f"the script has more than {MAX_ANALYSES} states to analyse"

@@ -10,6 +10,7 @@ import msgspec
 from clusckpt.core.names import fold
 from clusckpt.design.collisions import Conflict
 from clusckpt.files.messages import counted
+from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.logs.findings import KEEP_KEY_ADVICE
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
@@ -200,6 +201,11 @@ def event_text(event: AnyEvent) -> str:
     written = msgspec.to_builtins(event)
     arguments = (f'{name}="{value}"' for name, value in written.items() if name != "call")
     return f"{type(event).__name__}({', '.join(arguments)})"
+
+
+def checkpoint_lines(parts: Iterable[Unread]) -> int:
+    """Count the unknown commands that mention a checkpoint. They come first, and are all shown."""
+    return sum(bool(part.next_step) and mentions_checkpoint(part.text) for part in parts)
 
 
 def next_steps(parts: Iterable[Unread]) -> list[str]:

@@ -105,14 +105,14 @@ def with_uncounted(finding: Finding, given: ReviewInput) -> Finding:
     reasons = dict.fromkeys(
         f"the removal at {PurePath(path).name}:{change.line} was not counted, because {reason}"
         for path, change, group, reason in given.uncounted
-        if any(fold(entry.group) == group and _may_repair(change, entry) for entry in entries)
+        if any(_may_repair(change, group, entry) for entry in entries)
     )
     return replace(finding, repair=Repair(refusal="; ".join(reasons))) if reasons else finding
 
 
-def _may_repair(change: Change, entry: CheckpointedRoot) -> bool:
-    if change.action is not Action.REMOVE_CHECKPOINT:
-        return True
+def _may_repair(change: Change, group: Folded, entry: CheckpointedRoot) -> bool:
+    if not change.resource or change.action is not Action.REMOVE_CHECKPOINT:
+        return not change.resource or group == fold(entry.group)
     name = change.checkpoint if isinstance(change.checkpoint, str) else change.checkpoint.key
     return fold(change.resource) == fold(entry.resource) and fold(name) in {"", fold(entry.given)}
 

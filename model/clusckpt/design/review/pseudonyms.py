@@ -70,7 +70,8 @@ class _Pseudonyms:
         return Unreadable(WITHOUT_FILE, None, "", reason, resource=resource)
 
     def uncounted(self, removal: Uncounted) -> Uncounted:
-        change = Change(Action.REMOVE_RESOURCE, "", line=removal.change.line)
+        resource = removal.change.resource and "a resource"
+        change = Change(Action.REMOVE_RESOURCE, resource, line=removal.change.line)
         group = removal.group and fold(self.stand_ins.of("groups", removal.group))
         return Uncounted("a script", change, group, removal.reason)
 

@@ -18,6 +18,7 @@ from clusckpt.design.review.descriptions import (
     SEVERITY_TEXT,
     abbreviated_list,
     change_sentence,
+    checkpoint_lines,
     collection_commands,
     failover_text,
     failovers_by_urgency,
@@ -47,7 +48,6 @@ from clusckpt.design.review.text_layout import (
     visible_items,
 )
 from clusckpt.files.messages import counted
-from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import (
     Advice,
@@ -423,7 +423,6 @@ def _closing_sections(review: ReviewDocument) -> Iterator[RenderableType]:
             f"{part.text and ': '}{' '.join(part.text.split())}"
             for part in parts
         )
-        kept = sum(bool(part.next_step) and mentions_checkpoint(part.text) for part in parts)
-        yield from section(title, lines, next_steps(parts), kept=kept)
+        yield from section(title, lines, next_steps(parts), kept=checkpoint_lines(parts))
     yield from section("Assumptions", review.assumptions)
     yield from section("Baseline", review.notes)

@@ -13,8 +13,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.files.messages import cut, quoted
-from clusckpt.importers.backstop import mentions_checkpoint
+from clusckpt.files.messages import quoted
+from clusckpt.importers.backstop import excerpt, mentions_checkpoint
 from clusckpt.importers.checkpoint_list import resources_after
 from clusckpt.importers.cluster_exe import cluster_exe_changes
 from clusckpt.importers.effects import (
@@ -29,7 +29,7 @@ from clusckpt.importers.effects import (
     named_effects,
     names_database,
 )
-from clusckpt.importers.facts import Action, Change, Facts, Unread
+from clusckpt.importers.facts import UNKNOWN_REMOVAL, Action, Change, Facts, Unread
 from clusckpt.importers.powershell.commands import short_name
 from clusckpt.importers.powershell.edits import (
     CHANGES_CHECKPOINT,
@@ -182,6 +182,7 @@ class _ScriptReader:
             else:
                 verb = "adds" if edit.adds else "removes"
                 self.report(line, f"a command {verb} a checkpoint, but {edit.unclear}")
+                changes += [] if edit.adds else [UNKNOWN_REMOVAL]
         return changes
 
     def _add(self, line: int, change: Change, command: Node | None = None) -> None:
@@ -199,7 +200,7 @@ class _ScriptReader:
         self._changes.append((command, replace(change, cluster=cluster, line=line, text=text)))
 
     def _text(self, line: int) -> str:
-        return cut(self._source.lines[line - 1].strip())
+        return excerpt(self._source.lines[line - 1].strip())
 
     def report(self, line: int, reason: str, effect: Effect = Effect.CHECKPOINTS) -> None:
         """Record what a line may change, unless as much is already reported."""

@@ -15,6 +15,7 @@ from clusckpt.design.review.descriptions import (
     NO_COLLISION,
     SEVERITY_TEXT,
     change_sentence,
+    checkpoint_lines,
     collection_commands,
     failover_text,
     failovers_by_urgency,
@@ -116,6 +117,7 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
             f"{code(part.reason)}{part.next_step and f' Next: {code(part.next_step)}'}"
             for part in review.unreadable
         ),
+        checkpoint_lines(review.unreadable),
     )
     notes = group_notes(review, cluster)
     free = (f"{code(name)} {notes[name]}" if name in notes else code(name) for name in review.free)
@@ -197,12 +199,12 @@ def _names(names: Iterable[str]) -> str:
     return ", ".join(map(code, items[:MAX_LISTED])) + suffix
 
 
-def _section(title: str, entries: Iterable[str]) -> Iterator[str]:
+def _section(title: str, entries: Iterable[str], kept: int = 0) -> Iterator[str]:
     items = list(entries)
     if items:
         yield from (f"## {title}", "")
-        yield from (f"- {item}" for item in items[:MAX_LISTED])
-        yield from _omitted_note(len(items) - MAX_LISTED)
+        yield from (f"- {item}" for item in items[: kept + MAX_LISTED])
+        yield from _omitted_note(len(items) - kept - MAX_LISTED)
         yield ""
 
 
