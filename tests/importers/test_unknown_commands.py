@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.importers.effects import Effect, effect_of
+from clusckpt.importers.effects import Effect, effect_of, named_effects
 from tests.commands import run
 from tests.importers.reviews import review, saved
 
@@ -84,6 +84,21 @@ def test_colliding_script_does_not_pass(path):
 )
 def test_only_listed_commands_are_harmless(name):
     assert effect_of(name, "x") is Effect.CHECKPOINTS
+
+
+@pytest.mark.parametrize(
+    ("text", "is_call"),
+    [
+        (r"reg query HKLM\Cluster /s", False),
+        (r'reg query "HKEY_LOCAL_MACHINE\Cluster" /s /f Acme', False),
+        (r"dir C:\Windows\Cluster /s", False),
+        (r"C:\Windows\System32\cluster res A /unknown", True),
+        (r"C:\Windows\System32\cluster /destroy", True),
+        (r"D:\cluster.exe /unknown", True),
+    ],
+)
+def test_a_key_or_folder_is_not_cluster_exe(text, is_call):
+    assert bool(named_effects(text)) == is_call
 
 
 def test_unknown_placement_matters_only_to_overlapping_keys(tmp_path):
@@ -189,6 +204,9 @@ def test_file_of_another_tool_gets_one_message(tmp_path, name, text):
         ("Suspend-ClusterNode N3 -Drain", 1),
         ("Restart-Computer N3", 1),
         ("cluster group $name /move", 1),
+        ("$group.MoveToNewNode('N1')", 1),
+        ("$group.BringOnline(30) # clusckpt: harmless", 1),
+        ("Get-ClusterGroup | ForEach-Object OwnerNode", 0),
         ("Drain", 1),
         ("Invoke-Command N3 $block", 1),
         ("Move-ClusterGroup OTHER", 0),

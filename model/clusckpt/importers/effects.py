@@ -171,6 +171,8 @@ _BLOCK = re.compile(r"(?:(?!\s-f)[^{])*?[\s:]\{")
 """Arguments with a block, and without -FilePath before it."""
 _BLOCK_IN_VARIABLE = re.compile(r"-(?:scriptblock|process)[ :]++[$(]")
 _RUNS_BLOCK = frozenset({"invoke-command", "icm", "start-job", "%", "foreach", "foreach-object"})
+_PROPERTIES = frozenset({"name", "id", "state", "ownernode", "ownergroup", "resourcetype"})
+"""What `ForEach-Object` may read by name. Any other name may be that of a method."""
 _IMPORTS = frozenset({"import-module", "ipmo", "using", "add-type"})
 _IMPORT = re.compile(
     r"""namespace .*|-assemblyname [^-]*+|(?:module |-name )?(?P<modules>[\w'",. -]+?)(?: -.*)?"""
@@ -189,6 +191,8 @@ _HARMLESS_METHOD = re.compile(
     r"|replace|equals|where|refresh|update|close|dispose|waitforstatus|open(?:sub|\w*base)key"
     r"|add(?:second|minute|hour|day)s"
 )
+_STARTING_METHOD = re.compile(r"bringonline|movetonewnode\w*|failresource|drain")
+"""Methods of the MSCluster WMI classes."""
 
 # Text that is not parsed: prose, transcripts, and lines with a syntax error.
 _SENTENCE = re.compile(
@@ -204,7 +208,11 @@ _COMMAND = re.compile(
 )
 _CLEARLY_CODE = re.compile(r"iex|wmic|call|[^ ]*\.(?:ps1|bat|cmd|vbs|exe)")
 _CMDLET = re.compile(r"(?<![\w$-])[a-z]++-cluster\w*+(?![.-]\w)")
-_CLUSTER_EXE = re.compile(r"""(?<![\w$-])cluster(?:\.exe)?["']?\s([^|&;`)}\n]*+)""")
+_CLUSTER_EXE = re.compile(
+    r"""(?: (?P<in_path>\\cluster) | (?<![\w$-])cluster(?:\.exe)? ) ["']?\s
+    (?P<arguments>[^|&;`)}\n]*+)""",
+    re.VERBOSE,
+)
 _METHOD_CALL = re.compile(r"[\w)\]]\.(\w++)\(")
 _PROPERTY = re.compile(r"[\w)\]]\.(\$?\w++)\s*+[-+]?=(?!=)")
 
@@ -264,7 +272,7 @@ def _is_harmless(name: str, arguments: str, *, near_database: bool) -> bool:
     if name in _RUNS_BLOCK:  # the code in the block is classified on its own
         is_loop = name == "foreach" and re.match(r"\(\$\w++ in ", arguments)
         has_block = _BLOCK.match(f" {arguments}") and not _BLOCK_IN_VARIABLE.search(arguments)
-        return bool(is_loop or has_block) or arguments == "name"
+        return bool(is_loop or has_block) or arguments in _PROPERTIES
     if name in _IMPORTS:
         named = _IMPORT.fullmatch(arguments)
         return named is not None and {*re.findall(r"[\w.-]++", named["modules"] or "")} <= modules
@@ -294,6 +302,8 @@ def _effect_of_call(call: ClusterCall) -> Effect:
 
 def effect_of_method(name: str) -> Effect:
     """Return what a method can change, if its object may belong to a cluster."""
+    if _STARTING_METHOD.fullmatch(name.lower()):
+        return Effect.STARTS
     return Effect.HARMLESS if _HARMLESS_METHOD.fullmatch(name.lower()) else Effect.CHECKPOINTS
 
 
@@ -321,8 +331,11 @@ def named_effects(text: str) -> dict[str, Effect]:
     """Return the cluster commands that are named anywhere in a text and need a report."""
     text = text.lower().replace("`\n", " ")
     found = {name: CMDLETS[name] for name in _CMDLET.findall(text) if name in CMDLETS}
-    for arguments in _CLUSTER_EXE.findall(text):
-        if parse_call(arguments).switches:
+    for in_path, arguments in _CLUSTER_EXE.findall(text):
+        call = parse_call(arguments)
+        # A key or a folder can have the same name, as in `reg query HKLM\Cluster /s`.
+        is_program = call.kind or any(("", switch.name) in SWITCHES for switch in call.switches)
+        if call.switches and (is_program or not in_path):
             found[f"cluster {arguments}"] = effect_of("cluster", arguments)
     return {command: effect for command, effect in found.items() if effect in NOT_KNOWN}
 

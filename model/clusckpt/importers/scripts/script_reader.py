@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from heapq import merge
 from typing import TYPE_CHECKING
 
 from clusckpt.core.names import Folded, fold
@@ -111,12 +112,18 @@ class _ScriptReader:
         self._unparsed = unparsed_lines(script)
         for node in script.too_deep[:1]:
             self.report(script.line_of(node), f"the code has more than {MAX_DEPTH} syntax levels")
-        for command in script.commands:
-            self._read_command(command)
+        members = dict(member_effects(script, self._variables))
+        starts = (node for node, effect in members.items() if effect is Effect.STARTS)
+        for node in merge(script.commands, starts, key=lambda node: node.start_byte):
+            if node in members:
+                self._add(script.line_of(node), Change(Action.START, ""), node)
+            else:
+                self._read_command(node)
         for node in filter(is_unparsed_stage, script.nodes):
             self._read_other(node, source_of(node).lower(), effect_of(source_of(node).lower(), "{"))
-        for node, effect in member_effects(script, self._variables):
-            self.report(script.line_of(node), NOT_KNOWN[effect], effect)
+        for node, effect in members.items():
+            if effect in NOT_KNOWN:
+                self.report(script.line_of(node), NOT_KNOWN[effect], effect)
         for line in self._unparsed:
             code = "" if self.is_prose(line) else "".join(source.code[line - 1 : line])
             self.report_commands(line, effects_in(code, is_command=False))
