@@ -1,18 +1,20 @@
 """The command line of `python -m clusckpt_proofs.mutation`."""
 
+import json
 import os
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from enum import StrEnum
+from io import TextIOWrapper
+from pathlib import Path
 from typing import Annotated
 
 import typer
 from rich.console import Console
 from rich.progress import Progress
 
-from clusckpt.cli.app import Command
-from clusckpt.cli.options import Format, FormatOption, OutputOption
-from clusckpt.cli.output import open_output, write_json
+from clusckpt.files.atomic_write import atomic_writer
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs.mutation.report import document, show
 from clusckpt_proofs.mutation.score import ProgressCallback, run_mutation_tests
@@ -22,6 +24,14 @@ from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.workers import WorkerCrashed
 
 _UNUSABLE, _UNKNOWN = 2, 3
+_PLAIN_WIDTH = 100
+
+
+class Format(StrEnum):
+    """The formats of the report."""
+
+    TEXT = "text"
+    JSON = "json"
 
 
 def mutate(
@@ -63,8 +73,10 @@ def mutate(
             help="Number of worker processes. Default: one per CPU core.",
         ),
     ] = os.cpu_count() or 1,
-    form: FormatOption = Format.TEXT,
-    output: OutputOption = None,
+    form: Annotated[Format, typer.Option("--format", help="Output format.")] = Format.TEXT,
+    output: Annotated[
+        Path | None, typer.Option(metavar="FILE", help="Write to FILE instead of standard output.")
+    ] = None,
 ) -> None:
     """Run mutation testing on the specification's actions and report the score.
 
@@ -86,11 +98,11 @@ def mutate(
     _require_known("--action", action or [], list(known))
     readings = [READINGS[name] for name in reading or READINGS]
     tasks = plan_tasks(readings, action or (), sample=sample, seed=seed, quick=quick)
-    with open_output(output) as console:
+    with _open_output(output) as console:
         with _progress() as report:
             score = run_mutation_tests(tasks, jobs=jobs, progress=report)
         if form is Format.JSON:
-            write_json(console, document(score, seed))
+            console.file.write(json.dumps(document(score, seed), indent=2) + "\n")
         else:
             show(console, score, seed)
     raise typer.Exit(score.exit_status)
@@ -99,7 +111,7 @@ def mutate(
 def main() -> None:
     """Run the command. Exit with status 2 for invalid input, or 3 if a worker process crashed."""
     app = typer.Typer(add_completion=False)
-    app.command(cls=Command)(mutate)
+    app.command()(mutate)
     try:
         app()
     except (UnusableInput, WorkerCrashed) as fault:
@@ -115,6 +127,16 @@ def _require_known(option: str, chosen: list[str], allowed: list[str]) -> None:
                 f"unknown {option.removeprefix('--')} {name!r}; use one of: {', '.join(allowed)}"
             )
             raise typer.BadParameter(message, param_hint=option)
+
+
+@contextmanager
+def _open_output(path: Path | None) -> Iterator[Console]:
+    """Yield a console for standard output, or for a file that is replaced atomically at the end."""
+    if path is None:
+        yield Console(highlight=False, soft_wrap=True, width=_PLAIN_WIDTH)
+        return
+    with atomic_writer(path) as file, TextIOWrapper(file, "utf-8", newline="\n") as stream:
+        yield Console(file=stream, highlight=False, soft_wrap=True, width=_PLAIN_WIDTH)
 
 
 @contextmanager
