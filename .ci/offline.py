@@ -18,7 +18,7 @@ from zipfile import ZipFile
 REPOSITORY = Path(__file__).resolve().parent.parent
 LICENSES = (
     REPOSITORY / "LICENSE",
-    *REPOSITORY.glob("model/clusckpt/design/review/formats/templates/*.LICENSE"),
+    *REPOSITORY.glob("tools/clusckpt/design/review/formats/templates/*.LICENSE"),
 )
 HOW_TO_INSTALL = """\
 clusckpt for Python {python} ({platform}), to be installed without a network

@@ -19,9 +19,9 @@ from rich.console import Console
 from rich.progress import Progress
 from rich.table import Table
 
-from clusckpt.core.rules import Rulebook, rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import Outcome, step
+from clusckpt_model.rules import Rulebook, rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome, step
 from clusckpt_proofs.agreement import FiniteScope
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS

@@ -3,7 +3,7 @@
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from clusckpt.core.containers import DEFAULT_PROVIDERS
+from clusckpt_model.containers import DEFAULT_PROVIDERS
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View
 
 NODES = ("N1", "N2", "N3")

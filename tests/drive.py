@@ -3,12 +3,12 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
-from clusckpt.core.initial import crypto_checkpoint, initial_state
-from clusckpt.core.names import fold, parse_path
-from clusckpt.core.registry import RegistryKey, find
-from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook, rulebook
-from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState, Container, Copy
-from clusckpt.core.steps import Outcome, internal_events, step
+from clusckpt_model.initial import crypto_checkpoint, initial_state
+from clusckpt_model.names import fold, parse_path
+from clusckpt_model.registry import RegistryKey, find
+from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook, rulebook
+from clusckpt_model.state import CheckpointKind, CheckpointName, ClusterState, Container, Copy
+from clusckpt_model.steps import Outcome, internal_events, step
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

@@ -21,7 +21,7 @@ from rich.markup import escape
 from rich.table import Table
 
 REPOSITORY = Path(__file__).resolve().parent.parent
-DATA = REPOSITORY / "model" / "clusckpt" / "data"
+DATA = REPOSITORY / "tools" / "clusckpt" / "data"
 PYTHONS = ("python3.11", "python3.12", "python3.13", "python3.14")
 WAYS = ("wheel", "sdist", "git URL")
 EXTRAS = "[fleet,proofs,pytest]"

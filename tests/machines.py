@@ -17,10 +17,10 @@ from hypothesis.stateful import (
     run_state_machine_as_test,
 )
 
-from clusckpt.core.names import FoldedPath, fold, join_path
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import STOPPED, Checkpoint, ClusterState, Quorum
-from clusckpt.core.steps import internal_events, step
+from clusckpt_model.names import FoldedPath, fold, join_path
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import STOPPED, Checkpoint, ClusterState, Quorum
+from clusckpt_model.steps import internal_events, step
 from clusckpt_proofs.agreement import FiniteScope, explained
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.api.control_codes import ControlCode

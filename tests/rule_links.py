@@ -16,7 +16,7 @@ from tests.monitors import run  # noqa: F401 - registers the monitors
 from tests.monitors.monitor import monitors
 
 REPOSITORY = Path(__file__).resolve().parent.parent
-COMMITTED = REPOSITORY / "model" / "clusckpt" / "data" / "rule-tests.json"
+COMMITTED = REPOSITORY / "tools" / "clusckpt" / "data" / "rule-tests.json"
 COMMITTED_MONITORS = COMMITTED.with_name("rule-monitors.json")
 
 

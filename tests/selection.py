@@ -24,8 +24,8 @@ MAIN: Final = (
     "tests/proofs/test_seven_rules.py",
     "tests/proofs/test_survival.py",
     # The reference model, and its agreement with the specification.
-    "model/clusckpt/core",
-    "tests/core",
+    "model/clusckpt_model",
+    "tests/model",
     "tests/monitors",
     "tests/proofs/agreement/test_comparison.py",
     "tests/properties/test_agreement_machine.py",

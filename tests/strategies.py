@@ -8,8 +8,8 @@ from collections.abc import Sequence
 
 from hypothesis import strategies as st
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.state import ClusterState
+from clusckpt_model.initial import initial_state
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import (
     RegCreateKeyEx,

@@ -6,7 +6,7 @@ of checkpoint files for each resource, and `Clusbackup.dat`, which marks the bac
 
 import re
 
-from clusckpt.core.state import Backup, CheckpointKind, NoTree
+from clusckpt_model.state import Backup, CheckpointKind, NoTree
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.readings import Reading
 
@@ -40,7 +40,7 @@ def manifest(backup: Backup, reading: Reading) -> frozenset[str]:
     A resource's folder is named after its GUID, or after the resource if the GUID is unknown.
 
     >>> from clusckpt.examples import two_nodes
-    >>> from clusckpt.core.rules.removal import full_backup
+    >>> from clusckpt_model.rules.removal import full_backup
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> sorted(manifest(full_backup(two_nodes()), MSCS_PAGE))
     ['Clusbackup.dat', 'chk????.tmp', 'quolog.log']

@@ -10,8 +10,8 @@ overrides permissions. A restore that succeeds leaves the keys blocked.
 
 from dataclasses import replace
 
-from clusckpt.core.names import FoldedPath, lies_under
-from clusckpt.core.state import Node
+from clusckpt_model.names import FoldedPath, lies_under
+from clusckpt_model.state import Node
 
 
 def is_blocked(node: Node, key: FoldedPath) -> bool:

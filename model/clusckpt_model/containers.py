@@ -9,7 +9,7 @@ documented default.
 
 from dataclasses import dataclass
 
-from clusckpt.core.names import SEPARATOR, Folded, fold
+from clusckpt_model.names import SEPARATOR, Folded, fold
 
 MAX_PROVIDER_TYPE = 2**32 - 1
 """A provider type is an unsigned 32-bit number."""

@@ -5,11 +5,11 @@ from dataclasses import replace
 
 from rpds import HashTrieMap
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, fold, parse_path
-from clusckpt.core.registry import EMPTY_KEY, canonical, tree_from_written
-from clusckpt.core.rules.capture import local_copy
-from clusckpt.core.state import (
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, fold, parse_path
+from clusckpt_model.registry import EMPTY_KEY, canonical, tree_from_written
+from clusckpt_model.rules.capture import local_copy
+from clusckpt_model.state import (
     Checkpoint,
     CheckpointKind,
     CheckpointName,

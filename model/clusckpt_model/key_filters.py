@@ -18,8 +18,8 @@ the exclusion extends to the parent key and no further.
 
 from collections.abc import Iterable
 
-from clusckpt.core.names import FoldedPath, fold_path, lies_under, parse_path
-from clusckpt.core.registry.tree import EMPTY_KEY, RegistryKey, delete_key, find
+from clusckpt_model.names import FoldedPath, fold_path, lies_under, parse_path
+from clusckpt_model.registry.tree import EMPTY_KEY, RegistryKey, delete_key, find
 from clusckpt_spec.readings import Product
 
 __all__ = ["effective_excludes", "merge_excluded", "replicated_part"]
@@ -38,7 +38,7 @@ def effective_excludes(
         roots: The roots of the resource, folded.
         exclude_keys: The configured exclusions, folded, in any order.
 
-    >>> from clusckpt.core.names import fold_path
+    >>> from clusckpt_model.names import fold_path
     >>> root, branch, leaf = (fold_path(("R", "Y", "Z")[:size]) for size in (1, 2, 3))
     >>> sorted(effective_excludes([root], [root, leaf]))
     [('R', 'Y')]
@@ -81,7 +81,7 @@ def replicated_part(
 
     Source: Veritas RegRep agent, ExcludeKeys and IgnoreSubKeys.
 
-    >>> from clusckpt.core.registry.tree import put_key, walk
+    >>> from clusckpt_model.registry.tree import put_key, walk
     >>> tree = put_key(put_key(EMPTY_KEY, ("Kept",), EMPTY_KEY), ("Cache",), EMPTY_KEY)
     >>> root = fold_path(("Acme",))
     >>> part = replicated_part(tree, root, [root], Product(exclude_keys=("acme\\cache",)))
@@ -133,7 +133,7 @@ def merge_excluded(
     IgnoreSubKeys). If the copy lacks the parent of an excluded key, the result is not documented.
     The model creates the parent, so that the excluded key survives.
 
-    >>> from clusckpt.core.registry.tree import put_key, walk
+    >>> from clusckpt_model.registry.tree import put_key, walk
     >>> local = put_key(EMPTY_KEY, ("Cache", "Index"), EMPTY_KEY)
     >>> root = fold_paths(["Acme"])[0]
     >>> product = Product(exclude_keys=("Acme\\Cache",))

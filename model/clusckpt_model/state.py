@@ -16,9 +16,9 @@ from typing import TypeAlias
 from msgspec import Struct
 from rpds import HashTrieMap
 
-from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path
-from clusckpt.core.registry import RegistryKey
-from clusckpt.core.registry.serialization import written_tree
+from clusckpt_model.names import Folded, FoldedPath, Path, fold, fold_path
+from clusckpt_model.registry import RegistryKey
+from clusckpt_model.registry.serialization import written_tree
 from clusckpt_spec.api.states import GroupState, ResourceState, state_label
 from clusckpt_spec.formats.cluster import Platform, View
 from clusckpt_spec.formats.values import WrittenTree
@@ -313,7 +313,7 @@ def group_state(state: ClusterState, group: Folded) -> GroupState:
     pending, otherwise partly online if some but not all are online. An empty group is offline.
 
     >>> from clusckpt.examples import two_nodes
-    >>> from clusckpt.core.names import fold
+    >>> from clusckpt_model.names import fold
     >>> group_state(two_nodes(), fold("GA"))
     <GroupState.OFFLINE: 1>
     """

@@ -15,12 +15,12 @@ from tempfile import TemporaryDirectory
 from rich.console import Console
 from rich.table import Table
 
-from clusckpt.core.names import fold
-from clusckpt.core.registry import RegistryKey, Value
 from clusckpt.importers.hives.hive import read_hive
 from clusckpt.importers.hives.reg_text import read_reg
 from clusckpt.importers.hives.reg_writer import format_reg_file
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
+from clusckpt_model.names import fold
+from clusckpt_model.registry import RegistryKey, Value
 from tests.hives.hive_writer import hive_file
 from tests.programs import hivex_python
 

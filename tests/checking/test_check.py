@@ -11,13 +11,13 @@ from clusckpt.checking import CheckOptions, check_trace
 from clusckpt.checking.api import check
 from clusckpt.checking.diagnosis import with_diagnoses
 from clusckpt.checking.html import draw_trace
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import TraceFile, load_trace, parse_trace
 from clusckpt.oracle.evidence import _verdict
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.check import CheckReport, TraceReport
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import WINDOWS_OBSERVED

@@ -307,7 +307,7 @@ def test_rules_shows_the_details_of_one_rule() -> None:
     for part in (
         "Whenever anything changes on the checkpointed registry tree",
         "captured_while_online",
-        "clusckpt.core.rules.capture.capture_now",
+        "clusckpt_model.rules.capture.capture_now",
         "checkpoints/captured_while_online",
         "test_",
         "RC01",

@@ -56,7 +56,7 @@ def test_address_is_printed_with_its_caveat(identifier: str, caveat: str) -> Non
 
 def test_every_defined_warning_is_listed() -> None:
     """No module of the review defines a warning that `clusckpt rules --advice` omits."""
-    modules = [module for name, module in sys.modules.items() if name.startswith("clusckpt.")]
+    modules = [module for name, module in sys.modules.items() if name.startswith("clusckpt")]
     values = [value for module in modules for value in vars(module).values()]
     defined = {value.id for value in values if isinstance(value, AdviceText)}
 

@@ -22,7 +22,7 @@ LIST_MODULES = (
 @pytest.mark.parametrize(
     ("arguments", "status", "unwanted"),
     [
-        (["--help"], 0, ("clusckpt.core", "clusckpt.design", "clusckpt.oracle")),
+        (["--help"], 0, ("clusckpt_model", "clusckpt.design", "clusckpt.oracle")),
         (["check", VIOLATING_TRACE], 1, ("clusckpt.checking.html", *DIAGNOSIS)),
         (["check", LOST_BY_THE_RULES], 0, DIAGNOSIS),
         (["review", DESIGN], 1, ("clusckpt.cli.review_fleet",)),

@@ -5,10 +5,10 @@ from dataclasses import dataclass, field
 from itertools import permutations, product
 
 import clusckpt
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import fold, join_path, overlap
-from clusckpt.core.registry import find
 from clusckpt.design.collisions import roots_of
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import fold, join_path, overlap
+from clusckpt_model.registry import find
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

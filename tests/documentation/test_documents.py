@@ -28,7 +28,7 @@ pytest_plugins = ["pytester"]
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 COMMANDS = REPOSITORY / "docs" / "reference" / "commands.md"
-FOLDERS = ("docs", "spec/clusckpt_spec", "model", "proofs", "tests")
+FOLDERS = ("docs", "spec/clusckpt_spec", "model", "tools", "proofs", "tests")
 DOCUMENTS = sorted(
     path.relative_to(REPOSITORY).as_posix()
     for path in (

@@ -3,8 +3,6 @@
 import re
 from pathlib import Path
 
-from clusckpt.core import names
-from clusckpt.core.registry import tree
 from clusckpt.design.collisions import conflicts
 from clusckpt.design.fleet import discovery
 from clusckpt.design.plans import replay as plan_replay
@@ -21,6 +19,8 @@ from clusckpt.oracle import candidates
 from clusckpt.oracle.missing import backtracking, exhaustive
 from clusckpt.oracle.replay import MAX_VIOLATIONS
 from clusckpt.testkit.systems import rpc
+from clusckpt_model import names
+from clusckpt_model.registry import tree
 from clusckpt_proofs.queries import bounded
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "limits.md"

@@ -39,7 +39,7 @@ def test_the_design_is_the_example_file():
 )
 def test_step_output_matches_the_page(command, shown, status, tmp_path, monkeypatch):
     """The output matches line by line, where `...` is any number of lines or the rest of one."""
-    for folder in ("docs/examples", "model/clusckpt/data/examples"):
+    for folder in ("docs/examples", "tools/clusckpt/data/examples"):
         shutil.copytree(REPOSITORY / folder, tmp_path / folder)
     monkeypatch.chdir(tmp_path)
     done = run(*(sys.executable if word == "python" else word for word in shlex.split(command)))

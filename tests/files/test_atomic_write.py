@@ -19,7 +19,7 @@ ALLOWED = "a path in a writable folder with enough free space"
 
 WRITING = {"write_text", "write_bytes"}
 APART = {
-    "model/clusckpt/files/atomic_write.py": "the one place",
+    "tools/clusckpt/files/atomic_write.py": "the one place",
     "proofs/clusckpt_proofs/recheck/schema.py": "a generator, which must not use the model",
 }
 

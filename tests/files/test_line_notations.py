@@ -6,12 +6,12 @@ from datetime import UTC, datetime
 import pytest
 from jsonschema import Draft202012Validator
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import Pseudonyms
 from clusckpt.files.trace_file import dump_trace, parse_trace
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt.oracle.initial_values import header_hint
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.formats.values import RawValue
 

@@ -9,7 +9,6 @@ import pytest
 from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
-from clusckpt.core.rules import MSCS_PAGE_RULES, rulebook
 from clusckpt.design.review import ReviewOptions, document_of, read_design, review_design
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.pseudonyms import with_pseudonyms
@@ -17,11 +16,12 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import Pseudonyms, dump_pseudonyms, load_pseudonyms
 from clusckpt.files.trace_file import dump_trace, load_trace, parse_trace
 from clusckpt.oracle import replay
+from clusckpt_model.rules import MSCS_PAGE_RULES, rulebook
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.readings import READINGS
 
 EXPORTS = Path(__file__).parents[1] / "data" / "exports"
-INCIDENTS = Path(__file__).parents[2] / "model" / "clusckpt" / "data" / "incidents"
+INCIDENTS = Path(__file__).parents[2] / "tools" / "clusckpt" / "data" / "incidents"
 DESIGNS = [
     *(one for one in sorted(EXPORTS.iterdir()) if one.is_dir() and one.name != "as-found"),
     *sorted((EXPORTS / "as-found").glob("[0-9]*")),

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import atheris
 
-with atheris.instrument_imports(include=["clusckpt"]):
+with atheris.instrument_imports(include=["clusckpt", "clusckpt_model"]):
     from clusckpt.importers.detection import ALL_READERS
     from clusckpt.importers.reader import FileContents
     from tests.fuzz.outcome import survives

@@ -8,9 +8,9 @@ the AGPL, so it is not included here.
 import sys
 from pathlib import Path
 
-from clusckpt.core.registry import walk
 from clusckpt.importers.hives.hive import read_hive
 from clusckpt.importers.hives.pending_restores import Differences, compare_trees
+from clusckpt_model.registry import walk
 from tests.hives.peer import read_by_hivex
 
 

@@ -7,9 +7,9 @@ people have posted. None of this data comes from a running cluster.
 from collections.abc import Iterable
 from uuid import NAMESPACE_DNS, uuid5
 
-from clusckpt.core.buffers import encode_list
-from clusckpt.core.names import fold
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, put_key, value_of
+from clusckpt_model.buffers import encode_list
+from clusckpt_model.names import fold
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value, put_key, value_of
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.values import RegistryType
 

@@ -7,8 +7,8 @@ The sources are the same as for `clusckpt.importers.hives.hive_file`. hivex can 
 import struct
 from dataclasses import dataclass, field
 
-from clusckpt.core.registry import RegistryKey, Value
 from clusckpt.importers.hives.hive_file import HEADER_BYTES, SIGNATURE, checksum
+from clusckpt_model.registry import RegistryKey, Value
 
 NOWHERE = 0xFFFFFFFF
 PIECE_BYTES = 16344

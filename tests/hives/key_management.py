@@ -9,11 +9,11 @@ from collections.abc import Mapping
 from importlib import resources
 from pathlib import Path
 
-from clusckpt.core.names import join_path, parse_path
-from clusckpt.core.registry import RegistryKey, put_key
-from clusckpt.core.registry.serialization import key_from_written
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.importers.hives.reg_writer import format_reg_file
+from clusckpt_model.names import join_path, parse_path
+from clusckpt_model.registry import RegistryKey, put_key
+from clusckpt_model.registry.serialization import key_from_written
 from clusckpt_spec.formats.cluster import Resource
 from tests.hives.cluster_database import cluster_database, identifier
 from tests.hives.hive_writer import hive_file

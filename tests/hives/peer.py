@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, put_key
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value, put_key
 from tests.hives.hive_writer import hive_file
 from tests.programs import hivex_python
 

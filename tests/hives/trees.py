@@ -2,8 +2,8 @@
 
 from hypothesis import strategies as st
 
-from clusckpt.core.buffers import encode_list
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, put_key
+from clusckpt_model.buffers import encode_list
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value, put_key
 from clusckpt_spec.formats.values import RegistryType
 
 LENGTHS = (0, 1, 3, 4, 5, 8, 16343, 16344, 16345, 32688, 40000)

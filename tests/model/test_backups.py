@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.backups import has_file_name, manifest
-from clusckpt.core.rules.removal import backup_without_crypto, full_backup
+from clusckpt_model.backups import has_file_name, manifest
+from clusckpt_model.rules.removal import backup_without_crypto, full_backup
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import CryptGenKey

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt.core.blocking import blocked_keys, is_blocked, without_blocks
-from clusckpt.core.names import FoldedPath, fold, fold_path, parse_path
-from clusckpt.core.state import Node
 from clusckpt.examples import two_nodes
+from clusckpt_model.blocking import blocked_keys, is_blocked, without_blocks
+from clusckpt_model.names import FoldedPath, fold, fold_path, parse_path
+from clusckpt_model.state import Node
 
 OPEN, DENIED = fold_path(("Software", "A", "Open")), fold_path(("Software", "B"))
 

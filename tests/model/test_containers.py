@@ -4,15 +4,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.containers import (
+from clusckpt_model.containers import (
     DEFAULT_PROVIDERS,
     ContainerName,
     InvalidContainer,
     container_id,
     parse_container,
 )
-from clusckpt.core.initial import crypto_checkpoint, initial_state
-from clusckpt.core.names import fold
+from clusckpt_model.initial import crypto_checkpoint, initial_state
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 from clusckpt_spec.formats.events import CryptGenKey
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header

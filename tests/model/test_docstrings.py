@@ -11,24 +11,24 @@ from msgspec import Struct
 
 PACKAGES = [
     "clusckpt",
-    "clusckpt.core.buffers",
+    "clusckpt_model.buffers",
     "clusckpt.oracle",
-    "clusckpt.core.key_filters",
-    "clusckpt.core.registry",
-    "clusckpt.core.rules",
-    "clusckpt.core.steps",
-    "clusckpt.core.steps.codes",
-    "tests.core.waits.wait_graph",
+    "clusckpt_model.key_filters",
+    "clusckpt_model.registry",
+    "clusckpt_model.rules",
+    "clusckpt_model.steps",
+    "clusckpt_model.steps.codes",
+    "tests.model.waits.wait_graph",
 ]
 MODULES = [
-    "clusckpt.core.backups",
-    "clusckpt.core.blocking",
-    "clusckpt.core.containers",
+    "clusckpt_model.backups",
+    "clusckpt_model.blocking",
+    "clusckpt_model.containers",
     "clusckpt.examples",
-    "clusckpt.core.state",
-    "clusckpt.core.names",
+    "clusckpt_model.state",
+    "clusckpt_model.names",
     "clusckpt.oracle.evidence",
-    "clusckpt.core.initial",
+    "clusckpt_model.initial",
 ]
 
 

@@ -11,11 +11,11 @@ import pytest
 from msgspec.structs import replace
 
 import clusckpt
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle.factored import replay
 from clusckpt.oracle.replay import Follower
 from clusckpt.oracle.verdict import VerdictKind
+from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from tests import documents
 
 PAGE = documents.page("reference/events.md")

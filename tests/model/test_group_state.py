@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES
-from clusckpt.core.state import group_state
+from clusckpt_model.names import fold
+from clusckpt_model.rules import MSCS_PAGE_RULES
+from clusckpt_model.state import group_state
 from clusckpt_spec.api.states import GroupState, ResourceState
 from clusckpt_spec.formats.cluster import Resource
 from tests.drive import Driver

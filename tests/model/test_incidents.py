@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook, rulebook
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle import WINDOWS_READINGS, Report, VerdictKind, judge, replay
 from clusckpt.testkit.predictions import bundled_names, bundled_trace
+from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook, rulebook
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from clusckpt.core.initial import crypto_checkpoint, initial_state, registry_checkpoint
-from clusckpt.core.names import fold
-from clusckpt.core.registry import EMPTY_KEY, find, value_of
-from clusckpt.core.state import CheckpointKind, Container
+from clusckpt_model.initial import crypto_checkpoint, initial_state, registry_checkpoint
+from clusckpt_model.names import fold
+from clusckpt_model.registry import EMPTY_KEY, find, value_of
+from clusckpt_model.state import CheckpointKind, Container
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

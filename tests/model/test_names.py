@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.names import InvalidPath, fold, join_path, lies_under, overlap, parse_path
+from clusckpt_model.names import InvalidPath, fold, join_path, lies_under, overlap, parse_path
 
 
 @pytest.mark.rule("CKPT-NAMES-CASELESS")

@@ -2,9 +2,9 @@
 
 from dataclasses import replace
 
-from clusckpt.core.names import fold, parse_path
-from clusckpt.core.state import Checkpoint, CheckpointKind, CheckpointName
-from clusckpt.core.steps import Outcome
+from clusckpt_model.names import fold, parse_path
+from clusckpt_model.state import Checkpoint, CheckpointKind, CheckpointName
+from clusckpt_model.steps import Outcome
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import NodeCrash, RegCreateKeyEx

@@ -7,11 +7,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import SEPARATOR, Folded, FoldedPath, fold, fold_path
-from clusckpt.core.registry import canonical, find, key_fits
-from clusckpt.core.state import PROGRESS_FIELDS, Checkpoint, CheckpointKind, ClusterState, Quorum
-from clusckpt.core.steps import Outcome
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import SEPARATOR, Folded, FoldedPath, fold, fold_path
+from clusckpt_model.registry import canonical, find, key_fits
+from clusckpt_model.state import PROGRESS_FIELDS, Checkpoint, CheckpointKind, ClusterState, Quorum
+from clusckpt_model.steps import Outcome
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl

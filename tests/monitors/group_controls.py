@@ -1,6 +1,6 @@
 """Negative controls for the group monitors: one violating step for each monitor and rule."""
 
-from clusckpt.core.names import fold
+from clusckpt_model.names import fold
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (

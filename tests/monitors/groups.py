@@ -8,9 +8,9 @@ from collections.abc import Iterator
 from itertools import product
 from typing import Final
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import STOPPED, ClusterState
-from clusckpt.core.steps import Outcome
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import STOPPED, ClusterState
+from clusckpt_model.steps import Outcome
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (

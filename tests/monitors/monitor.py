@@ -8,9 +8,9 @@ model's implementation. `run` applies them to a sequence of events.
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from clusckpt.core.state import ClusterState, Quorum
-from clusckpt.core.steps import Outcome
 from clusckpt.oracle.capture_delay import is_query
+from clusckpt_model.state import ClusterState, Quorum
+from clusckpt_model.steps import Outcome
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import Reading

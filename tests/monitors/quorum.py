@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
-from clusckpt.core.state import STOPPED, ClusterState, Quorum
-from clusckpt.core.steps import Outcome
+from clusckpt_model.state import STOPPED, ClusterState, Quorum
+from clusckpt_model.steps import Outcome
 from clusckpt_spec.formats.events import AnyEvent, QuorumChange, RestoreClusterDatabase
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID

@@ -7,11 +7,11 @@ registry subtree." Whether the resource still comes online is ambiguity A25.
 from collections.abc import Iterator
 from typing import Final
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, fold, lies_under
-from clusckpt.core.rules import LogEntry
-from clusckpt.core.state import STOPPED, Checkpoint, ClusterState, Container
-from clusckpt.core.steps import Outcome
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, fold, lies_under
+from clusckpt_model.rules import LogEntry
+from clusckpt_model.state import STOPPED, Checkpoint, ClusterState, Container
+from clusckpt_model.steps import Outcome
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl, CryptGenKey
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import Outcome, step
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence
 from clusckpt.testkit.systems.model import Behaviour, canonical_text
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome, step
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import Reading
@@ -73,7 +73,7 @@ def start_run(
     """Start a run in a state. By default it is checked against the rulebook's own reading.
 
     >>> from clusckpt.examples import two_nodes
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> run = start_run(MSCS_PAGE_RULES, two_nodes())
     >>> crash = NodeCrash("N1")

@@ -3,12 +3,12 @@
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import fold, parse_path
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, delete_key, put_key, value_of
-from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
-from clusckpt.core.state import Checkpoint, ClusterState, Container, Copy
-from clusckpt.core.steps import Outcome
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import fold, parse_path
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, delete_key, put_key, value_of
+from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook
+from clusckpt_model.state import Checkpoint, ClusterState, Container, Copy
+from clusckpt_model.steps import Outcome
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

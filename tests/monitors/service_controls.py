@@ -2,10 +2,10 @@
 
 from dataclasses import replace
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, LogEntry
-from clusckpt.core.state import Container
-from clusckpt.core.steps import Outcome
+from clusckpt_model.names import fold
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, LogEntry
+from clusckpt_model.state import Container
+from clusckpt_model.steps import Outcome
 from clusckpt_spec.formats.events import CryptGenKey, QuorumChange, RegOpenKeyEx
 from clusckpt_spec.register import RuleID
 from tests.monitors import quorum, restores

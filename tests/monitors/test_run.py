@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import Outcome, step
 from clusckpt.testkit.planted import GALLERY
+from clusckpt_model.names import fold
+from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome, step
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
     AnyEvent,

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from clusckpt import check, load_trace
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.oracle import Report, VerdictKind
 from clusckpt.oracle.ordinary import OrdinaryRun, causes
 from clusckpt.oracle.ordinary.advice import NOTHING, Gaps
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import TraceLine
 from tests.oracle import simulated_campaign

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.oracle import VerdictKind, replay
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 import pytest
 
-from clusckpt.core.buffers import Ending, encode_list
 from clusckpt.oracle import Report, VerdictKind, replay
+from clusckpt_model.buffers import Ending, encode_list
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl

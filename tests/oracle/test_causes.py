@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.oracle import Report, VerdictKind, replay
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -7,9 +7,6 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, rulebook
-from clusckpt.core.steps import internal_events
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt.oracle.candidates import sorted_outcomes
@@ -17,6 +14,9 @@ from clusckpt.oracle.missing import backtracking, exhaustive
 from clusckpt.oracle.missing.impossible import TraceFacts
 from clusckpt.oracle.replay import Follower
 from clusckpt.testkit.systems.model_view import StateView, observation_of
+from clusckpt_model.initial import initial_state
+from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, rulebook
+from clusckpt_model.steps import internal_events
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ObserveParams
 from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource

@@ -6,13 +6,13 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, check
-from clusckpt.core.names import fold
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.pace import Unfinished
 from clusckpt.oracle.missing.exhaustive import shortest_run
 from clusckpt.oracle.ordinary import OrdinaryFollower
 from clusckpt.oracle.ordinary.unfinished import unfinished_work
 from clusckpt.oracle.replay import Follower
+from clusckpt_model.names import fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

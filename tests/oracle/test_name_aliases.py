@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.oracle import VerdictKind, replay
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Platform
 from clusckpt_spec.formats.events import AnyEvent, CryptGenKey, RegSetValueEx
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, TraceLine

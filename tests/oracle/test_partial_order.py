@@ -7,12 +7,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES, rulebook
-from clusckpt.core.state import ClusterState
 from clusckpt.oracle import Report, VerdictKind, replay
 from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, apply_event, candidate_key, closure
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import fold
+from clusckpt_model.rules import MSCS_PAGE_RULES, rulebook
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

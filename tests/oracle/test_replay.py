@@ -2,12 +2,12 @@
 
 import pytest
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt.oracle import Report, VerdictKind, candidates, replay
 from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, closure
 from clusckpt.oracle.replay import Follower
 from clusckpt.oracle.verdict import status_name
+from clusckpt_model.initial import initial_state
+from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -2,9 +2,9 @@
 
 import pytest
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.oracle import JudgementKind, VerdictKind, candidates, judge
 from clusckpt.oracle.replay import Follower
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt import check, load_trace, replay
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.register import RuleID
 from tests.checking.test_ordinary_run import DELAY, KEY, OFFLINE, online, trace_file
 from tests.commands import run

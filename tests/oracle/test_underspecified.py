@@ -5,9 +5,9 @@ from collections.abc import Container
 import pytest
 from msgspec.structs import replace
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.oracle import Judgement, JudgementKind, judge, underspecified, with_open_choices
 from clusckpt.oracle.judgement import WINDOWS_READINGS
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import ClusterResourceControl, OnlineClusterResource

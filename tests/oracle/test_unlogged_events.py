@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt.oracle import Report, VerdictKind, replay
+from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle import Violation, replay
 from clusckpt.pages.counterexample import MAX_LINES, MAX_WIDTH, counterexample_lines
+from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

@@ -2,14 +2,14 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
-from clusckpt.core.state import CheckpointKind, CheckpointName
 from clusckpt.pages import diagram_builder
 from clusckpt.pages.diagram import DiagramStep
 from clusckpt.pages.diagram_builder import MAX_STEPS
 from clusckpt.pages.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place, Root
 from clusckpt.testkit.predictions.verdicts import bundled_names, bundled_trace
+from clusckpt_model.names import fold
+from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
+from clusckpt_model.state import CheckpointKind, CheckpointName
 from clusckpt_spec.formats.events import CaptureDelayPasses, LoseStoredCopy
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.register import RuleID

@@ -5,7 +5,6 @@ from functools import cache
 
 from clusckpt.checking import CheckedTrace, CheckOptions, document_of
 from clusckpt.checking.html import draw_trace, html_report
-from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook, rulebook
 from clusckpt.oracle import (
     WINDOWS_READINGS,
     Judgement,
@@ -18,6 +17,7 @@ from clusckpt.oracle import (
 from clusckpt.oracle.minimization import minimize_trace
 from clusckpt.pages.diagram import Diagram, DiagramStep
 from clusckpt.pages.diagram_builder import build_diagram
+from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook, rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

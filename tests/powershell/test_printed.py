@@ -108,7 +108,7 @@ def test_repair_scripts_are_valid(tmp_path: Path, design: str) -> None:
 
 
 def test_mentioned_cmdlets_and_parameters_exist() -> None:
-    folders = ("model", "proofs", "spec")
+    folders = ("model", "tools", "proofs", "spec")
     paths = [path for folder in folders for path in (REPOSITORY / folder).rglob("*")]
     paths += REPOSITORY.glob("*.md")
     told = {

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
-from clusckpt.core.rules.removal import case_sensitive
+from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook
+from clusckpt_model.rules.removal import case_sensitive
 from clusckpt_spec.readings import MSCS_PAGE, Reading
 from tests import campaign
 

@@ -95,7 +95,7 @@ SCANNED = {".c", ".j2", ".jsonl", ".md", ".mjs", ".pl", ".ps1", ".py", ".toml", 
 @cache
 def texts() -> dict[str, str]:
     """Return the source files and the documentation, except the table and the generated pages."""
-    folders = ("docs", "model", "proofs", "spec/clusckpt_spec")
+    folders = ("docs", "model", "tools", "proofs", "spec/clusckpt_spec")
     paths = [*REPOSITORY.glob("*.md"), *(p for f in folders for p in (REPOSITORY / f).rglob("*"))]
     return {
         path.relative_to(REPOSITORY).as_posix(): path.read_text(encoding="utf-8")

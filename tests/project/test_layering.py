@@ -1,4 +1,4 @@
-"""Imports point one way: between the three packages, and between the layers of each.
+"""Imports point one way: between the four packages, and between the layers of each.
 
 The layers of a package are the modules and sub-packages right under it, lowest first. A module
 may import from its own layer and from those before it. The package's own `__init__` and
@@ -40,9 +40,22 @@ SPEC_LAYERS = (
     "prose",
 )
 MODEL_LAYERS = (
+    "names",
+    "registry",
+    "containers",
+    "key_filters",
+    "buffers",
+    "state",
+    "backups",
+    "blocking",
+    "components",
+    "rules",
+    "initial",
+    "steps",
+)
+TOOLS_LAYERS = (
     "data",
     "moved",
-    "core",
     "examples",
     "files",
     "importers",
@@ -86,9 +99,10 @@ PROOFS_LAYERS = (
 )
 PACKAGES = {
     "clusckpt_spec": Package("spec", "SPEC_LAYERS", SPEC_LAYERS, ()),
-    "clusckpt": Package("model", "MODEL_LAYERS", MODEL_LAYERS, ("clusckpt_spec",)),
+    "clusckpt_model": Package("model", "MODEL_LAYERS", MODEL_LAYERS, ("clusckpt_spec",)),
+    "clusckpt": Package("tools", "TOOLS_LAYERS", TOOLS_LAYERS, ("clusckpt_spec", "clusckpt_model")),
     "clusckpt_proofs": Package(
-        "proofs", "PROOFS_LAYERS", PROOFS_LAYERS, ("clusckpt_spec", "clusckpt")
+        "proofs", "PROOFS_LAYERS", PROOFS_LAYERS, ("clusckpt_spec", "clusckpt_model", "clusckpt")
     ),
 }
 FORBIDDEN = {
@@ -145,7 +159,7 @@ class Import(Name):
 
 
 def modules_of(package: str) -> list[Module]:
-    """Every module of one of the three packages."""
+    """Every module of one of the four packages."""
     root = REPOSITORY / PACKAGES[package].root
     found = []
     for path in sorted((root / package).rglob("*.py")):
@@ -194,7 +208,7 @@ def _parent(module: Module, level: int) -> str:
 
 
 def wrong_packages(module: Module) -> list[str]:
-    """List the forbidden imports from the other two packages."""
+    """List the forbidden imports from the other packages."""
     allowed = (module.package, *PACKAGES[module.package].may_import)
     faults = []
     for found in imports_of(module):
@@ -259,6 +273,20 @@ def test_no_modules_import_each_other() -> None:
     assert len(tuple(TopologicalSorter(uses).static_order())) >= len(uses)
 
 
+def test_only_the_command_line_imports_itself() -> None:
+    """In particular, the proofs do not, although they may import the other tools."""
+    importers = {
+        module.name
+        for package in PACKAGES
+        for module in modules_of(package)
+        if any(found.name.startswith("clusckpt.cli.") for found in imports_of(module))
+    }
+
+    assert {name for name in importers if not name.startswith("clusckpt.cli")} == {
+        "clusckpt.__main__"
+    }
+
+
 def test_a_verdict_does_not_depend_on_the_diagnosis() -> None:
     """In `checking`, one module imports `explain`, and only the public function imports that."""
     modules = [module for module in modules_of("clusckpt") if module.layer == "checking"]
@@ -289,8 +317,8 @@ def test_packages_are_found(package: str) -> None:
     [
         (
             "clusckpt_spec.system.clause",
-            "import clusckpt.core.state",
-            "clusckpt_spec.system.clause:1: may not import clusckpt.core.state",
+            "import clusckpt_model.state",
+            "clusckpt_spec.system.clause:1: may not import clusckpt_model.state",
         ),
         (
             "clusckpt_spec.api.states",
@@ -308,9 +336,9 @@ def test_packages_are_found(package: str) -> None:
             "clusckpt.cli.prove:1: may import clusckpt_proofs.engines only in a function",
         ),
         (
-            "clusckpt.core.state.cluster",
+            "clusckpt_model.state.cluster",
             'import importlib\nimportlib.import_module("clusckpt_proofs")',
-            "clusckpt.core.state.cluster:2: may not import clusckpt_proofs",
+            "clusckpt_model.state.cluster:2: may not import clusckpt_proofs",
         ),
     ],
 )
@@ -325,10 +353,10 @@ def test_wrong_package_is_flagged(name: str, source: str, fault: str) -> None:
         ("clusckpt.cli.prove", "def prove():\n    from clusckpt_proofs import engines"),
         (
             "clusckpt_proofs.agreement.abstraction",
-            "import clusckpt.core.state, clusckpt_spec.system",
+            "import clusckpt_model.state, clusckpt_spec.system",
         ),
         (
-            "clusckpt.core.rules.capture",
+            "clusckpt_model.rules.capture",
             "import clusckpt_specimen\nfrom clusckpt_spec import register",
         ),
     ],

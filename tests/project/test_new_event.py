@@ -7,11 +7,6 @@ import pytest
 from msgspec import structs
 
 from clusckpt import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, initial_state
-from clusckpt.core.rules import Move, rulebook
-from clusckpt.core.rules.capture import SAVE_FAILED
-from clusckpt.core.steps import Outcome, step
-from clusckpt.core.steps.internal import CaptureStep
-from clusckpt.core.steps.restore import REGISTRY_RESTORE_FAILED
 from clusckpt.files.trace_line import LINE_CALLS
 from clusckpt.oracle.blame import is_online_trigger, rule_of_impossible_event
 from clusckpt.oracle.evidence import with_choice
@@ -27,6 +22,11 @@ from clusckpt.pages.descriptions import describe_event
 from clusckpt.pages.diagram import is_write
 from clusckpt.testkit.conformance.tolerances import is_unspecified
 from clusckpt.testkit.systems.command_lines import command_line
+from clusckpt_model.rules import Move, rulebook
+from clusckpt_model.rules.capture import SAVE_FAILED
+from clusckpt_model.steps import Outcome, step
+from clusckpt_model.steps.internal import CaptureStep
+from clusckpt_model.steps.restore import REGISTRY_RESTORE_FAILED
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events, trace

@@ -11,7 +11,8 @@ from packaging.requirements import Requirement
 REPOSITORY = Path(__file__).resolve().parents[2]
 PACKAGES = (
     REPOSITORY / "spec" / "clusckpt_spec",
-    REPOSITORY / "model" / "clusckpt",
+    REPOSITORY / "model" / "clusckpt_model",
+    REPOSITORY / "tools" / "clusckpt",
     REPOSITORY / "proofs" / "clusckpt_proofs",
 )
 TOP_LEVEL = {
@@ -30,6 +31,7 @@ TOP_LEVEL = {
     "pyproject.toml",
     "spec",
     "tests",
+    "tools",
 }
 MAX_MODULE = 600
 SHORTEST_REASON = 15
@@ -43,7 +45,7 @@ def project() -> dict[str, Any]:
 
 
 def python_modules() -> list[Path]:
-    """Every Python module of the three packages and of the tests."""
+    """Every Python module of the four packages and of the tests."""
     return sorted(path for root in (*PACKAGES, REPOSITORY / "tests") for path in root.rglob("*.py"))
 
 

@@ -11,7 +11,7 @@ import os
 from hypothesis import given, settings, strategies as st
 
 if os.environ["IMPORT_MORE"]:
-    import clusckpt.core.steps
+    import clusckpt_model.steps
 
 @given(st.text(), st.randoms(use_true_random=True))
 def test_probe(text, random):

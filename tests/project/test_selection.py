@@ -52,7 +52,7 @@ def test_a_folder_without_main_tests_is_an_error():
         (("-x",), True, "-x"),
         (("-m", "not thorough"), True, "-m not thorough"),
         (("--all",), False, ""),
-        (("-x", "--all", "tests/core"), False, "-x tests/core"),
+        (("-x", "--all", "tests/model"), False, "-x tests/model"),
         (("-m", "thorough"), False, "-m thorough"),
     ],
 )

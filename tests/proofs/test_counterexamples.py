@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.rules import rulebook
 from clusckpt.oracle import VerdictKind, replay
+from clusckpt_model.rules import rulebook
 from clusckpt_proofs.counterexamples import (
     RUNS,
     counterexample_obligations,

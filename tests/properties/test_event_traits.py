@@ -9,14 +9,14 @@ from unittest.mock import patch
 
 import pytest
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Part, rulebook
-from clusckpt.core.state import STOPPED
-from clusckpt.core.steps import step
-from clusckpt.core.steps.elementary import can_host
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.testkit.systems.model import canonical_text
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Part, rulebook
+from clusckpt_model.state import STOPPED
+from clusckpt_model.steps import step
+from clusckpt_model.steps.elementary import can_host
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events

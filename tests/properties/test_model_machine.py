@@ -4,9 +4,9 @@ from typing import get_args
 
 import pytest
 
-from clusckpt.core.rules import Rulebook, rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import Outcome, step
+from clusckpt_model.rules import Rulebook, rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome, step
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import rulebook
+from clusckpt_model.names import fold
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
     AnyEvent,

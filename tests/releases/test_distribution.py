@@ -151,14 +151,15 @@ def test_the_wheel_has_three_packages(unpacked: Path) -> None:
     """No top-level package named spec, model or proofs is installed."""
     folders = {path.name for path in unpacked.iterdir() if not path.name.endswith(".dist-info")}
 
-    assert folders == {"clusckpt", "clusckpt_spec", "clusckpt_proofs"}
+    assert folders == {"clusckpt", "clusckpt_model", "clusckpt_spec", "clusckpt_proofs"}
 
 
 def test_the_wheel_has_every_file_of_the_packages(unpacked: Path) -> None:
     """Schemas, templates, bundled clusters and incidents are in the wheel, byte for byte."""
     for root, package in (
         ("spec", "clusckpt_spec"),
-        ("model", "clusckpt"),
+        ("model", "clusckpt_model"),
+        ("tools", "clusckpt"),
         ("proofs", "clusckpt_proofs"),
     ):
         source = REPOSITORY / root / package

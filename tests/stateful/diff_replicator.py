@@ -9,7 +9,7 @@ from fnmatch import fnmatchcase
 from functools import reduce
 from operator import xor
 
-from clusckpt.core.names import fold
+from clusckpt_model.names import fold
 
 BUGS = {
     "slash_in_key": "A restore splits a key name at a slash.",

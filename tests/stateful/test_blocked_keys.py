@@ -8,7 +8,6 @@ from hypothesis import Phase, settings
 from hypothesis.stateful import run_state_machine_as_test
 
 import clusckpt
-from clusckpt.core.names import is_under
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.testkit.conformance.clusters import walk_start
 from clusckpt.testkit.conformance.program import Program
@@ -17,6 +16,7 @@ from clusckpt.testkit.conformance.walk import random_walk
 from clusckpt.testkit.conformance.walk_blocks import Blocker
 from clusckpt.testkit.conformance.walk_state import KnownCluster
 from clusckpt.testkit.systems.objects import OPERATIONS
+from clusckpt_model.names import is_under
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import TraceLine
 from tests.machines import bounded

@@ -37,21 +37,21 @@ from clusckpt.moved import keep_old_names as _keep_old_names
 
 if TYPE_CHECKING:
     from clusckpt.checking.api import check
-    from clusckpt.core.rules import (
-        KB174070_RULES,
-        MS_CMRP_RULES,
-        MSCS_PAGE_RULES,
-        WINDOWS_OBSERVED_RULES,
-        Rulebook,
-    )
-    from clusckpt.core.state import ClusterState
-    from clusckpt.core.steps import Outcome
     from clusckpt.design.api import collision_graph, review, review_html
     from clusckpt.files.cluster_file import load_cluster
     from clusckpt.files.trace_file import load_trace
     from clusckpt.oracle import Report, VerdictKind
     from clusckpt.oracle.api import initial_state, replay, rulebook, step
     from clusckpt.testkit.api import conform
+    from clusckpt_model.rules import (
+        KB174070_RULES,
+        MS_CMRP_RULES,
+        MSCS_PAGE_RULES,
+        WINDOWS_OBSERVED_RULES,
+        Rulebook,
+    )
+    from clusckpt_model.state import ClusterState
+    from clusckpt_model.steps import Outcome
 
 __all__ = [
     "KB174070_RULES",
@@ -77,17 +77,17 @@ __all__ = [
 ]
 
 _MODULE_EXPORTS = {
-    "checking.api": ("check",),
-    "core.state": ("ClusterState",),
-    "core.steps": ("Outcome",),
-    "design.api": ("collision_graph", "review", "review_html"),
-    "testkit.api": ("conform",),
-    "files.cluster_file": ("load_cluster",),
-    "files.trace_file": ("load_trace",),
-    "oracle": ("Report", "VerdictKind"),
-    "oracle.api": ("initial_state", "replay", "rulebook", "step"),
+    "clusckpt.checking.api": ("check",),
+    "clusckpt_model.state": ("ClusterState",),
+    "clusckpt_model.steps": ("Outcome",),
+    "clusckpt.design.api": ("collision_graph", "review", "review_html"),
+    "clusckpt.testkit.api": ("conform",),
+    "clusckpt.files.cluster_file": ("load_cluster",),
+    "clusckpt.files.trace_file": ("load_trace",),
+    "clusckpt.oracle": ("Report", "VerdictKind"),
+    "clusckpt.oracle.api": ("initial_state", "replay", "rulebook", "step"),
 }
-"""The public names that each module defines. All other names come from `core.rules`."""
+"""The public names that each module defines. The others are in `clusckpt_model.rules`."""
 
 _keep_old_names()
 
@@ -98,9 +98,10 @@ def __getattr__(name: str) -> object:
         message = f"module {__name__!r} has no attribute {name!r}"
         raise AttributeError(message)
     source = next(
-        (module for module, names in _MODULE_EXPORTS.items() if name in names), "core.rules"
+        (module for module, names in _MODULE_EXPORTS.items() if name in names),
+        "clusckpt_model.rules",
     )
-    return getattr(_import_module(f"{__name__}.{source}"), name)
+    return getattr(_import_module(source), name)
 
 
 def __dir__() -> list[str]:

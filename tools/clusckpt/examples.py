@@ -1,7 +1,7 @@
 """Small clusters for examples, documentation and tests."""
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.state import ClusterState
+from clusckpt_model.initial import initial_state
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 

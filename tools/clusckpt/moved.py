@@ -10,6 +10,7 @@ from types import CodeType, ModuleType
 from typing import Final
 
 MOVED: Final = {
+    "clusckpt.core": "clusckpt_model",
     "clusckpt.parties": "clusckpt.testkit.systems",
     "clusckpt.predictions": "clusckpt.testkit.predictions",
 }

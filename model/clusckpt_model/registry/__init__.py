@@ -4,7 +4,7 @@ Start with `tree`. `views` maps the aliases of a key to one canonical path, and 
 converts trees to and from the file formats. Other packages use the names in `__all__`.
 """
 
-from clusckpt.core.registry.serialization import (
+from clusckpt_model.registry.serialization import (
     describe_key,
     describe_observed,
     describe_value,
@@ -14,7 +14,7 @@ from clusckpt.core.registry.serialization import (
     tree_from_written,
     value_of,
 )
-from clusckpt.core.registry.tree import (
+from clusckpt_model.registry.tree import (
     EMPTY_KEY,
     MAX_KEY_NAME_LENGTH,
     MAX_LEVELS_PER_CALL,
@@ -30,7 +30,7 @@ from clusckpt.core.registry.tree import (
     value_name_fits,
     walk,
 )
-from clusckpt.core.registry.views import (
+from clusckpt_model.registry.views import (
     ALTERNATE,
     CURRENT_CONTROL_SET,
     REDIRECTED_KEYS,

@@ -7,9 +7,9 @@ functions format registry data for messages.
 from collections.abc import Mapping
 from typing import Final
 
-from clusckpt.core.names import Path, fold, join_path, parse_path
-from clusckpt.core.registry.tree import EMPTY_KEY, RegistryKey, Value, find, put_key
-from clusckpt.core.registry.views import canonical
+from clusckpt_model.names import Path, fold, join_path, parse_path
+from clusckpt_model.registry.tree import EMPTY_KEY, RegistryKey, Value, find, put_key
+from clusckpt_model.registry.views import canonical
 from clusckpt_spec.formats.values import (
     RawValue,
     RegistryType,

@@ -19,7 +19,7 @@ from msgspec import Struct, field
 from msgspec.structs import force_setattr
 from rpds import HashTrieMap
 
-from clusckpt.core.names import Folded, FoldedPath, Path, fold
+from clusckpt_model.names import Folded, FoldedPath, Path, fold
 
 
 class Value(Struct, frozen=True, gc=False):

@@ -17,7 +17,7 @@ For example, `Software\Classes\.txt` is shared because `Software\Classes` is, an
 
 from functools import cache, lru_cache
 
-from clusckpt.core.names import SEPARATOR, FoldedPath, Path, fold_path, parse_path
+from clusckpt_model.names import SEPARATOR, FoldedPath, Path, fold_path, parse_path
 from clusckpt_spec.formats.cluster import Platform, View
 
 _SHARED = r"""

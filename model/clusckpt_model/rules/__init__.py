@@ -5,8 +5,8 @@ reading, and `choices` selects them. Start with `capture` and `restore`. Most ca
 names in `__all__`; planted bugs also import individual clauses.
 """
 
-from clusckpt.core.rules.clause import Change, LogEntry, Move, Part, Transition, clauses
-from clusckpt.core.rules.rulebook import (
+from clusckpt_model.rules.clause import Change, LogEntry, Move, Part, Transition, clauses
+from clusckpt_model.rules.rulebook import (
     KB174070_RULES,
     MS_CMRP_RULES,
     MSCS_PAGE_RULES,

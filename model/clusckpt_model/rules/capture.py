@@ -8,11 +8,11 @@ the resource; see `choices`.
 from collections.abc import Callable
 from dataclasses import replace
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, FoldedPath, lies_under
-from clusckpt.core.registry import find
-from clusckpt.core.rules.clause import Change, LogEntry, Move, Part, Transition, clause
-from clusckpt.core.state import (
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, FoldedPath, lies_under
+from clusckpt_model.registry import find
+from clusckpt_model.rules.clause import Change, LogEntry, Move, Part, Transition, clause
+from clusckpt_model.state import (
     Checkpoint,
     CheckpointKind,
     CheckpointName,

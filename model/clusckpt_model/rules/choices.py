@@ -3,8 +3,8 @@
 from collections.abc import Callable
 from functools import partial
 
-from clusckpt.core.names import Folded
-from clusckpt.core.rules.capture import (
+from clusckpt_model.names import Folded
+from clusckpt_model.rules.capture import (
     ChangeHandler,
     IsChanged,
     IsWatched,
@@ -14,8 +14,8 @@ from clusckpt.core.rules.capture import (
     mark_doubtful,
     require_new_restore,
 )
-from clusckpt.core.rules.clause import Transition
-from clusckpt.core.rules.removal import (
+from clusckpt_model.rules.clause import Transition
+from clusckpt_model.rules.removal import (
     BackUp,
     Comparison,
     Deletion,
@@ -27,14 +27,14 @@ from clusckpt.core.rules.removal import (
     delete_with_trees,
     full_backup,
 )
-from clusckpt.core.rules.restore import (
+from clusckpt_model.rules.restore import (
     RequiredRestores,
     every_checkpoint,
     every_stored_copy,
     no_restores,
     unless_same_node,
 )
-from clusckpt.core.state import CheckpointKind, CheckpointName, Resource
+from clusckpt_model.state import CheckpointKind, CheckpointName, Resource
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.readings import Reading
 

@@ -13,9 +13,9 @@ from typing import Any, TypeVar
 from msgspec import Struct
 from msgspec.structs import replace
 
-from clusckpt.core.names import Folded, FoldedPath
-from clusckpt.core.registry import RegistryKey
-from clusckpt.core.state import CheckpointName, ClusterState
+from clusckpt_model.names import Folded, FoldedPath
+from clusckpt_model.registry import RegistryKey
+from clusckpt_model.state import CheckpointName, ClusterState
 from clusckpt_spec.register.record import RuleID
 
 Function = TypeVar("Function", bound=Callable[..., Any])
@@ -36,8 +36,8 @@ def clause(*rules: RuleID) -> Callable[[Function], Function]:
 def clauses() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
     """Yield the qualified name and the rules of every clause, sorted by name.
 
-    >>> import clusckpt.core.rules.capture
-    >>> [str(rule) for rule in dict(clauses())["clusckpt.core.rules.capture.capture_now"]]
+    >>> import clusckpt_model.rules.capture
+    >>> [str(rule) for rule in dict(clauses())["clusckpt_model.rules.capture.capture_now"]]
     ['CKPT-CAPTURE-ONLINE', 'CKPT-KB-CAPTURE-ONLINE']
     """
     yield from sorted(_CLAUSES.items())

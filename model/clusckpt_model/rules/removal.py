@@ -3,10 +3,10 @@
 from collections.abc import Callable
 from dataclasses import replace
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.registry import delete_key
-from clusckpt.core.rules.clause import clause
-from clusckpt.core.state import (
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.registry import delete_key
+from clusckpt_model.rules.clause import clause
+from clusckpt_model.state import (
     PROGRESS_FIELDS,
     STOPPED,
     Backup,

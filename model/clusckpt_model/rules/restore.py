@@ -6,13 +6,13 @@
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
-from clusckpt.core.blocking import blocked_keys
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, overlap
-from clusckpt.core.registry import RegistryKey, delete_key, find, put_key
-from clusckpt.core.rules.capture import ChangeHandler
-from clusckpt.core.rules.clause import Change, Move, MoveArgument, Part, Transition, clause
-from clusckpt.core.state import Checkpoint, CheckpointName, ClusterState, Container, NoTree
+from clusckpt_model.blocking import blocked_keys
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, overlap
+from clusckpt_model.registry import RegistryKey, delete_key, find, put_key
+from clusckpt_model.rules.capture import ChangeHandler
+from clusckpt_model.rules.clause import Change, Move, MoveArgument, Part, Transition, clause
+from clusckpt_model.state import Checkpoint, CheckpointName, ClusterState, Container, NoTree
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.register.record import RuleID
 

@@ -7,11 +7,11 @@ model with exactly one bug, which is how the gallery plants bugs.
 from dataclasses import dataclass, replace
 from functools import cache, cached_property
 
-from clusckpt.core.key_filters import merge_excluded, replicated_part
-from clusckpt.core.names import Folded, FoldedPath
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey
-from clusckpt.core.rules.capture import ChangeHandler
-from clusckpt.core.rules.choices import (
+from clusckpt_model.key_filters import merge_excluded, replicated_part
+from clusckpt_model.names import Folded, FoldedPath
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey
+from clusckpt_model.rules.capture import ChangeHandler
+from clusckpt_model.rules.choices import (
     select_backup,
     select_capture,
     select_comparison,
@@ -20,9 +20,9 @@ from clusckpt.core.rules.choices import (
     select_recapture,
     select_required_restores,
 )
-from clusckpt.core.rules.clause import Transition
-from clusckpt.core.rules.removal import BackUp, Comparison, Deletion
-from clusckpt.core.rules.restore import (
+from clusckpt_model.rules.clause import Transition
+from clusckpt_model.rules.removal import BackUp, Comparison, Deletion
+from clusckpt_model.rules.restore import (
     Replacement,
     RequiredRestores,
     Restoration,
@@ -32,7 +32,7 @@ from clusckpt.core.rules.restore import (
     owner_node,
     replace_tree,
 )
-from clusckpt.core.state import Checkpoint, ClusterState, Copy
+from clusckpt_model.state import Checkpoint, ClusterState, Copy
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 

@@ -4,8 +4,8 @@ Start with `step`, which maps each event to its handler, then read `elementary`.
 `internal_events` and `Outcome`.
 """
 
-from clusckpt.core.steps.internal import internal_events
-from clusckpt.core.steps.outcome import Outcome
-from clusckpt.core.steps.step import step
+from clusckpt_model.steps.internal import internal_events
+from clusckpt_model.steps.outcome import Outcome
+from clusckpt_model.steps.step import step
 
 __all__ = ["Outcome", "internal_events", "step"]

@@ -2,14 +2,14 @@
 
 from dataclasses import replace
 
-from clusckpt.core.names import Folded, overlap
-from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
-from clusckpt.core.rules.capture import local_copy, store_copy
-from clusckpt.core.rules.clause import clause
-from clusckpt.core.rules.removal import without_checkpoint
-from clusckpt.core.rules.restore import without_overlapping_restores
-from clusckpt.core.state import Checkpoint, CheckpointName, ClusterState, NoTree, Quorum
-from clusckpt.core.steps.outcome import Outcome, outcome, unchanged
+from clusckpt_model.names import Folded, overlap
+from clusckpt_model.rules import Change, Move, Part, Rulebook, Transition
+from clusckpt_model.rules.capture import local_copy, store_copy
+from clusckpt_model.rules.clause import clause
+from clusckpt_model.rules.removal import without_checkpoint
+from clusckpt_model.rules.restore import without_overlapping_restores
+from clusckpt_model.state import Checkpoint, CheckpointName, ClusterState, NoTree, Quorum
+from clusckpt_model.steps.outcome import Outcome, outcome, unchanged
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.register.record import RuleID

@@ -9,10 +9,10 @@ from functools import lru_cache
 from graphlib import TopologicalSorter
 from heapq import heappop, heappush
 
-from clusckpt.core.names import Folded
-from clusckpt.core.rules import Rulebook, Transition
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps.elementary import (
+from clusckpt_model.names import Folded
+from clusckpt_model.rules import Rulebook, Transition
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps.elementary import (
     RUNNING,
     begin_offline,
     complete_offline,
@@ -22,7 +22,7 @@ from clusckpt.core.steps.elementary import (
     terminate,
     unsaved,
 )
-from clusckpt.core.steps.restore import distinct, finish_online
+from clusckpt_model.steps.restore import distinct, finish_online
 from clusckpt_spec.api.states import ResourceState
 
 _STARTED = (ResourceState.ONLINE, ResourceState.ONLINE_PENDING)

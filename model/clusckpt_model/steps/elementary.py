@@ -9,12 +9,12 @@ from dataclasses import replace
 
 from rpds import HashTrieMap
 
-from clusckpt.core.names import Folded
-from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
-from clusckpt.core.rules.capture import monitored_copy, try_capture
-from clusckpt.core.rules.clause import clause
-from clusckpt.core.rules.removal import without_unlisted
-from clusckpt.core.state import STOPPED, Checkpoint, CheckpointName, ClusterState, Resource
+from clusckpt_model.names import Folded
+from clusckpt_model.rules import Change, Move, Part, Rulebook, Transition
+from clusckpt_model.rules.capture import monitored_copy, try_capture
+from clusckpt_model.rules.clause import clause
+from clusckpt_model.rules.removal import without_unlisted
+from clusckpt_model.state import STOPPED, Checkpoint, CheckpointName, ClusterState, Resource
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.register.record import RuleID
 

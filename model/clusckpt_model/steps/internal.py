@@ -7,11 +7,11 @@ handler returns no outcome if its event is not enabled.
 from collections.abc import Iterator
 from dataclasses import replace
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Move, Rulebook, Transition
-from clusckpt.core.rules.capture import commit_snapshot, is_exportable, monitored_copy, try_capture
-from clusckpt.core.rules.removal import without_copies
-from clusckpt.core.state import (
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Move, Rulebook, Transition
+from clusckpt_model.rules.capture import commit_snapshot, is_exportable, monitored_copy, try_capture
+from clusckpt_model.rules.removal import without_copies
+from clusckpt_model.state import (
     STOPPED,
     Checkpoint,
     CheckpointName,
@@ -20,8 +20,8 @@ from clusckpt.core.state import (
     Quorum,
     Resource,
 )
-from clusckpt.core.steps.dependencies import should_auto_start, should_auto_stop
-from clusckpt.core.steps.elementary import (
+from clusckpt_model.steps.dependencies import should_auto_start, should_auto_stop
+from clusckpt_model.steps.elementary import (
     RUNNING,
     complete_offline,
     complete_online,
@@ -32,9 +32,9 @@ from clusckpt.core.steps.elementary import (
     terminate,
     unsaved,
 )
-from clusckpt.core.steps.outcome import Outcome, outcome
-from clusckpt.core.steps.ownership import failback_target, failover_targets
-from clusckpt.core.steps.restore import restorable, try_restore
+from clusckpt_model.steps.outcome import Outcome, outcome
+from clusckpt_model.steps.ownership import failback_target, failover_targets
+from clusckpt_model.steps.restore import restorable, try_restore
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -283,8 +283,8 @@ def internal_events(state: ClusterState, rules: Rulebook) -> Iterator[InternalEv
         rules: the rulebook, which carries the reading.
 
     >>> from clusckpt.examples import two_nodes
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
-    >>> from clusckpt.core.steps.step import step
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.steps.step import step
     >>> (crashed,) = step(two_nodes(), events.NodeCrash("N1"))
     >>> list(internal_events(crashed.state, MSCS_PAGE_RULES))
     [FailoverClusterGroup(group='GA', node='N2')]

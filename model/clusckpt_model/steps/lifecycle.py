@@ -1,10 +1,10 @@
 """Handlers for the API calls that create, start, stop, fail and delete a resource."""
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
-from clusckpt.core.rules.clause import clause
-from clusckpt.core.state import ClusterState, Resource
-from clusckpt.core.steps.dependencies import (
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Change, Move, Part, Rulebook, Transition
+from clusckpt_model.rules.clause import clause
+from clusckpt_model.state import ClusterState, Resource
+from clusckpt_model.steps.dependencies import (
     all_offline,
     all_online,
     resources_to_start,
@@ -12,7 +12,7 @@ from clusckpt.core.steps.dependencies import (
     should_auto_start,
     should_auto_stop,
 )
-from clusckpt.core.steps.elementary import (
+from clusckpt_model.steps.elementary import (
     RUNNING,
     begin_offline,
     begin_online,
@@ -23,7 +23,7 @@ from clusckpt.core.steps.elementary import (
     terminate,
     with_failures_cleared,
 )
-from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, unchanged
+from clusckpt_model.steps.outcome import Outcome, outcome, precondition_failure, unchanged
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (

@@ -2,10 +2,10 @@
 
 from dataclasses import dataclass
 
-from clusckpt.core.buffers import Listing
-from clusckpt.core.names import Folded
-from clusckpt.core.rules import Change, LogEntry, Move, Transition
-from clusckpt.core.state import ClusterState
+from clusckpt_model.buffers import Listing
+from clusckpt_model.names import Folded
+from clusckpt_model.rules import Change, LogEntry, Move, Transition
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.register.record import RuleID

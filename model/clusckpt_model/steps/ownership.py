@@ -3,17 +3,17 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
-from clusckpt.core.rules.clause import clause
-from clusckpt.core.state import ClusterState, Quorum
-from clusckpt.core.steps.dependencies import (
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Change, Move, Part, Rulebook, Transition
+from clusckpt_model.rules.clause import clause
+from clusckpt_model.state import ClusterState, Quorum
+from clusckpt_model.steps.dependencies import (
     all_offline,
     all_online,
     in_dependency_order,
     resources_to_start,
 )
-from clusckpt.core.steps.elementary import (
+from clusckpt_model.steps.elementary import (
     RUNNING,
     begin_online,
     can_host,
@@ -21,8 +21,8 @@ from clusckpt.core.steps.elementary import (
     join,
     with_failures_cleared,
 )
-from clusckpt.core.steps.outcome import Outcome, outcome, unchanged
-from clusckpt.core.steps.side_effects import replicate_captures
+from clusckpt_model.steps.outcome import Outcome, outcome, unchanged
+from clusckpt_model.steps.side_effects import replicate_captures
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (

@@ -6,15 +6,15 @@ they do nothing and return ERROR_CALL_NOT_IMPLEMENTED (A43).
 
 from dataclasses import replace
 
-from clusckpt.core.backups import has_file_name
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
-from clusckpt.core.rules.capture import local_copy, store_copy
-from clusckpt.core.rules.clause import clause
-from clusckpt.core.rules.restore import without_overlapping_restores
-from clusckpt.core.state import Backup, CheckpointName, ClusterState, Quorum
-from clusckpt.core.steps.elementary import crash, sorted_checkpoints, stop_resource
-from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, refusals, unchanged
+from clusckpt_model.backups import has_file_name
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Change, Move, Part, Rulebook, Transition
+from clusckpt_model.rules.capture import local_copy, store_copy
+from clusckpt_model.rules.clause import clause
+from clusckpt_model.rules.restore import without_overlapping_restores
+from clusckpt_model.state import Backup, CheckpointName, ClusterState, Quorum
+from clusckpt_model.steps.elementary import crash, sorted_checkpoints, stop_resource
+from clusckpt_model.steps.outcome import Outcome, outcome, precondition_failure, refusals, unchanged
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (

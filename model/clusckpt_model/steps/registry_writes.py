@@ -11,9 +11,9 @@ the same path is a different key.
 from collections.abc import Callable
 from dataclasses import replace
 
-from clusckpt.core.blocking import is_blocked, without_blocks
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import (
+from clusckpt_model.blocking import is_blocked, without_blocks
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import (
     Folded,
     FoldedPath,
     Path,
@@ -23,7 +23,7 @@ from clusckpt.core.names import (
     overlap,
     parse_path,
 )
-from clusckpt.core.registry import (
+from clusckpt_model.registry import (
     EMPTY_KEY,
     MAX_LEVELS_PER_CALL,
     RegistryKey,
@@ -37,10 +37,10 @@ from clusckpt.core.registry import (
     value_name_fits,
     value_of,
 )
-from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
-from clusckpt.core.rules.capture import mark_severed
-from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState, Container, Node
-from clusckpt.core.steps.outcome import Outcome, outcome, unchanged
+from clusckpt_model.rules import Change, Move, Part, Rulebook, Transition
+from clusckpt_model.rules.capture import mark_severed
+from clusckpt_model.state import Checkpoint, CheckpointKind, ClusterState, Container, Node
+from clusckpt_model.steps.outcome import Outcome, outcome, unchanged
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (

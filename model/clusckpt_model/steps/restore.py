@@ -12,15 +12,15 @@ documents do not specify one (A22).
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from clusckpt.core.blocking import blocked_keys
-from clusckpt.core.components import connected_components
-from clusckpt.core.names import Folded, lies_under
-from clusckpt.core.registry import RegistryKey, find
-from clusckpt.core.rules import Change, LogEntry, Move, Part, Rulebook, Transition
-from clusckpt.core.rules.clause import MoveArgument, clause
-from clusckpt.core.rules.restore import find_blocker, with_restored
-from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState
-from clusckpt.core.steps.elementary import (
+from clusckpt_model.blocking import blocked_keys
+from clusckpt_model.components import connected_components
+from clusckpt_model.names import Folded, lies_under
+from clusckpt_model.registry import RegistryKey, find
+from clusckpt_model.rules import Change, LogEntry, Move, Part, Rulebook, Transition
+from clusckpt_model.rules.clause import MoveArgument, clause
+from clusckpt_model.rules.restore import find_blocker, with_restored
+from clusckpt_model.state import Checkpoint, CheckpointKind, ClusterState
+from clusckpt_model.steps.elementary import (
     complete_online,
     may_complete_online,
     sorted_checkpoints,

@@ -9,13 +9,13 @@ RestoreLocally).
 from collections.abc import Iterator
 from dataclasses import replace
 
-from clusckpt.core.names import Folded
-from clusckpt.core.rules import Move, Rulebook, Transition
-from clusckpt.core.rules.restore import write_stored_copy
-from clusckpt.core.state import STOPPED, Checkpoint, CheckpointName, ClusterState
-from clusckpt.core.steps.elementary import RUNNING, sorted_checkpoints
-from clusckpt.core.steps.outcome import Outcome
-from clusckpt.core.steps.restore import distinct, failure_log_entry, restore_blocker
+from clusckpt_model.names import Folded
+from clusckpt_model.rules import Move, Rulebook, Transition
+from clusckpt_model.rules.restore import write_stored_copy
+from clusckpt_model.state import STOPPED, Checkpoint, CheckpointName, ClusterState
+from clusckpt_model.steps.elementary import RUNNING, sorted_checkpoints
+from clusckpt_model.steps.outcome import Outcome
+from clusckpt_model.steps.restore import distinct, failure_log_entry, restore_blocker
 from clusckpt_spec.register.record import RuleID
 
 

@@ -3,11 +3,11 @@
 from collections.abc import Callable
 from typing import Any
 
-from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
-from clusckpt.core.state import ClusterState, Quorum
-from clusckpt.core.steps import codes, internal, lifecycle, ownership, quorum, registry_writes
-from clusckpt.core.steps.outcome import Outcome, unchanged
-from clusckpt.core.steps.side_effects import with_side_effects
+from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook
+from clusckpt_model.state import ClusterState, Quorum
+from clusckpt_model.steps import codes, internal, lifecycle, ownership, quorum, registry_writes
+from clusckpt_model.steps.outcome import Outcome, unchanged
+from clusckpt_model.steps.side_effects import with_side_effects
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

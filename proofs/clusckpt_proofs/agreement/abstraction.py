@@ -10,11 +10,11 @@ from functools import lru_cache
 
 from rpds import HashTrieMap
 
-from clusckpt.core.blocking import is_blocked
-from clusckpt.core.names import Folded, FoldedPath, fold
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
-from clusckpt.core.rules import Move
-from clusckpt.core.state import (
+from clusckpt_model.blocking import is_blocked
+from clusckpt_model.names import Folded, FoldedPath, fold
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, find
+from clusckpt_model.rules import Move
+from clusckpt_model.state import (
     Backup,
     CheckpointKind,
     CheckpointName,
@@ -22,7 +22,7 @@ from clusckpt.core.state import (
     Copies,
     Resource,
 )
-from clusckpt.core.steps import Outcome
+from clusckpt_model.steps import Outcome
 from clusckpt_proofs.agreement.scope import BACKUP_PATH, FiniteScope
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import AnyEvent

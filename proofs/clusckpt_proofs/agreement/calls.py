@@ -8,9 +8,9 @@ entry point may be the sender. The model has no other control codes, so `issue_o
 
 from collections.abc import Iterator
 
-from clusckpt.core.names import fold
-from clusckpt.core.state import PENDING, ClusterState
-from clusckpt.core.steps import Outcome
+from clusckpt_model.names import fold
+from clusckpt_model.state import PENDING, ClusterState
+from clusckpt_model.steps import Outcome
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_proofs.agreement.scope import FiniteScope
 from clusckpt_spec.api.control_codes import ControlCode

@@ -3,10 +3,10 @@
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import Outcome, step
 from clusckpt.testkit.systems.model import Behaviour
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome, step
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_proofs.agreement.calls import CallAbstraction, CallScope
 from clusckpt_proofs.agreement.containers import ContainerAbstraction, ContainerScope

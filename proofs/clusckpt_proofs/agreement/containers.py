@@ -11,12 +11,12 @@ from functools import cached_property
 from itertools import product
 from operator import mul
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Move
-from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState, Container
-from clusckpt.core.steps import Outcome
+from clusckpt_model.containers import container_id
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Move
+from clusckpt_model.state import CheckpointKind, CheckpointName, ClusterState, Container
+from clusckpt_model.steps import Outcome
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_proofs.agreement.scope import COPIES, DATABASE, ENDS, ONLINE, FiniteScope
 from clusckpt_spec.api.control_codes import ControlCode

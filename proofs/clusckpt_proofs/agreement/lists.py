@@ -12,9 +12,9 @@ from itertools import compress
 
 from msgspec import structs
 
-from clusckpt.core.names import fold
-from clusckpt.core.state import Checkpoint, ClusterState
-from clusckpt.core.steps import Outcome
+from clusckpt_model.names import fold
+from clusckpt_model.state import Checkpoint, ClusterState
+from clusckpt_model.steps import Outcome
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_proofs.agreement.scope import FiniteScope
 from clusckpt_spec.api.control_codes import ControlCode, control_code

@@ -6,11 +6,11 @@ from functools import cached_property
 from itertools import chain, product
 from typing import ClassVar
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import Folded, FoldedPath, fold, fold_path, lies_under, parse_path
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, value_of
-from clusckpt.core.rules import Rulebook, rulebook
-from clusckpt.core.state import ClusterState
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, lies_under, parse_path
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, value_of
+from clusckpt_model.rules import Rulebook, rulebook
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource

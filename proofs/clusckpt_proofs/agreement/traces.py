@@ -10,8 +10,8 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import Outcome, step
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome, step
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_proofs.agreement.comparison import explained
 from clusckpt_proofs.agreement.scope import VALUE_NAME, FiniteScope

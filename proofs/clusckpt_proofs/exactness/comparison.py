@@ -4,13 +4,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.rules import Part, Rulebook, rulebook
-from clusckpt.core.state import CheckpointKind, ClusterState
-from clusckpt.core.steps import step
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.collisions.witness_schedule import schedule, snapshot
 from clusckpt.design.collisions.witness_setup import Roles, assign_roles, initial_header, marker_of
+from clusckpt_model.initial import initial_state
+from clusckpt_model.rules import Part, Rulebook, rulebook
+from clusckpt_model.state import CheckpointKind, ClusterState
+from clusckpt_model.steps import step
 from clusckpt_proofs.exactness.designs import NODES, RESOURCES, Design, designs
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats.cluster import Cluster

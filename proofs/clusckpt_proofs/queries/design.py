@@ -6,8 +6,6 @@ from functools import cached_property, lru_cache
 from pathlib import Path
 from typing import Final, NoReturn
 
-from clusckpt.core.initial import registry_checkpoint
-from clusckpt.core.names import Folded, fold, fold_path, join_path, overlap, parse_path
 from clusckpt.design.collisions.hosts import (
     Hosts,
     dependency_closures,
@@ -20,6 +18,8 @@ from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import did_you_mean, quoted
+from clusckpt_model.initial import registry_checkpoint
+from clusckpt_model.names import Folded, fold, fold_path, join_path, overlap, parse_path
 from clusckpt_proofs.queries.bounded import MAX_SIZE
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 

@@ -8,7 +8,7 @@ from itertools import accumulate, product
 
 import msgspec
 
-from clusckpt.core.names import fold, join_path, parse_path
+from clusckpt_model.names import fold, join_path, parse_path
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.design import Design
 from clusckpt_proofs.queries.design_system import HOSTS

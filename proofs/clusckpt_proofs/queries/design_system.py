@@ -19,7 +19,6 @@ from typing import Final
 import z3
 from z3 import And, ForAll, If, Implies, Not, Or
 
-from clusckpt.core.names import Folded, fold, lies_under
 from clusckpt.design.collisions.hosts import (
     ANYWHERE,
     NO_NODES,
@@ -28,6 +27,7 @@ from clusckpt.design.collisions.hosts import (
     combined_reach,
     common_hosts,
 )
+from clusckpt_model.names import Folded, fold, lies_under
 from clusckpt_proofs.queries.bounded import Constraints
 from clusckpt_proofs.queries.design import Design, Member, folded_path, overlapping
 from clusckpt_proofs.queries.formulas import opened

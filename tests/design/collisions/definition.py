@@ -4,9 +4,9 @@
 both cover k, and both can be hosted by n. The collision theorem is about this relation.
 """
 
-from clusckpt.core.names import fold
 from clusckpt.design.collisions.hosts import dependency_closures
 from clusckpt.design.collisions.roots import Root, roots_of
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster, Platform, Resource
 
 

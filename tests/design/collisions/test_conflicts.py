@@ -3,8 +3,8 @@
 import msgspec
 import pytest
 
-from clusckpt.core.containers import DEFAULT_PROVIDERS
 from clusckpt.design.collisions import Analysis, find_conflicts, find_witness
+from clusckpt_model.containers import DEFAULT_PROVIDERS
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View
 
 BOTH = ("N1", "N2")

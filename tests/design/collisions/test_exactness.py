@@ -11,13 +11,13 @@ from itertools import product
 import msgspec
 import pytest
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import Folded, fold, lies_under
-from clusckpt.core.registry import RegistryKey, walk
-from clusckpt.core.rules import MSCS_PAGE_RULES
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import internal_events, step
 from clusckpt.design.collisions import Root, find_conflicts, roots_of
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import Folded, fold, lies_under
+from clusckpt_model.registry import RegistryKey, walk
+from clusckpt_model.rules import MSCS_PAGE_RULES
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import internal_events, step
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View

@@ -1,8 +1,8 @@
 """A resource can be hosted where its whole group can, and where the group is now."""
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions import Hosts, hosts_of_resources
 from clusckpt.design.collisions.hosts import NO_NODES
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 
 

@@ -1,7 +1,7 @@
 """`PrefixTree` finds the stored prefixes of a path."""
 
-from clusckpt.core.names import FoldedPath, fold_path, parse_path
 from clusckpt.design.collisions.graph import PrefixTree
+from clusckpt_model.names import FoldedPath, fold_path, parse_path
 
 
 def path(text: str) -> FoldedPath:

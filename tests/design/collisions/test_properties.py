@@ -7,11 +7,11 @@ import msgspec
 import pytest
 from hypothesis import given, settings
 
-from clusckpt.core.rules import rulebook
 from clusckpt.design.collisions import Root, find_conflicts, find_witness, roots_of
 from clusckpt.design.collisions.witness_schedule import MAX_EVENTS
 from clusckpt.files.trace_checks import header_faults
 from clusckpt.oracle import VerdictKind, replay
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.cluster import Cluster, Group
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading

@@ -2,10 +2,10 @@
 
 import pytest
 
-from clusckpt.core.containers import DEFAULT_PROVIDERS
-from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions import Root, roots_of
 from clusckpt.design.collisions.roots import CheckpointedRoot
+from clusckpt_model.containers import DEFAULT_PROVIDERS
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource, View
 
 

@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.core.containers import DEFAULT_PROVIDERS
-from clusckpt.core.names import MAX_LEVELS
-from clusckpt.core.registry import RegistryKey
-from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES, Part, Rulebook, rulebook
 from clusckpt.design.collisions import Effect, ModelBug, Witness, find_conflicts, find_witness
 from clusckpt.files.trace_file import dump_trace, load_trace
 from clusckpt.oracle import VerdictKind, replay
+from clusckpt_model.containers import DEFAULT_PROVIDERS
+from clusckpt_model.names import MAX_LEVELS
+from clusckpt_model.registry import RegistryKey
+from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, Part, Rulebook, rulebook
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 

@@ -2,9 +2,6 @@
 
 import pytest
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.registry import key_from_written
-from clusckpt.core.state import Container
 from clusckpt.design.plans import (
     CopyKey,
     ExportKey,
@@ -22,6 +19,9 @@ from clusckpt.design.plans import (
     successors,
     verify,
 )
+from clusckpt_model.initial import initial_state
+from clusckpt_model.registry import key_from_written
+from clusckpt_model.state import Container
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

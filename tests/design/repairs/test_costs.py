@@ -2,9 +2,9 @@
 
 from msgspec.structs import replace
 
-from clusckpt.core.state import CheckpointKind
 from clusckpt.design.repairs import NarrowedOwners, RenamedRoot, Repair
 from clusckpt.design.repairs.repair import costs
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 
 NODES = ("N1", "N2", "N3")

@@ -4,7 +4,6 @@ import msgspec
 import pytest
 from hypothesis import given, settings
 
-from clusckpt.core.registry import MAX_KEY_NAME_LENGTH
 from clusckpt.design.collisions import Conflict, ModelBug, Root, find_conflicts
 from clusckpt.design.repairs import (
     RenamedRoot,
@@ -15,6 +14,7 @@ from clusckpt.design.repairs import (
 )
 from clusckpt.design.repairs.repair import NO_OWNERS, OWNERS_NOT_KNOWN
 from clusckpt.files.cluster_checks import cluster_faults
+from clusckpt_model.registry import MAX_KEY_NAME_LENGTH
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View
 from tests.design.repairs.witness_replay import replay_witness
 from tests.designs import colliding_clusters

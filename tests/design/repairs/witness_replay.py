@@ -10,15 +10,15 @@ from dataclasses import replace
 
 import msgspec
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES, Part, Rulebook
-from clusckpt.core.state import CheckpointKind, ClusterState
-from clusckpt.core.steps import step
 from clusckpt.design.collisions import CheckpointedRoot, Conflict, ModelBug, hosts_of_resources
 from clusckpt.design.collisions.roots import checkpointed_root, entries_of
 from clusckpt.design.collisions.witness_schedule import schedule, snapshot
 from clusckpt.design.collisions.witness_setup import Roles, assign_roles, initial_header, marker_of
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import fold
+from clusckpt_model.rules import MSCS_PAGE_RULES, Part, Rulebook
+from clusckpt_model.state import CheckpointKind, ClusterState
+from clusckpt_model.steps import step
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Cluster

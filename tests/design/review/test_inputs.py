@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.core.names import MAX_LEVELS
 from clusckpt.design.review import ReviewInput, Unreadable, read_design
 from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt.files.errors import UnusableInput
+from clusckpt_model.names import MAX_LEVELS
 from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint, Resource
 
 WHOLE = "; print it with Format-Table -AutoSize | Out-String -Width 4096"

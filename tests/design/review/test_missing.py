@@ -5,7 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.core.names import fold
 from clusckpt.design.review import Review, read_design, review_design
 from clusckpt.design.review.inputs import design_of
 from clusckpt.design.review.merging import WHOSE
@@ -21,6 +20,7 @@ from clusckpt.importers.facts import (
     ResourceFacts,
     Unread,
 )
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.review import NotKnown
 

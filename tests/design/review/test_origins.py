@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.core.names import fold
 from clusckpt.design.review import read_design
 from clusckpt.design.review.origins import Origin, find_origins
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt.files.source_text import read_source_text
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 
 EXPORTS = Path(__file__).parents[2] / "data" / "exports"

@@ -5,7 +5,6 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from clusckpt.core.names import fold
 from clusckpt.design.collisions import conflicts
 from clusckpt.design.review import (
     Review,
@@ -18,6 +17,7 @@ from clusckpt.design.review import (
 from clusckpt.design.review.missing_input import ASSUMPTION, VIEW_NOT_KNOWN
 from clusckpt.design.review.options import FailOn
 from clusckpt.files.errors import UnusableInput
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import Acceptance
 

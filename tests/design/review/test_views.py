@@ -3,10 +3,10 @@
 import pytest
 from hypothesis import given, settings
 
-from clusckpt.core.names import fold
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.review import ReviewInput
 from clusckpt.design.review import missing_input as views
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster
 from tests.designs import clusters
 

@@ -2,8 +2,10 @@ r"""Test the extraction of facts from HKLM\Cluster, and the reports for unclear 
 
 import pytest
 
-from clusckpt.core.buffers import encode_list
-from clusckpt.core.registry import (
+from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, GroupFacts, ResourceFacts, Unread
+from clusckpt.importers.hives.database import database_facts
+from clusckpt_model.buffers import encode_list
+from clusckpt_model.registry import (
     EMPTY_KEY,
     RegistryKey,
     Value,
@@ -12,9 +14,7 @@ from clusckpt.core.registry import (
     put_key,
     value_of,
 )
-from clusckpt.core.state import CheckpointKind
-from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, GroupFacts, ResourceFacts, Unread
-from clusckpt.importers.hives.database import database_facts
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -6,13 +6,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.core.names import MAX_LEVELS
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, put_key
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.hives import HIVE_READER
 from clusckpt.importers.hives.hive import read_hive
 from clusckpt.importers.hives.pending_restores import Differences, compare_trees
 from clusckpt.importers.reader import FileContents
+from clusckpt_model.names import MAX_LEVELS
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value, put_key
 from tests.fuzz.outcome import survives
 from tests.hives.hive_writer import hive_file, with_valid_checksum
 from tests.hives.trees import trees

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.core.registry import RegistryKey
 from clusckpt.importers.hives.hive import read_hive
+from clusckpt_model.registry import RegistryKey
 from tests.hives.hive_writer import hive_file
 from tests.hives.key_management import FOLDER
 from tests.hives.peer import read_by_hivex, written_by_hivex

@@ -5,7 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.core.registry import EMPTY_KEY, put_key, value_of
 from clusckpt.importers.facts import ExportedKey, Facts, ResourceFacts, Unread
 from clusckpt.importers.hives import READERS
 from clusckpt.importers.hives.pending_restores import (
@@ -17,6 +16,7 @@ from clusckpt.importers.hives.pending_restores import (
     predict_restores,
 )
 from clusckpt.importers.reader import FileContents
+from clusckpt_model.registry import EMPTY_KEY, put_key, value_of
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from tests.hives.key_management import FOLDER, key_management_files
 

@@ -2,11 +2,11 @@
 
 import pytest
 
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, put_key, value_of
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, ExportedKey, Unread
 from clusckpt.importers.hives import HIVE_READER, READERS, REG_READER
 from clusckpt.importers.hives.reg_writer import format_reg_file
 from clusckpt.importers.reader import FileContents
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, put_key, value_of
 from tests.hives.hive_writer import hive_file
 from tests.hives.key_management import FOLDER
 

@@ -4,13 +4,13 @@ import re
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.registry import Value
 from clusckpt.importers.detection import read_facts
 from clusckpt.importers.hives.reg_text import read_reg
 from clusckpt.importers.hives.reg_writer import format_reg_file
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.testkit.systems.reg_query import printed_keys
+from clusckpt_model.names import fold
+from clusckpt_model.registry import Value
 from clusckpt_spec.formats.values import RawValue
 from tests.importers.reviews import HEALTHY, review, saved
 

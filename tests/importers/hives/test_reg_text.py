@@ -4,13 +4,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.core.registry import RegistryKey, Value, find
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives import REG_READER, reg_text
 from clusckpt.importers.hives.reg_text import RegExport, read_reg
 from clusckpt.importers.hives.reg_writer import format_reg_file
 from clusckpt.importers.reader import FileContents
+from clusckpt_model.registry import RegistryKey, Value, find
 from tests.fuzz.outcome import survives
 from tests.hives.trees import trees
 

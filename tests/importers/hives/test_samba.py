@@ -6,9 +6,9 @@ from tempfile import TemporaryDirectory
 
 from hypothesis import given, settings
 
-from clusckpt.core.registry import RegistryKey, find
 from clusckpt.importers.hives.reg_text import read_reg
 from clusckpt.importers.hives.reg_writer import format_reg_file
+from clusckpt_model.registry import RegistryKey, find
 from tests.hives.trees import names, trees, usual_values
 from tests.programs import program
 

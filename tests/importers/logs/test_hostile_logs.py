@@ -7,7 +7,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.source_text import encoding_of
 from clusckpt.importers.facts import Facts
@@ -17,6 +16,7 @@ from clusckpt.importers.logs.event_xml import EVENT_XML
 from clusckpt.importers.logs.trace import trace_from_logs
 from clusckpt.importers.reader import FileContents, Reader
 from clusckpt.oracle import replay
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 
 DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"

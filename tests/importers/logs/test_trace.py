@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.files.trace_file import dump_trace, load_trace
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.cluster_log import read_log
 from clusckpt.importers.logs.trace import OmittedSighting, trace_from_logs
 from clusckpt.oracle import VerdictKind, judge, replay
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -2,10 +2,10 @@
 
 import pytest
 
-from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.powershell.checkpoints import checkpoint_of, checkpoints_in
 from clusckpt.importers.powershell.objects import CmdletObject
 from clusckpt.importers.reader import UnclearInput
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.facts import ALL_KINDS, Kinds
 from clusckpt.importers.powershell.commands import ParsedCommand, parse_commands
+from clusckpt_model.state import CheckpointKind
 
 REGISTRY = frozenset({CheckpointKind.REGISTRY})
 

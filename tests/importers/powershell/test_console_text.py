@@ -7,7 +7,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.state import CheckpointKind
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import (
@@ -22,6 +21,7 @@ from clusckpt.importers.facts import (
 )
 from clusckpt.importers.powershell.console_text import PRINTED
 from clusckpt.importers.reader import FileContents
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 WHOLE = "; print it with Format-Table -AutoSize | Out-String -Width 4096"

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, Kinds
 from clusckpt.importers.reader import FileContents
+from clusckpt_model.state import CheckpointKind
 
 CRYPTO = frozenset({CheckpointKind.CRYPTO})
 TABLE = """

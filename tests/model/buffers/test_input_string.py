@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.buffers import Flaw, InputString, accepted_text, encode_string, read_string
+from clusckpt_model.buffers import Flaw, InputString, accepted_text, encode_string, read_string
 
 CHOICES = ("refused", "normalised", "stored-as-given")
 PATH = "Software\\Acme"

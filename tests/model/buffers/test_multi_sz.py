@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.buffers import Ending, MalformedList, decode_list, encode_list, size_of
+from clusckpt_model.buffers import Ending, MalformedList, decode_list, encode_list, size_of
 
 strings = st.lists(st.text(st.characters(exclude_characters="\0"), min_size=1))
 endings = st.sampled_from(Ending)

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.buffers import (
+from clusckpt_model.buffers import (
     Ending,
     Listing,
     ListResult,

@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.key_filters import effective_excludes
-from clusckpt.core.names import FoldedPath, fold_path, lies_under, parse_path
+from clusckpt_model.key_filters import effective_excludes
+from clusckpt_model.names import FoldedPath, fold_path, lies_under, parse_path
 
 
 def at(path: str) -> FoldedPath:

@@ -3,9 +3,9 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.key_filters import merge_excluded, replicated_part
-from clusckpt.core.names import FoldedPath, fold_path, parse_path
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find, put_key, value_of
+from clusckpt_model.key_filters import merge_excluded, replicated_part
+from clusckpt_model.names import FoldedPath, fold_path, parse_path
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, find, put_key, value_of
 from clusckpt_spec.readings import MSCS, Product
 
 ROOT = fold_path(parse_path("Software\\Acme"))

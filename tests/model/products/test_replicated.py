@@ -2,9 +2,9 @@
 
 import pytest
 
-from clusckpt.core.key_filters import replicated_part
-from clusckpt.core.names import InvalidPath, fold_path, parse_path
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, put_key, value_of, walk
+from clusckpt_model.key_filters import replicated_part
+from clusckpt_model.names import InvalidPath, fold_path, parse_path
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, put_key, value_of, walk
 from clusckpt_spec.readings import MSCS, VCS_REGREP, Product
 
 ROOT = fold_path(parse_path("Software\\Acme"))

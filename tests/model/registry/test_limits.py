@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.registry import (
+from clusckpt_model.names import fold
+from clusckpt_model.registry import (
     EMPTY_KEY,
     Value,
     content_fits_everywhere,

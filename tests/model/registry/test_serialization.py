@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.registry import (
+from clusckpt_model.registry import (
     EMPTY_KEY,
     describe_key,
     describe_observed,
@@ -16,7 +16,7 @@ from clusckpt.core.registry import (
     tree_from_written,
     value_of,
 )
-from clusckpt.core.registry.serialization import describe_value
+from clusckpt_model.registry.serialization import describe_value
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 
 types = st.sampled_from(RegistryType)

@@ -5,7 +5,7 @@ from random import Random
 
 import pytest
 
-from clusckpt.core.registry import (
+from clusckpt_model.registry import (
     EMPTY_KEY,
     RegistryKey,
     Value,

@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.names import Path, fold_path, parse_path
-from clusckpt.core.registry import (
+from clusckpt_model.names import Path, fold_path, parse_path
+from clusckpt_model.registry import (
     REDIRECTED_KEYS,
     SHARED_KEYS,
     canonical,

@@ -2,12 +2,12 @@
 
 import pytest
 
-from clusckpt.core.initial import crypto_checkpoint, registry_checkpoint
-from clusckpt.core.names import fold
-from clusckpt.core.registry import EMPTY_KEY
-from clusckpt.core.rules import MSCS_PAGE_RULES, LogEntry, Transition
-from clusckpt.core.rules.capture import SAVE_FAILED, local_copy
-from clusckpt.core.state import Container
+from clusckpt_model.initial import crypto_checkpoint, registry_checkpoint
+from clusckpt_model.names import fold
+from clusckpt_model.registry import EMPTY_KEY
+from clusckpt_model.rules import MSCS_PAGE_RULES, LogEntry, Transition
+from clusckpt_model.rules.capture import SAVE_FAILED, local_copy
+from clusckpt_model.state import Container
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules.choices import (
+from clusckpt_model.names import fold
+from clusckpt_model.rules.choices import (
     select_backup,
     select_capture,
     select_comparison,
@@ -12,7 +12,7 @@ from clusckpt.core.rules.choices import (
     select_recapture,
     select_required_restores,
 )
-from clusckpt.core.rules.removal import (
+from clusckpt_model.rules.removal import (
     backup_without_crypto,
     case_insensitive,
     case_sensitive,
@@ -21,7 +21,7 @@ from clusckpt.core.rules.removal import (
     delete_with_trees,
     full_backup,
 )
-from clusckpt.core.rules.restore import every_checkpoint, every_stored_copy, no_restores
+from clusckpt_model.rules.restore import every_checkpoint, every_stored_copy, no_restores
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

@@ -2,15 +2,15 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules.removal import (
+from clusckpt_model.names import fold
+from clusckpt_model.rules.removal import (
     backup_without_crypto,
     case_insensitive,
     case_sensitive,
     full_backup,
     without_copies,
 )
-from clusckpt.core.state import Container
+from clusckpt_model.state import Container
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

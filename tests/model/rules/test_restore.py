@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.registry import EMPTY_KEY, find, value_of
-from clusckpt.core.rules import Transition
-from clusckpt.core.rules.restore import (
+from clusckpt_model.names import fold
+from clusckpt_model.registry import EMPTY_KEY, find, value_of
+from clusckpt_model.rules import Transition
+from clusckpt_model.rules.restore import (
     every_checkpoint,
     every_stored_copy,
     find_blocker,
@@ -17,7 +17,7 @@ from clusckpt.core.rules.restore import (
     unless_same_node,
     write_stored_copy,
 )
-from clusckpt.core.state import Checkpoint, Container, NoTree
+from clusckpt_model.state import Checkpoint, Container, NoTree
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import (
     CryptGenKey,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.core.rules import (
+from clusckpt_model.rules import (
     KB174070_RULES,
     MS_CMRP_RULES,
     MSCS_PAGE_RULES,
@@ -36,5 +36,5 @@ def test_rulebook_reports_its_choice_by_name() -> None:
 def test_every_clause_cites_a_rule() -> None:
     found = dict(clauses())
 
-    assert all(name.startswith("clusckpt.") and rules for name, rules in found.items())
-    assert found["clusckpt.core.rules.capture.capture_now"][0] is RuleID.CAPTURE_ONLINE
+    assert all(name.startswith("clusckpt_model.") and rules for name, rules in found.items())
+    assert found["clusckpt_model.rules.capture.capture_now"][0] is RuleID.CAPTURE_ONLINE

@@ -6,11 +6,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.blocking import blocked_keys, is_blocked
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, FoldedPath, fold, fold_path, lies_under, parse_path
-from clusckpt.core.registry import find
-from clusckpt.core.rules import Move
+from clusckpt_model.blocking import blocked_keys, is_blocked
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, lies_under, parse_path
+from clusckpt_model.registry import find
+from clusckpt_model.rules import Move
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
     AnyEvent,

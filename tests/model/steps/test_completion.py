@@ -2,11 +2,11 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Transition, rulebook
-from clusckpt.core.steps import restore, step
-from clusckpt.core.steps.elementary import begin_online
-from clusckpt.core.steps.restore import TooManyOrders, finish_online
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Transition, rulebook
+from clusckpt_model.steps import restore, step
+from clusckpt_model.steps.elementary import begin_online
+from clusckpt_model.steps.restore import TooManyOrders, finish_online
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import (

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.core.names import fold
+from clusckpt_model.names import fold
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

@@ -2,15 +2,15 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES, Transition
-from clusckpt.core.steps.dependencies import (
+from clusckpt_model.names import fold
+from clusckpt_model.rules import MSCS_PAGE_RULES, Transition
+from clusckpt_model.steps.dependencies import (
     in_dependency_order,
     resources_to_start,
     running_dependents,
     should_auto_start,
 )
-from clusckpt.core.steps.elementary import fail
+from clusckpt_model.steps.elementary import fail
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Resource

@@ -2,9 +2,9 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES, Transition
-from clusckpt.core.steps.elementary import (
+from clusckpt_model.names import fold
+from clusckpt_model.rules import MSCS_PAGE_RULES, Transition
+from clusckpt_model.steps.elementary import (
     begin_online,
     can_host,
     complete_online,
@@ -20,7 +20,7 @@ from clusckpt.core.steps.elementary import (
     stop_resource,
     terminate,
 )
-from clusckpt.core.steps.restore import try_restore
+from clusckpt_model.steps.restore import try_restore
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.cluster import Resource

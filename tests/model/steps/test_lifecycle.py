@@ -2,10 +2,10 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find, key_path, value_of
-from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
-from clusckpt.core.steps import internal_events, step
+from clusckpt_model.names import fold
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, find, key_path, value_of
+from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
+from clusckpt_model.steps import internal_events, step
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Resource

@@ -2,10 +2,10 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES, Transition
-from clusckpt.core.steps.dependencies import all_offline, all_online
-from clusckpt.core.steps.elementary import begin_online
+from clusckpt_model.names import fold
+from clusckpt_model.rules import MSCS_PAGE_RULES, Transition
+from clusckpt_model.steps.dependencies import all_offline, all_online
+from clusckpt_model.steps.elementary import begin_online
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.cluster import Resource

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES
-from clusckpt.core.steps import internal_events, step
-from clusckpt.core.steps.dependencies import in_dependency_order
+from clusckpt_model.names import fold
+from clusckpt_model.rules import MSCS_PAGE_RULES
+from clusckpt_model.steps import internal_events, step
+from clusckpt_model.steps.dependencies import in_dependency_order
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Resource

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import KB174070_RULES, WINDOWS_OBSERVED_RULES
-from clusckpt.core.steps.internal import capturable
+from clusckpt_model.names import fold
+from clusckpt_model.rules import KB174070_RULES, WINDOWS_OBSERVED_RULES
+from clusckpt_model.steps.internal import capturable
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES
+from clusckpt_model.names import fold
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
+from clusckpt_model.names import fold
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import (

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.names import InvalidPath, fold
-from clusckpt.core.registry import find
+from clusckpt_model.names import InvalidPath, fold
+from clusckpt_model.registry import find
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

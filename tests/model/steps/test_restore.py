@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import LogEntry, Transition
-from clusckpt.core.rules.restore import no_restores
-from clusckpt.core.state import STOPPED
-from clusckpt.core.steps.restore import (
+from clusckpt_model.names import fold
+from clusckpt_model.rules import LogEntry, Transition
+from clusckpt_model.rules.restore import no_restores
+from clusckpt_model.state import STOPPED
+from clusckpt_model.steps.restore import (
     CRYPTO_RESTORE_FAILED,
     REGISTRY_RESTORE_FAILED,
     restorable,

@@ -2,9 +2,9 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import LogEntry
-from clusckpt.core.steps.restore import REGISTRY_RESTORE_FAILED
+from clusckpt_model.names import fold
+from clusckpt_model.rules import LogEntry
+from clusckpt_model.steps.restore import REGISTRY_RESTORE_FAILED
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

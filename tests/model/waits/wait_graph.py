@@ -23,7 +23,7 @@ from typing import TypeAlias
 
 import networkx as nx
 
-from clusckpt.core.names import fold
+from clusckpt_model.names import fold
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.register.record import RuleID
 
@@ -200,7 +200,7 @@ def wait_for_graph(calls: Iterable[ControlCall]) -> WaitForGraph:
 def closed_cycle(graph: WaitForGraph) -> list[Waiter] | None:
     """Return a cycle of parties in which each waits for the next, or None if there is none.
 
-    >>> from tests.core.waits.wait_graph import OrdinaryCode
+    >>> from tests.model.waits.wait_graph import OrdinaryCode
     >>> ask = ControlCall("SQL", EntryPoint.ONLINE, OrdinaryCode.GET_PRIVATE_PROPERTIES, "SQL")
     >>> [str(waiter) for waiter in closed_cycle(wait_for_graph([ask]))][-1]
     'ResourceControl of SQL'
@@ -260,7 +260,7 @@ def explain_cycle(calls: Iterable[ControlCall]) -> str:
 
     Rule: CKPT-NOT-PASSED-TO-DLL.
 
-    >>> from tests.core.waits.wait_graph import EntryPoint, OrdinaryCode
+    >>> from tests.model.waits.wait_graph import EntryPoint, OrdinaryCode
     >>> from clusckpt_spec.api.control_codes import ControlCode
     >>> def describe(code):
     ...     print(explain_cycle([ControlCall("SQL", EntryPoint.ONLINE, code, "SQL")]))

@@ -4,10 +4,10 @@ from itertools import count
 
 from msgspec.structs import replace
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.steps import internal_events
 from clusckpt.oracle.candidates import sorted_outcomes
 from clusckpt.testkit.systems.model_view import StateView, observation_of
+from clusckpt_model.initial import initial_state
+from clusckpt_model.steps import internal_events
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ObserveParams
 from clusckpt_spec.formats.cluster import (

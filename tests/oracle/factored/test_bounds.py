@@ -9,13 +9,13 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
-from clusckpt.core.registry import key_path
 from clusckpt.files.trace_file import trace_file
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.one_value import OneValue
 from clusckpt.oracle.factored.upper_bound import UpperBound, units_of
 from clusckpt.oracle.line import is_pending_move
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
+from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.readings import READINGS

@@ -15,14 +15,14 @@ from msgspec import structs
 from rpds import HashTrieMap
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
-from clusckpt.core.rules import rulebook
-from clusckpt.core.steps.elementary import enter_state
 from clusckpt.oracle import candidates
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.factored import FactoredFollower, cell
 from clusckpt.oracle.factored.regrouping import merged, with_data
 from clusckpt.oracle.replay import Follower
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
+from clusckpt_model.rules import rulebook
+from clusckpt_model.steps.elementary import enter_state
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import CaptureDelayPasses

@@ -5,16 +5,16 @@ from random import Random
 
 import pytest
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import fold, parse_path
-from clusckpt.core.registry import RegistryKey, find
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook, rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import internal_events, step
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.replay import Follower
 from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import fold, parse_path
+from clusckpt_model.registry import RegistryKey, find
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook, rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import internal_events, step
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent

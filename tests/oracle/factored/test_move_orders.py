@@ -7,12 +7,12 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
-from clusckpt.core.steps import step
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.states import LineApplier
 from clusckpt.oracle.ordinary import OrdinaryRun
 from clusckpt.oracle.passes import ordinary_report
+from clusckpt_model.steps import step
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import TraceLine
 from tests.oracle.factored.groups import NODES, GroupRun

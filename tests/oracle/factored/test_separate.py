@@ -2,9 +2,9 @@
 
 from msgspec.structs import replace
 
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.factored import FactoredFollower
+from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -1,9 +1,9 @@
 """Lines from skewed clocks are checked in exactly the orders that their timestamps allow."""
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.oracle import Report, VerdictKind, replay
 from clusckpt.oracle.budget import work_budget
 from clusckpt.oracle.histories.expansion import history_of
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -10,7 +10,6 @@ from msgspec import structs
 
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.search import BudgetedLines, decide
-from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.budget import work_budget
@@ -20,6 +19,7 @@ from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.histories.steps import Ordering, precedes
 from clusckpt.oracle.ordinary import OrdinaryFollower
 from clusckpt.oracle.replay import Follower
+from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from tests.benchmarks.survives import survives
 from tests.oracle.histories.recorder import BUGS, Shape, key_of, record
 

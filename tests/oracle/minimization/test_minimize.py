@@ -9,13 +9,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.core.rules import MS_CMRP_RULES, MSCS_PAGE_RULES, Rulebook
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle import Violation
 from clusckpt.oracle.minimization import NotViolated, Slice, minimize_trace
 from clusckpt.oracle.minimization.minimize import violating_part
 from clusckpt.oracle.minimization.trials import TrialRunner, remove_results, result_paths
 from clusckpt.oracle.observation_text import describe_observation
+from clusckpt_model.rules import MS_CMRP_RULES, MSCS_PAGE_RULES, Rulebook
 from clusckpt_spec.formats.events import (
     AnyEvent,
     FailClusterResource,

@@ -6,10 +6,10 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from clusckpt.core.rules import rulebook
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle.minimization import minimize_trace
 from clusckpt.pages.counterexample import describe_setup
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import Observation, Trace

@@ -2,9 +2,9 @@
 
 from collections.abc import Sequence
 
-from clusckpt.core.rules import Rulebook
 from clusckpt.oracle import Violation, replay
 from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

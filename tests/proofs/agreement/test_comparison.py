@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
-from clusckpt.core.rules.removal import delete_with_copies
-from clusckpt.core.state import ClusterState
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
+from clusckpt_model.rules.removal import delete_with_copies
+from clusckpt_model.state import ClusterState
 from clusckpt_proofs.agreement import FINITE_SCOPES, Comparison, FiniteScope, compare
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.readings import READINGS

@@ -9,7 +9,7 @@ from clusckpt_proofs.witness_run import DEADLOCK, call_program, run
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.compiler import Concrete, Program
-from tests.core.waits.wait_graph import EntryPoint, OrdinaryCode, closed_cycle, wait_for_graph
+from tests.model.waits.wait_graph import EntryPoint, OrdinaryCode, closed_cycle, wait_for_graph
 from tests.proofs.agreement.wait_comparison import (
     USUAL,
     CallCodes,

@@ -11,7 +11,7 @@ import networkx as nx
 
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.system.compiler import Concrete, Program, Table
-from tests.core.waits.wait_graph import (
+from tests.model.waits.wait_graph import (
     Code,
     ControlCall,
     EntryPoint,

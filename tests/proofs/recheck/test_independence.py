@@ -23,7 +23,11 @@ def _imported(path: Path) -> set[str]:
             names |= {alias.name for alias in node.names}
         elif isinstance(node, ast.ImportFrom) and node.module:
             names.add(node.module)
-    return {name for name in names if name.split(".")[0] in ("clusckpt", "clusckpt_proofs")}
+    return {
+        name
+        for name in names
+        if name.split(".")[0] in ("clusckpt", "clusckpt_model", "clusckpt_proofs")
+    }
 
 
 def _foreign(names: set[str]) -> set[str]:

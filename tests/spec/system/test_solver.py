@@ -88,7 +88,11 @@ def test_no_term_is_freed_during_a_check(context: str) -> None:
 def test_contexts_are_created_in_one_place() -> None:
     """A context from `z3.Context()` would not be safe before its first check."""
     root = Path(__file__).parents[3]
-    sources = (path for part in ("spec", "model", "proofs") for path in (root / part).rglob("*.py"))
+    sources = (
+        path
+        for part in ("spec", "model", "tools", "proofs")
+        for path in (root / part).rglob("*.py")
+    )
 
     assert [path.name for path in sources if "z3.Context(" in path.read_text("utf-8")] == [
         "solver.py"

@@ -1,9 +1,9 @@
 """Systems under test for tests: the model with a planted bug, and one that crashes at a call."""
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.testkit.planted import GALLERY, PlantedBug
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.adapter import Answer, Capabilities
 from clusckpt_spec.formats.events import AnyEvent
 

@@ -13,8 +13,6 @@ import pytest
 from rpds import HashTrieMap
 
 import clusckpt
-from clusckpt.core.registry import key_fits, value_name_fits
-from clusckpt.core.steps import step
 from clusckpt.files.key_checks import tree_faults
 from clusckpt.testkit.conformance import Plan, quick
 from clusckpt.testkit.conformance.alphabets import (
@@ -30,6 +28,8 @@ from clusckpt.testkit.conformance.result import session_for
 from clusckpt.testkit.conformance.search import DEFAULT_BUDGET
 from clusckpt.testkit.conformance.swarm import Swarm
 from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt_model.registry import key_fits, value_name_fits
+from clusckpt_model.steps import step
 from clusckpt_spec.formats.events import MoveClusterGroup
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.stateful.diff_replicator import Replicator

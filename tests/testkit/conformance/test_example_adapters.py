@@ -10,13 +10,13 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.conformance import Budget, Plan, Program, Result, execute, report, run
 from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.adapter import Answer, ResetParams
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import (

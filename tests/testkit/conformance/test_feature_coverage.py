@@ -3,7 +3,6 @@
 import pytest
 from msgspec.structs import replace
 
-from clusckpt.core.rules import rulebook
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.conformance import Budget, Plan, report, run
 from clusckpt.testkit.conformance.clusters import application_names
@@ -14,6 +13,7 @@ from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.adapter import Answer, ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

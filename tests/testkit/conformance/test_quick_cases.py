@@ -7,15 +7,15 @@ from unittest.mock import Mock
 import msgspec
 import pytest
 
-from clusckpt.core.registry import delete_key
-from clusckpt.core.steps import step
-from clusckpt.core.steps.elementary import RUNNING
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.testkit.conformance import Budget, Plan, quick
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES
 from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt_model.registry import delete_key
+from clusckpt_model.steps import step
+from clusckpt_model.steps.elementary import RUNNING
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.values import RawValue
 from clusckpt_spec.readings import WINDOWS_OBSERVED

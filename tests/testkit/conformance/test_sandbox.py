@@ -6,13 +6,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.files.errors import UnusableInput
 from clusckpt.testkit.conformance import Program, execute
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.programs import programs
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource

@@ -4,14 +4,14 @@ from dataclasses import fields
 
 import pytest
 
-from clusckpt.core.names import FoldedPath
-from clusckpt.core.registry import RegistryKey, tree_from_written, walk
-from clusckpt.core.rules import rulebook
-from clusckpt.core.steps import step
 from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS, PlantedBug, ValidVariant
 from clusckpt.testkit.planted.clauses import merged
 from clusckpt.testkit.planted.service_faults import always_blocked
 from clusckpt.testkit.planted.valid_variants import written_into
+from clusckpt_model.names import FoldedPath
+from clusckpt_model.registry import RegistryKey, tree_from_written, walk
+from clusckpt_model.rules import rulebook
+from clusckpt_model.steps import step
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.register.record import PREMISES
 

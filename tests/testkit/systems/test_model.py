@@ -5,12 +5,12 @@ from itertools import chain
 
 import pytest
 
-from clusckpt.core.rules import rulebook
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import FaultKind, SystemFault, SystemUnderTest
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.adapter import Answer, ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

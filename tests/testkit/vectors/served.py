@@ -10,10 +10,10 @@ from typing import Any
 
 import msgspec
 
-from clusckpt.core.rules import rulebook
 from clusckpt.testkit.planted import GALLERY
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.rpc import serve
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams
 from clusckpt_spec.formats.events import AnyEvent

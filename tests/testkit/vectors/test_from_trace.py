@@ -5,11 +5,11 @@ from importlib import resources
 import msgspec
 import pytest
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt.oracle.minimization import Slice, minimize_trace
 from clusckpt.testkit.vectors.from_trace import NoVector, regression_vector
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.events import DllOnline
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.formats.vectors import VectorFile

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.rules import rulebook
 from clusckpt.oracle import VerdictKind, replay
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.vectors import Case, VectorFile
 from clusckpt_spec.readings import READINGS
 from tests.testkit.vectors.samples import header, lines, sample

@@ -7,12 +7,12 @@ from typing import Any, get_args
 import msgspec
 import pytest
 
-from clusckpt.core.rules import MSCS_PAGE_RULES as RULES
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt.oracle.minimization import Slice, minimize_trace
 from clusckpt.oracle.minimization.trials import keep_results, result_paths
 from clusckpt.testkit.vectors.exploration import Explorer, Model
 from clusckpt.testkit.vectors.from_trace import NoVector, regression_vector
+from clusckpt_model.rules import MSCS_PAGE_RULES as RULES
 from clusckpt_spec.formats.adapter import ObserveParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

@@ -6,7 +6,6 @@ from itertools import islice
 from typing import Final
 
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
-from clusckpt.core.names import fold_path, parse_path
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, evidence
 from clusckpt.oracle.accepted_run import exact_header
@@ -16,6 +15,7 @@ from clusckpt.oracle.ordinary import OrdinaryRun
 from clusckpt.oracle.passes import ordinary_report
 from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
 from clusckpt.oracle.underspecified import count_checkpoints
+from clusckpt_model.names import fold_path, parse_path
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import ClusterResourceControl, Observe, RegDeleteTree
 from clusckpt_spec.formats.trace import Trace, TraceLine

@@ -6,7 +6,6 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 
 from clusckpt.checking.options import CheckOptions
-from clusckpt.core.rules import Rulebook
 from clusckpt.oracle import Evidence, Judgement
 from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.ordinary import OrdinaryFollower
@@ -14,6 +13,7 @@ from clusckpt.oracle.passes import Findings
 from clusckpt.oracle.rule_coverage import VerdictBasis
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import Slice
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.trace import Header, TraceLine
 

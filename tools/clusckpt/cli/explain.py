@@ -22,7 +22,6 @@ from clusckpt.cli.explain_questions import (
 )
 from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.cli.output import errors_field, open_report, write_json
-from clusckpt.core.names import fold, lies_under
 from clusckpt.design.plans import key_path, physical_key
 from clusckpt.design.review.inputs import ReviewInput, read_design
 from clusckpt.explain.answer import Verdict
@@ -42,6 +41,7 @@ from clusckpt.files.source_text import opened as opened_source
 from clusckpt.files.trace_file import trace_file
 from clusckpt.importers.reader import describe_fault
 from clusckpt.oracle.resource_failures import WithImpliedFailures
+from clusckpt_model.names import fold, lies_under
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 
 _HEAD_BYTES: Final = 65_536

@@ -6,7 +6,6 @@ from typing import Final
 
 import typer
 
-from clusckpt.core.names import fold
 from clusckpt.explain.answer import explain
 from clusckpt.explain.diagnosis import Incident, next_question
 from clusckpt.explain.facts import Facts, Names, Question
@@ -15,6 +14,7 @@ from clusckpt.files.doubtful_keys import doubt_about
 from clusckpt.files.messages import escaped, quoted
 from clusckpt.files.written_keys import WrittenKey, read_key
 from clusckpt.importers.reader import describe_fault
+from clusckpt_model.names import fold
 
 _CHANGED_ON: Final = ("changed_on", "On which node was the setting changed?")
 _PLACEHOLDERS: Final = {

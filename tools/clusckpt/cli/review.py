@@ -20,7 +20,6 @@ from clusckpt.cli.options import (
     save_pseudonyms,
 )
 from clusckpt.cli.output import open_report, write_json, write_rendered
-from clusckpt.core.rules import rulebook
 from clusckpt.design.fleet.discovery import EVERY_ENTRY
 from clusckpt.design.repairs import RepairStrategy
 from clusckpt.design.review import (
@@ -37,6 +36,7 @@ from clusckpt.design.review.pseudonyms import with_pseudonyms
 from clusckpt.design.review.report import accepted_on, notes_on
 from clusckpt.files.baseline_file import load_baseline
 from clusckpt.files.secondary_output import errors_so_far, secondary_output
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE
 

@@ -6,7 +6,6 @@ All validate a `Cluster` argument in the same way as a cluster file.
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
-from clusckpt.core.rules import rulebook
 from clusckpt.design import collisions
 from clusckpt.design.collisions.links import with_links_resolved
 from clusckpt.design.repairs import RepairStrategy
@@ -21,6 +20,7 @@ from clusckpt.files.messages import format_value
 from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.importers.native_formats import facts_of_cluster
 from clusckpt.oracle.api import named_reading, require_iterable
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE, Reading

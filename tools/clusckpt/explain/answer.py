@@ -5,7 +5,6 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Final
 
-from clusckpt.core.state import ClusterState
 from clusckpt.design.plans import Placeholder, PlanStep, good_copies, literal, render
 from clusckpt.explain.causes import HOW_CHECKPOINTS_WORK, HYPOTHESES, Cause
 from clusckpt.explain.diagnosis import Diagnosis, Incident, diagnose, open_questions
@@ -16,6 +15,7 @@ from clusckpt.explain.objections import is_in_cluster_database
 from clusckpt.explain.repair import NoRepair, export_step, find_plan
 from clusckpt.explain.scenarios import Setting
 from clusckpt.files.secondary_output import secondary_output
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.register import RuleID
 
 

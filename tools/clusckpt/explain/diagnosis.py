@@ -4,11 +4,11 @@ from collections.abc import Container
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.core.state import ClusterState
 from clusckpt.explain.causes import HYPOTHESES, Cause
 from clusckpt.explain.facts import QUESTIONS, Facts, Names, Question, Then
 from clusckpt.explain.scenarios import Scenario, Setting, scenarios, setting_of
 from clusckpt.explain.topology import Topology
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.register import RuleID
 
 ALWAYS_ASKED: Final = ("then", "online", "on_owner", "starts")

@@ -5,7 +5,6 @@ from dataclasses import dataclass, replace
 from itertools import combinations
 from typing import Final
 
-from clusckpt.core.names import fold, fold_path, join_path, overlap, parse_path
 from clusckpt.design.plans import Placeholder, key_path
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.explain.facts import Facts, Names
@@ -22,6 +21,7 @@ from clusckpt.importers.hives.pending_restores import (
 from clusckpt.importers.hives.reg_writer import format_reg_file
 from clusckpt.importers.logs.events import ROOT_DELETED
 from clusckpt.importers.logs.findings import log_findings
+from clusckpt_model.names import fold, fold_path, join_path, overlap, parse_path
 
 MACHINE: Final = "HKEY_LOCAL_MACHINE"
 

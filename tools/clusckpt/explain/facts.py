@@ -5,7 +5,7 @@ from dataclasses import dataclass, fields, replace
 from enum import StrEnum
 from typing import Final
 
-from clusckpt.core.names import fold
+from clusckpt_model.names import fold
 
 
 class Then(StrEnum):

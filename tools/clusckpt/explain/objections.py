@@ -5,12 +5,12 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import fold, overlap
 from clusckpt.design.advice import ALL_ADVICE, Advice, Place, catalog, places_of_advice
 from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.design.plans import key_path, physical_key
 from clusckpt.explain.topology import Holder, Topology
+from clusckpt_model.names import fold, overlap
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 
 NEVER_CHECKPOINTED: Final = (

@@ -3,7 +3,6 @@
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
-from clusckpt.core.state import ClusterState
 from clusckpt.design.plans import (
     ExportKey,
     OwnerOf,
@@ -25,6 +24,7 @@ from clusckpt.explain.objections import (
     warning_against,
 )
 from clusckpt.explain.scenarios import ADDED, Setting
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 

@@ -7,14 +7,14 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import fold
-from clusckpt.core.registry import key_from_written
-from clusckpt.core.state import ClusterState
 from clusckpt.design.plans import Goal, Placeholder, after_captures, successors
 from clusckpt.explain.causes import HYPOTHESES, Cause
 from clusckpt.explain.facts import Facts, Names, Then
 from clusckpt.explain.topology import Topology
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import fold
+from clusckpt_model.registry import key_from_written
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header

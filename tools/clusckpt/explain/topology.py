@@ -3,10 +3,10 @@
 from dataclasses import dataclass, replace
 from typing import Final
 
-from clusckpt.core.names import fold, lies_under
 from clusckpt.design.collisions.links import as_listed
 from clusckpt.design.plans import Placeholder, key_path, physical_key
 from clusckpt.explain.facts import Names
+from clusckpt_model.names import fold, lies_under
 from clusckpt_spec.formats.cluster import Cluster, Platform, RegistryCheckpoint, Resource
 
 Holder = tuple[str, RegistryCheckpoint]

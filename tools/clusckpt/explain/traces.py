@@ -11,18 +11,6 @@ from itertools import islice
 
 from msgspec import structs
 
-from clusckpt.core.names import (
-    Folded,
-    FoldedPath,
-    fold,
-    fold_path,
-    lies_under,
-    overlap,
-    parse_path,
-)
-from clusckpt.core.registry import RegistryKey, canonical, find, observed_matches, value_of
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import STOPPED, ClusterState
 from clusckpt.design.plans import physical_key
 from clusckpt.explain.diagnosis import Incident, Observed
 from clusckpt.explain.facts import Facts, Names, Then
@@ -35,6 +23,18 @@ from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched,
 from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.histories.steps import Run
 from clusckpt.oracle.saved_by_conform import rulebook_for
+from clusckpt_model.names import (
+    Folded,
+    FoldedPath,
+    fold,
+    fold_path,
+    lies_under,
+    overlap,
+    parse_path,
+)
+from clusckpt_model.registry import RegistryKey, canonical, find, observed_matches, value_of
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import STOPPED, ClusterState
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.events import (

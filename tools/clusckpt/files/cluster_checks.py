@@ -6,7 +6,6 @@ Each check yields its faults in document order, and the reader reports the first
 from collections.abc import Iterator
 from graphlib import CycleError, TopologicalSorter
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.files.key_checks import (
     VALID_KEY,
     KnownNames,
@@ -17,6 +16,7 @@ from clusckpt.files.key_checks import (
 )
 from clusckpt.files.locations import Fault, LocatedFault, Location
 from clusckpt.files.messages import listed, quoted
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, Resource
 
 

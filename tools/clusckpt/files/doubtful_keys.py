@@ -11,9 +11,9 @@ from difflib import get_close_matches
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from clusckpt.core.names import SEPARATOR, fold
 from clusckpt.files.messages import quoted
 from clusckpt.files.written_keys import TOP_LEVEL_KEYS, read_key
+from clusckpt_model.names import SEPARATOR, fold
 
 ANY: Final = "*"
 """Ends a correction that stands for every key that starts with the text before it."""

@@ -5,7 +5,7 @@ CKPT-ADD-REGISTRY: "Do not use a leading backslash … or the call will fail"). 
 `Type\Name\Key`: a decimal provider type, a provider name that may be empty, and the container,
 which is everything after the second backslash (A21).
 
-Names are compared case-insensitively (rule CKPT-NAMES-CASELESS); see `clusckpt.core.names`. A
+Names are compared case-insensitively (rule CKPT-NAMES-CASELESS); see `clusckpt_model.names`. A
 function named `*_fault` returns a fault or None. One named `*_faults` yields faults with their
 locations.
 """
@@ -14,18 +14,18 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import MAX_LEVELS, Folded, InvalidPath, fold, join_path, parse_path
-from clusckpt.core.registry import (
+from clusckpt.files.hive_prefixes import HIVE, without_hive
+from clusckpt.files.locations import Fault, LocatedFault, Location
+from clusckpt.files.messages import did_you_mean, listed, quoted
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import MAX_LEVELS, Folded, InvalidPath, fold, join_path, parse_path
+from clusckpt_model.registry import (
     MAX_KEY_NAME_LENGTH,
     MAX_VALUE_NAME_LENGTH,
     canonical,
     key_fits,
     value_name_fits,
 )
-from clusckpt.files.hive_prefixes import HIVE, without_hive
-from clusckpt.files.locations import Fault, LocatedFault, Location
-from clusckpt.files.messages import did_you_mean, listed, quoted
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 
 CONTROL_CHARACTER = re.compile("[\x00-\x1f\x7f]")

@@ -17,15 +17,15 @@ from typing import Any, Final, TypeVar
 
 import msgspec
 
-from clusckpt.core.containers import InvalidContainer, parse_container
-from clusckpt.core.names import SEPARATOR, Folded, fold
-from clusckpt.core.registry import value_of
 from clusckpt.files.cluster_file import check_format
 from clusckpt.files.conversion import to_struct
 from clusckpt.files.documents import load_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import HIVE
 from clusckpt.files.trace_file import TraceFile
+from clusckpt_model.containers import InvalidContainer, parse_container
+from clusckpt_model.names import SEPARATOR, Folded, fold
+from clusckpt_model.registry import value_of
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Resource
 from clusckpt_spec.formats.stand_ins import STAND_INS_FORMAT, StandInFile
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine

@@ -12,7 +12,6 @@ from typing import Any, Final, Literal, get_args
 
 import msgspec
 
-from clusckpt.core.registry import content_fits_everywhere, value_of
 from clusckpt.files.call_aliases import event_of_cmdlet, suggest_events
 from clusckpt.files.conversion import SEE_FORMAT_DOCS, to_struct
 from clusckpt.files.errors import UnusableInput
@@ -30,6 +29,7 @@ from clusckpt.files.trace_checks import (
     length_faults,
     observation_faults,
 )
+from clusckpt_model.registry import content_fits_everywhere, value_of
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx, RunEvent, TraceOnly
 from clusckpt_spec.formats.trace import (

@@ -10,10 +10,10 @@ from collections.abc import Iterable
 from string import ascii_letters, digits
 from typing import Final, NamedTuple
 
-from clusckpt.core.names import SEPARATOR, fold
 from clusckpt.files.key_checks import key_fault
 from clusckpt.files.locations import Fault
 from clusckpt.files.messages import quoted
+from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 TOP_LEVEL_KEYS: Final = frozenset(

@@ -3,12 +3,12 @@
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import crypto_fault
 from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import NO_KINDS, Action, Change, Kinds, ResourceFacts
 from clusckpt.importers.reader import reject_fault
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 Checkpoint = RegistryCheckpoint | str

@@ -17,8 +17,6 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from clusckpt.core.names import fold
-from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import CONTROL_CHARACTER
 from clusckpt.files.messages import quoted
 from clusckpt.importers.backstop import excerpt
@@ -40,6 +38,8 @@ from clusckpt.importers.powershell.commands import unapplied_commands
 from clusckpt.importers.powershell.console_text import PRINTED
 from clusckpt.importers.powershell.values import PLACEHOLDER
 from clusckpt.importers.reader import FileContents, NoUsableData, Reader, UnclearInput, reject_if
+from clusckpt_model.names import fold
+from clusckpt_model.state import CheckpointKind
 
 _CHECKPOINT_SWITCH = re.compile("(?P<change>add|remove)?(?P<crypto>crypto)?check(?:points?)?")
 _CHECKPOINT_OPTION = re.compile("/(?:add|remove)?(?:crypto)?check", re.IGNORECASE)

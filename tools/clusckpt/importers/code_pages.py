@@ -12,9 +12,9 @@ from dataclasses import replace
 from io import BytesIO, RawIOBase
 from typing import TYPE_CHECKING, BinaryIO, Final
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.files.messages import cut, escaped, quoted
 from clusckpt.importers.facts import Facts, Unread
+from clusckpt_model.names import Folded, fold
 
 if TYPE_CHECKING:
     from _typeshed import WriteableBuffer

@@ -13,10 +13,10 @@ from datetime import datetime
 from enum import Enum, StrEnum, auto
 from typing import Final
 
-from clusckpt.core.names import Path
-from clusckpt.core.registry import RegistryKey
-from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.effects import Effect
+from clusckpt_model.names import Path
+from clusckpt_model.registry import RegistryKey
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Platform, RegistryCheckpoint
 
 Kinds = frozenset[CheckpointKind]

@@ -6,11 +6,11 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.names import InvalidPath, fold, parse_path
-from clusckpt.core.registry import Value, find
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import ExportedKey, NodeRegistry
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
+from clusckpt_model.names import InvalidPath, fold, parse_path
+from clusckpt_model.registry import Value, find
 from clusckpt_spec.formats.values import RegistryType
 
 HASHES_PROPERTY: Final = "RegistryHashes"

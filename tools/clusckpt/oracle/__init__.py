@@ -11,7 +11,7 @@ chooses the rule to report, and `minimization` shrinks a violating trace.
 Other packages use the names in `__all__`, which do not validate their arguments. `api` has the
 validating wrappers that `clusckpt` exports.
 
->>> from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
+>>> from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 >>> from clusckpt_spec.formats.events import OnlineClusterResource
 >>> from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, TraceLine

@@ -9,13 +9,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.core.names import Folded, FoldedPath, fold, lies_under, overlap
-from clusckpt.core.registry import RegistryKey, find, key_path, observed_matches, value_of
-from clusckpt.core.rules import Part
-from clusckpt.core.rules.clause import Where
-from clusckpt.core.state import Checkpoint, ClusterState
 from clusckpt.oracle.blame import Mismatch, can_affect, changes_at, is_online_trigger
 from clusckpt.oracle.candidates import Candidate
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
+from clusckpt_model.registry import RegistryKey, find, key_path, observed_matches, value_of
+from clusckpt_model.rules import Part
+from clusckpt_model.rules.clause import Where
+from clusckpt_model.state import Checkpoint, ClusterState
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, ObservedKey, TraceLine

@@ -11,12 +11,6 @@ from functools import partial
 from itertools import chain, islice, takewhile, tee
 from typing import Any, Final, cast
 
-from clusckpt.core.initial import initial_state as unchecked_state
-from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
-from clusckpt.core.rules import rulebook as unchecked_rulebook
-from clusckpt.core.state import PENDING, ClusterState
-from clusckpt.core.steps import Outcome
-from clusckpt.core.steps.step import step as unchecked_step
 from clusckpt.files.conversion import plain
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames
@@ -32,6 +26,12 @@ from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.passes import counted_report
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import Report
+from clusckpt_model.initial import initial_state as unchecked_state
+from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook
+from clusckpt_model.rules import rulebook as unchecked_rulebook
+from clusckpt_model.state import PENDING, ClusterState
+from clusckpt_model.steps import Outcome
+from clusckpt_model.steps.step import step as unchecked_step
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, RunEvent
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine

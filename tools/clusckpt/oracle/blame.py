@@ -10,13 +10,13 @@ from dataclasses import dataclass, field
 from types import MappingProxyType
 from typing import Final
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, fold, fold_path, lies_under, overlap, parse_path
-from clusckpt.core.registry import RegistryKey, canonical
-from clusckpt.core.rules import Part
-from clusckpt.core.rules.clause import Where
-from clusckpt.core.state import CheckpointName, ClusterState
 from clusckpt.oracle.candidates import Candidate, Provenance
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, fold, fold_path, lies_under, overlap, parse_path
+from clusckpt_model.registry import RegistryKey, canonical
+from clusckpt_model.rules import Part
+from clusckpt_model.rules.clause import Where
+from clusckpt_model.state import CheckpointName, ClusterState
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Observable

@@ -7,11 +7,11 @@ the buffer after a failed call are undocumented and are not checked.
 
 from collections.abc import Iterable, Iterator
 
-from clusckpt.core.buffers import Listing, decode_list
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Part
 from clusckpt.oracle.blame import Mismatch, format_names
 from clusckpt.oracle.candidates import Candidate
+from clusckpt_model.buffers import Listing, decode_list
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Part
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.register import RuleID

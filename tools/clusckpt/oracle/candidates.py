@@ -9,15 +9,15 @@ from dataclasses import dataclass
 
 from rpds import HashTrieMap
 
-from clusckpt.core.names import Folded
-from clusckpt.core.registry import RegistryKey
-from clusckpt.core.rules import Change, LogEntry, Part, Rulebook
-from clusckpt.core.rules.clause import Where
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import Outcome, internal_events, step
-from clusckpt.core.steps.restore import MAX_ORDERS, TooManyOrders
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.partial_order import ample_steps
+from clusckpt_model.names import Folded
+from clusckpt_model.registry import RegistryKey
+from clusckpt_model.rules import Change, LogEntry, Part, Rulebook
+from clusckpt_model.rules.clause import Where
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome, internal_events, step
+from clusckpt_model.steps.restore import MAX_ORDERS, TooManyOrders
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
 from clusckpt_spec.register import RuleID

@@ -9,9 +9,9 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from types import MappingProxyType
 
-from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.verdict import VerdictKind
+from clusckpt_model.rules import Rulebook, rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS, Reading

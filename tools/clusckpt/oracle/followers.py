@@ -7,8 +7,6 @@ because reading the states applies deferred writes early, which can cost precisi
 from collections.abc import Iterable, Sequence
 from typing import Protocol
 
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.follower import ProductFollower
@@ -16,6 +14,8 @@ from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.line import is_settled
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Report
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats.events import OfflineClusterResource, OnlineClusterResource, Started
 from clusckpt_spec.formats.trace import Header, TraceLine
 

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable, Iterator
 
-from clusckpt.core.names import fold
 from clusckpt.oracle.verdict import Violation
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 

@@ -5,10 +5,10 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Final
 
-from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt_model.rules import Rulebook, rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading

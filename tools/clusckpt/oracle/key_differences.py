@@ -5,8 +5,9 @@ from dataclasses import replace
 from itertools import zip_longest
 from typing import Final
 
-from clusckpt.core.names import fold
-from clusckpt.core.registry import (
+from clusckpt.oracle.blame import Mismatch
+from clusckpt_model.names import fold
+from clusckpt_model.registry import (
     EMPTY_KEY,
     RegistryKey,
     describe_key,
@@ -14,7 +15,6 @@ from clusckpt.core.registry import (
     describe_value,
     value_of,
 )
-from clusckpt.oracle.blame import Mismatch
 from clusckpt_spec.formats.trace import ObservedKey
 
 EXCERPT: Final = "; from byte "

@@ -8,20 +8,6 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import Final
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import fold, parse_path
-from clusckpt.core.registry import (
-    EMPTY_KEY,
-    RegistryKey,
-    canonical,
-    delete_key,
-    find,
-    put_key,
-    value_of,
-)
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState, Container
-from clusckpt.core.steps.elementary import enter_state
 from clusckpt.files.trace_line import has_status, status_number
 from clusckpt.oracle.candidates import Candidate, apply_event, closure
 from clusckpt.oracle.observation import ObservationComparer
@@ -33,6 +19,20 @@ from clusckpt.oracle.verdict import (
     wrong_observation,
     wrong_status,
 )
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import fold, parse_path
+from clusckpt_model.registry import (
+    EMPTY_KEY,
+    RegistryKey,
+    canonical,
+    delete_key,
+    find,
+    put_key,
+    value_of,
+)
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import CheckpointKind, CheckpointName, ClusterState, Container
+from clusckpt_model.steps.elementary import enter_state
 from clusckpt_spec.api.states import ResourceState, state_from_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

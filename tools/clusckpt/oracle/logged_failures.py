@@ -3,9 +3,9 @@
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import LogEntry
-from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
+from clusckpt_model.names import fold
+from clusckpt_model.rules import LogEntry
+from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt_spec.formats.trace import LoggedEvent
 
 RESTORE_FAILED: Final = (REGISTRY_RESTORE_FAILED, CRYPTO_RESTORE_FAILED)

@@ -5,10 +5,15 @@ from fnmatch import fnmatchcase
 from functools import partial
 from typing import Final
 
-from clusckpt.core.backups import manifest
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, fold, fold_path, parse_path
-from clusckpt.core.registry import (
+from clusckpt.oracle.blame import NO_COPY, Mismatch, format_names
+from clusckpt.oracle.buffer_observations import buffer_mismatches
+from clusckpt.oracle.candidates import Candidate
+from clusckpt.oracle.histories.steps import SETTLED
+from clusckpt.oracle.logged_failures import can_name
+from clusckpt_model.backups import manifest
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, fold, fold_path, parse_path
+from clusckpt_model.registry import (
     RegistryKey,
     canonical,
     describe_key,
@@ -17,8 +22,8 @@ from clusckpt.core.registry import (
     mismatched_values,
     observed_matches,
 )
-from clusckpt.core.rules import LogEntry, Part
-from clusckpt.core.state import (
+from clusckpt_model.rules import LogEntry, Part
+from clusckpt_model.state import (
     Backup,
     CheckpointKind,
     CheckpointName,
@@ -26,12 +31,7 @@ from clusckpt.core.state import (
     Copy,
     group_state,
 )
-from clusckpt.core.steps.dependencies import should_auto_start
-from clusckpt.oracle.blame import NO_COPY, Mismatch, format_names
-from clusckpt.oracle.buffer_observations import buffer_mismatches
-from clusckpt.oracle.candidates import Candidate
-from clusckpt.oracle.histories.steps import SETTLED
-from clusckpt.oracle.logged_failures import can_name
+from clusckpt_model.steps.dependencies import should_auto_start
 from clusckpt_spec.api.states import group_label, state_label
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.formats.trace import (

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import Final
 
-from clusckpt.core.registry import describe_observed
 from clusckpt.files.messages import shortened
+from clusckpt_model.registry import describe_observed
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
 MAX_FACTS: Final = 40

@@ -7,11 +7,11 @@ other steps. They can then be taken first, instead of in every possible interlea
 
 from collections.abc import Iterable, Iterator
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, fold, overlap
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import Checkpoint, ClusterState, Resource
-from clusckpt.core.steps import internal_events
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, fold, overlap
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import Checkpoint, ClusterState, Resource
+from clusckpt_model.steps import internal_events
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats.events import Event, InternalEvent
 from clusckpt_spec.formats.trace import TraceLine

@@ -14,7 +14,6 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
-from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.followers import FollowerFactory, follower_for
@@ -25,6 +24,7 @@ from clusckpt.oracle.ordinary.run import OrdinaryFollower, OrdinaryRun, position
 from clusckpt.oracle.ordinary.unfinished import unfinished_work
 from clusckpt.oracle.resource_failures import recounted
 from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 ORDINARY_SHARE: Final = 0.5

@@ -16,10 +16,6 @@ from typing import Any, Final, Generic, Self, TypeVar, cast
 
 from msgspec.structs import replace
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import Folded
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.steps.restore import TooManyOrders
 from clusckpt.oracle.budget import OutOfWork, is_out_of_work, out_of_work_message
 from clusckpt.oracle.candidates import (
     MAX_CANDIDATES,
@@ -40,6 +36,10 @@ from clusckpt.oracle.missing.run import Step, apply_lines, apply_with_inference,
 from clusckpt.oracle.partial_order import ONLINE
 from clusckpt.oracle.state_set import ExplicitStates, States
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import Folded
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.steps.restore import TooManyOrders
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 MAX_NAMED_RESOURCES: Final = 6

@@ -11,12 +11,12 @@ from itertools import islice
 
 import msgspec
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Part
 from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.blame import is_online_trigger
 from clusckpt.oracle.line import call_failed
 from clusckpt.oracle.verdict import Report, Violation
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Part
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.check import AssumptionRecord

@@ -14,17 +14,17 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, FoldedPath, fold, fold_path, parse_path
-from clusckpt.core.registry import canonical, find, key_path
-from clusckpt.core.rules import Part, Rulebook
-from clusckpt.core.rules.clause import Where
-from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState
 from clusckpt.oracle.blame import Mismatch, can_affect, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched, follower_for
 from clusckpt.oracle.observation import RULES_BY_EVENT_ID
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, parse_path
+from clusckpt_model.registry import canonical, find, key_path
+from clusckpt_model.rules import Part, Rulebook
+from clusckpt_model.rules.clause import Where
+from clusckpt_model.state import CheckpointKind, CheckpointName, ClusterState
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine

@@ -6,10 +6,10 @@ The header of such a trace has a `conform` field. Any other trace is checked str
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.judgement import WINDOWS_READINGS, Judgement, for_products, judge
+from clusckpt_model.rules import Rulebook, rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.readings import Reading

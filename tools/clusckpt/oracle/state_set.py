@@ -3,10 +3,10 @@
 from dataclasses import dataclass, replace
 from typing import Protocol, Self, TypeVar
 
-from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.line import apply_line
 from clusckpt.oracle.verdict import Violation
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
 

@@ -15,7 +15,6 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.core.rules import Part, Rulebook, rulebook
 from clusckpt.oracle.budget import is_out_of_work
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.histories.expansion import history_of
@@ -24,6 +23,7 @@ from clusckpt.oracle.ordinary.run import Exceptions, OrdinaryRun
 from clusckpt.oracle.passes import ordinary_report, take_passes
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import RuleBroken, VerdictKind
+from clusckpt_model.rules import Part, Rulebook, rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import ClusterResourceControl

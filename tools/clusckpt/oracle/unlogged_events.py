@@ -14,16 +14,16 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.core.blocking import blocked_keys
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, fold, parse_path
-from clusckpt.core.registry import RegistryKey, canonical, find, observed_matches
-from clusckpt.core.rules.capture import SAVE_FAILED
-from clusckpt.core.state import Checkpoint, ClusterState
-from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.state_set import States
 from clusckpt.oracle.verdict import Assumption
+from clusckpt_model.blocking import blocked_keys
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, fold, parse_path
+from clusckpt_model.registry import RegistryKey, canonical, find, observed_matches
+from clusckpt_model.rules.capture import SAVE_FAILED
+from clusckpt_model.state import Checkpoint, ClusterState
+from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent

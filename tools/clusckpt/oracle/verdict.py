@@ -6,8 +6,6 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Part
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.alternative_blame import (
     CAPTURE_RULES,
@@ -33,6 +31,8 @@ from clusckpt.oracle.blame import (
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.histories.steps import Run, Step, reordered_runs
 from clusckpt.oracle.key_differences import comparable
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Part
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, KeyEvent, MoveClusterGroup
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine

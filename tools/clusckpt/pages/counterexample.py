@@ -6,8 +6,6 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import asdict, replace
 
-from clusckpt.core.names import fold
-from clusckpt.core.registry import describe_value
 from clusckpt.files.messages import counted, escaped
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle import Violation
@@ -19,6 +17,8 @@ from clusckpt.pages.abbreviation import (
 )
 from clusckpt.pages.descriptions import describe_event, describe_status, describe_violation
 from clusckpt.pages.relevance import MAX_WRONG_VALUES, Focus
+from clusckpt_model.names import fold
+from clusckpt_model.registry import describe_value
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Cluster, Resource

@@ -5,7 +5,6 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.core.registry import describe_value
 from clusckpt.files.trace_line import status_number
 from clusckpt.importers.logs.findings import KEEP_KEY_ADVICE
 from clusckpt.oracle import Report, Violation
@@ -14,6 +13,7 @@ from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.observation_text import describe_observation
 from clusckpt.oracle.ordinary.advice import LOG_MISSING_EVENTS
 from clusckpt.oracle.verdict import Slice, status_name
+from clusckpt_model.registry import describe_value
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionRecord, OtherRuleRecord, ViolationRecord
 from clusckpt_spec.formats.events import AnyEvent

@@ -9,8 +9,6 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import TypeGuard
 
-from clusckpt.core.names import Folded
-from clusckpt.core.state import Copy
 from clusckpt.oracle import Violation
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.pages.snapshots import (
@@ -24,6 +22,8 @@ from clusckpt.pages.snapshots import (
     Scope,
     Snapshot,
 )
+from clusckpt_model.names import Folded
+from clusckpt_model.state import Copy
 from clusckpt_spec.formats.events import AnyEvent
 
 
@@ -82,7 +82,7 @@ def carry_forward(before: Snapshot, after: Snapshot, event: AnyEvent) -> Snapsho
     becomes certain. Trees stay uncertain after a write by an application.
 
     >>> from clusckpt.pages.snapshots import NOTHING, UNKNOWN
-    >>> from clusckpt.core.state import CheckpointKind, CheckpointName
+    >>> from clusckpt_model.state import CheckpointKind, CheckpointName
     >>> root = Root(Folded("A"), CheckpointName(CheckpointKind.CRYPTO, Folded("1")))
     >>> copy = Place("copy", root=root)
     >>> from clusckpt_spec.formats.events import NodeCrash

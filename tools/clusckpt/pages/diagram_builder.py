@@ -5,11 +5,6 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Final
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import Folded
-from clusckpt.core.rules import Part, Rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps.restore import TooManyOrders
 from clusckpt.files.messages import shortened
 from clusckpt.oracle import Violation
 from clusckpt.oracle.budget import OutOfWork
@@ -36,6 +31,11 @@ from clusckpt.pages.snapshots import (
     scope_of,
     take_snapshot,
 )
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import Folded
+from clusckpt_model.rules import Part, Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps.restore import TooManyOrders
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import Header, TraceLine
 
@@ -69,7 +69,7 @@ def replay_lines(
     """Replay a trace under one reading, and yield each line with its possible states.
 
     >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> lines = replay_lines(trace.header, trace.lines, MSCS_PAGE_RULES)
     >>> [line.violation is None for line in lines]
@@ -165,7 +165,7 @@ def build_diagram(
         rules: the rulebook of the reading.
         follower: what replays them.
 
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
     >>> from clusckpt_spec.formats.events import OnlineClusterResource
     >>> from clusckpt_spec.formats.trace import TRACE_FORMAT

@@ -47,7 +47,7 @@ def figure(name: str, diagram: Diagram, marked: int = 0, *, is_recorded: bool = 
 
     >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
     >>> from clusckpt.pages.diagram_builder import build_diagram
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> figure("t1", build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)).left_out
     ()

@@ -4,11 +4,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.core.names import Folded
 from clusckpt.files.messages import escaped
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.snapshots import NOWHERE, UNCERTAIN, Place, Root, first_of_name
 from clusckpt.pages.text_wrap import BOLD, wrap_text
+from clusckpt_model.names import Folded
 
 TEXT_WIDTH: Final = 336
 """The width of the column that describes the steps."""
@@ -61,7 +61,7 @@ def lanes(diagram: Diagram) -> tuple[Lane, ...]:
 
     >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
     >>> from clusckpt.pages.diagram_builder import build_diagram
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> diagram = build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)
     >>> [lane.title for lane in lanes(diagram)]
@@ -98,7 +98,7 @@ def root_numbers(diagram: Diagram) -> dict[Root, int]:
 
     >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
     >>> from clusckpt.pages.diagram_builder import build_diagram
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> diagram = build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)
     >>> list(root_numbers(diagram).values())

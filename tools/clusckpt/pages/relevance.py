@@ -8,9 +8,6 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby, islice
 from typing import Final
 
-from clusckpt.core.components import connected_components
-from clusckpt.core.names import Folded, FoldedPath, fold, lies_under, overlap
-from clusckpt.core.registry import Value, value_of
 from clusckpt.oracle import Violation
 from clusckpt.oracle.blame import Mismatch
 from clusckpt.oracle.minimization.dependencies import (
@@ -20,6 +17,9 @@ from clusckpt.oracle.minimization.dependencies import (
     key_entities,
     observed_entities,
 )
+from clusckpt_model.components import connected_components
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
+from clusckpt_model.registry import Value, value_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.events import AnyEvent

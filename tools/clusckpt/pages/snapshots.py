@@ -5,10 +5,10 @@ from dataclasses import dataclass
 from string import ascii_uppercase
 from typing import Final, Literal
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.registry import RegistryKey, describe_key
-from clusckpt.core.rules.capture import local_copy
-from clusckpt.core.state import CheckpointName, ClusterState, Container, Copy, NoTree
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.registry import RegistryKey, describe_key
+from clusckpt_model.rules.capture import local_copy
+from clusckpt_model.state import CheckpointName, ClusterState, Container, Copy, NoTree
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats.trace import Header, TraceLine
 
@@ -136,7 +136,7 @@ def take_snapshot(states: Sequence[ClusterState], scope: Scope) -> Snapshot:
         scope: the nodes and resources that are drawn.
 
     >>> from clusckpt.examples import two_nodes
-    >>> from clusckpt.core.names import fold
+    >>> from clusckpt_model.names import fold
     >>> scope = Scope((fold("N1"),), (fold("A"),))
     >>> take_snapshot([two_nodes()], scope)[Place("state", fold("A"))]
     'Offline'
@@ -237,7 +237,7 @@ def letters(number: int) -> str:
 def describe_contents(content: Copy) -> Iterator[str]:
     """Yield a description of a tree or container, one line for each key.
 
-    >>> from clusckpt.core.registry import tree_from_written
+    >>> from clusckpt_model.registry import tree_from_written
     >>> list(describe_contents(tree_from_written({"Acme": {"Port": 80}})))
     ['Acme: Port = 80']
     """

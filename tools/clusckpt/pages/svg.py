@@ -142,7 +142,7 @@ def chart(diagram: Diagram) -> Chart:
 
     >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
     >>> from clusckpt.pages.diagram_builder import build_diagram
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> diagram = build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)
     >>> [row.text[0] for row in chart(diagram).rows][:2]

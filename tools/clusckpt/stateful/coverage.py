@@ -12,12 +12,12 @@ from dataclasses import dataclass, field
 from itertools import permutations
 from typing import Final
 
-from clusckpt.core.names import fold, is_under
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.internals import current_draws, current_test
 from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.systems.objects import OPERATIONS, method_of
+from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.register import RuleID

@@ -5,7 +5,6 @@ from dataclasses import replace
 
 from hypothesis import strategies as st
 
-from clusckpt.core.names import fold
 from clusckpt.testkit.conformance.clusters import (
     WALK_LAYOUTS,
     application_names,
@@ -17,6 +16,7 @@ from clusckpt.testkit.conformance.clusters import (
 from clusckpt.testkit.conformance.contents import drawn_trees, values
 from clusckpt.testkit.conformance.programs import single_calls
 from clusckpt.testkit.conformance.scenarios import scenario_params
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue

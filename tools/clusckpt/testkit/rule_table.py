@@ -15,11 +15,11 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.rules import clauses
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.planted import GALLERY
 from clusckpt.testkit.predictions import Prediction, predictions
 from clusckpt.testkit.vectors.bundled import committed_manifest
+from clusckpt_model.rules import clauses
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.readings import READINGS, Reading
 from clusckpt_spec.register import RuleID

@@ -4,6 +4,6 @@ Start with `dispatch`; its `control_resource` is the entry point. `call` parses 
 `changes` implements the ADD and DELETE codes.
 """
 
-from clusckpt.core.steps.codes.dispatch import control_resource
+from clusckpt_model.steps.codes.dispatch import control_resource
 
 __all__ = ["control_resource"]

@@ -4,20 +4,20 @@ A path with a leading backslash is refused or stripped (A7). Other malformed pat
 doubled backslash, or a hive prefix) are not documented: depending on the reading, they are refused,
 repaired or accepted unchecked (A8). A path that exceeds the registry's limits is always refused.
 
-`clusckpt.core.containers` parses container names. This module adds the choices of the reading for
+`clusckpt_model.containers` parses container names. This module adds the choices of the reading for
 malformed buffers (A8) and for backslashes in the key name (A21).
 """
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
-from clusckpt.core.buffers import OutputBuffer, accepted_text, encode_string, read_string
-from clusckpt.core.containers import InvalidContainer, container_id, parse_container
-from clusckpt.core.names import SEPARATOR, Folded, Path, fold, join_path
-from clusckpt.core.registry import key_fits
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState, Resource
-from clusckpt.core.steps.outcome import Outcome
+from clusckpt_model.buffers import OutputBuffer, accepted_text, encode_string, read_string
+from clusckpt_model.containers import InvalidContainer, container_id, parse_container
+from clusckpt_model.names import SEPARATOR, Folded, Path, fold, join_path
+from clusckpt_model.registry import key_fits
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import Checkpoint, CheckpointKind, ClusterState, Resource
+from clusckpt_model.steps.outcome import Outcome
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats.events import ClusterResourceControl
@@ -72,8 +72,8 @@ def container_text(rules: Rulebook, data: bytes) -> str | None:
         rules: decides A8 and A21.
         data: the bytes of the buffer.
 
-    >>> from clusckpt.core.buffers import encode_string
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.buffers import encode_string
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> container_text(MSCS_PAGE_RULES, encode_string("1\\\\K"))
     '1\\\\K'
     >>> container_text(MSCS_PAGE_RULES, encode_string("PROV_RSA_FULL\\\\K")) is None
@@ -135,8 +135,8 @@ def registry_path(rules: Rulebook, data: bytes) -> RegistryPath | None:
         rules: decides A7 and A8.
         data: the bytes of the buffer.
 
-    >>> from clusckpt.core.buffers import encode_string
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.buffers import encode_string
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> registry_path(MSCS_PAGE_RULES, encode_string("\\Software\\Acme")) is None
     True
     """

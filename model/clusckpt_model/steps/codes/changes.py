@@ -1,20 +1,20 @@
 """The ADD and DELETE control codes for registry and crypto checkpoints."""
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded
-from clusckpt.core.registry import canonical, find
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.rules.clause import clause
-from clusckpt.core.state import Checkpoint, CheckpointKind, CheckpointName, ClusterState, Resource
-from clusckpt.core.steps.checkpoint_list import add_checkpoint, add_without_copy, remove_checkpoint
-from clusckpt.core.steps.codes.call import (
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded
+from clusckpt_model.registry import canonical, find
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.rules.clause import clause
+from clusckpt_model.state import Checkpoint, CheckpointKind, CheckpointName, ClusterState, Resource
+from clusckpt_model.steps.checkpoint_list import add_checkpoint, add_without_copy, remove_checkpoint
+from clusckpt_model.steps.codes.call import (
     CodeCall,
     container_text,
     containers_named,
     registry_path,
     roots_named,
 )
-from clusckpt.core.steps.outcome import Outcome, refusals, unchanged
+from clusckpt_model.steps.outcome import Outcome, refusals, unchanged
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.register.record import RuleID

@@ -12,13 +12,13 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable
 from enum import IntEnum
 
-from clusckpt.core.buffers import ListResult, Ranks, list_results
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Rulebook, Transition
-from clusckpt.core.rules.clause import clause
-from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState
-from clusckpt.core.steps.codes.call import CodeCall, Handler
-from clusckpt.core.steps.codes.changes import (
+from clusckpt_model.buffers import ListResult, Ranks, list_results
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Rulebook, Transition
+from clusckpt_model.rules.clause import clause
+from clusckpt_model.state import Checkpoint, CheckpointKind, ClusterState
+from clusckpt_model.steps.codes.call import CodeCall, Handler
+from clusckpt_model.steps.codes.changes import (
     add_crypto,
     add_registry,
     add_registry_32bit,
@@ -26,7 +26,7 @@ from clusckpt.core.steps.codes.changes import (
     delete_crypto,
     delete_registry,
 )
-from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, unchanged
+from clusckpt_model.steps.outcome import Outcome, outcome, precondition_failure, unchanged
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import ClusterResourceControl
@@ -170,7 +170,7 @@ def control_resource(
         ValueError: if `input_bytes` is not hexadecimal.
 
     >>> from clusckpt.examples import two_nodes
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> code = "CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS"
     >>> call = ClusterResourceControl("A", code, output_size=4)
     >>> (listed,) = control_resource(MSCS_PAGE_RULES, two_nodes(), call)

@@ -7,8 +7,6 @@ from importlib.resources import as_file, files
 
 import msgspec
 
-from clusckpt.core.registry.tree import MAX_KEY_NAME_LENGTH
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.design.review import (
     ReviewInput,
     ReviewOptions,
@@ -16,6 +14,8 @@ from clusckpt.design.review import (
     read_design,
     review_design,
 )
+from clusckpt_model.registry.tree import MAX_KEY_NAME_LENGTH
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

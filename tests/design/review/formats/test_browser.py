@@ -11,8 +11,8 @@ from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.remote.webelement import WebElement
 from selenium.webdriver.support.wait import WebDriverWait
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.design.review.formats.page import page
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from tests.browsing import chromium, logged
 from tests.design.review.formats.designs import (
     Reviewed,

@@ -2,10 +2,10 @@
 
 from hypothesis import given, settings
 
-from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.design.review import ReviewInput, document_of, review_design
 from clusckpt.design.review.formats.page import witness_figure
 from clusckpt.pages.diagram import MoveKind
+from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.cluster import Cluster
 from tests.design.review.formats.designs import sql_server, three_findings
 from tests.designs import clusters

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.core.buffers import encode_string
-from clusckpt.core.state import Container
+from clusckpt_model.buffers import encode_string
+from clusckpt_model.state import Container
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.status import Status

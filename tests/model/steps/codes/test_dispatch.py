@@ -2,9 +2,9 @@
 
 import pytest
 
-from clusckpt.core.names import fold
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, in_32bit_view, value_of
-from clusckpt.core.steps import step
+from clusckpt_model.names import fold
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, in_32bit_view, value_of
+from clusckpt_model.steps import step
 from clusckpt_spec.api.control_codes import ControlCode, UnknownControlCode
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (

@@ -4,7 +4,7 @@ from itertools import permutations
 
 import pytest
 
-from clusckpt.core.buffers import encode_list
+from clusckpt_model.buffers import encode_list
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.status import Status

@@ -2,13 +2,13 @@
 
 import pytest
 
-from clusckpt.core.buffers import encode_string
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import fold
-from clusckpt.core.registry import RegistryKey
-from clusckpt.core.rules import MSCS_PAGE_RULES
-from clusckpt.core.state import CheckpointKind, CheckpointName, NoTree
-from clusckpt.core.steps.codes.call import RegistryPath, registry_path
+from clusckpt_model.buffers import encode_string
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import fold
+from clusckpt_model.registry import RegistryKey
+from clusckpt_model.rules import MSCS_PAGE_RULES
+from clusckpt_model.state import CheckpointKind, CheckpointName, NoTree
+from clusckpt_model.steps.codes.call import RegistryPath, registry_path
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.status import Status

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.core.registry import EMPTY_KEY, value_of
+from clusckpt_model.registry import EMPTY_KEY, value_of
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.status import Status

@@ -6,11 +6,11 @@ from collections.abc import Iterable, Sequence
 from itertools import accumulate
 from typing import Final
 
-from clusckpt.core.names import SEPARATOR, fold
 from clusckpt.design.advice import coverage, mistakes
 from clusckpt.design.advice.definitions import Advice, Place, example_design
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.repairs.new_names import INSTANCES, KEY_PROVIDERS
+from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 
 # A checkpoint is inside HKLM\Cluster, as in a published set-up script (incident RC19).

@@ -3,12 +3,12 @@
 import re
 from collections.abc import Iterable, Mapping
 
-from clusckpt.core.names import fold, join_path
 from clusckpt.design.advice.catalog import ALL_ADVICE, UNCOVERED_KEY
 from clusckpt.design.advice.definitions import Advice, Place
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.design.collisions.roots import entries_of
 from clusckpt.design.coverage.gaps import coverage_gaps
+from clusckpt_model.names import fold, join_path
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 
 

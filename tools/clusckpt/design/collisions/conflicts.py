@@ -10,7 +10,6 @@ from dataclasses import dataclass, replace
 from itertools import islice
 from operator import attrgetter
 
-from clusckpt.core.names import fold
 from clusckpt.design.collisions.containers import possibly_same_containers
 from clusckpt.design.collisions.hosts import ANYWHERE, combined_reach, reach_of_resources
 from clusckpt.design.collisions.overlaps import Overlap, overlap_sets, pairs_to_classify
@@ -23,6 +22,7 @@ from clusckpt.design.collisions.pairs import (
     Undecided,
 )
 from clusckpt.design.collisions.roots import entries_of
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster, Resource
 
 _CHECKPOINT_LISTS = {"registry_checkpoints", "crypto_checkpoints"}

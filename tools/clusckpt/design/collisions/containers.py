@@ -8,9 +8,9 @@ container (A20).
 
 from collections.abc import Iterator
 
-from clusckpt.core.names import SEPARATOR
 from clusckpt.design.collisions.overlaps import Overlap
 from clusckpt.design.collisions.roots import CheckpointedRoot, Root, checkpointed_root
+from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats.cluster import Cluster, Resource
 
 Entries = list[CheckpointedRoot]
@@ -28,8 +28,8 @@ def possibly_same_containers(cluster: Cluster) -> Iterator[Overlap]:
 def container_parts(root: Root) -> tuple[str, str, str]:
     r"""Split a folded container name into provider type, provider and key name (A21).
 
-    >>> from clusckpt.core.names import fold
-    >>> from clusckpt.core.state import CheckpointKind
+    >>> from clusckpt_model.names import fold
+    >>> from clusckpt_model.state import CheckpointKind
     >>> container_parts(Root(CheckpointKind.CRYPTO, (fold(r"1\\MyKey"),)))
     ('1', '', 'MYKEY')
     """

@@ -10,9 +10,9 @@ such an owner, it may move to any node that can host it.
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.collisions.pairs import Conflict
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, Group
 
 

@@ -10,10 +10,10 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import TYPE_CHECKING, TypeAlias
 
-from clusckpt.core.names import Folded, FoldedPath, fold
-from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions.hosts import hosts_of_resources
 from clusckpt.design.collisions.roots import CheckpointedRoot, Root, roots_of
+from clusckpt_model.names import Folded, FoldedPath, fold
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster
 
 if TYPE_CHECKING:
@@ -42,7 +42,7 @@ class PrefixTree:
     def above(self, path: FoldedPath) -> Iterator[FoldedPath]:
         """Yield the stored prefixes of a path, shortest first, including the path if stored.
 
-        >>> from clusckpt.core.names import fold_path
+        >>> from clusckpt_model.names import fold_path
         >>> tree = PrefixTree([fold_path(("A",)), fold_path(("A", "B")), fold_path(("C",))])
         >>> list(tree.above(fold_path(("a", "b"))))
         [('A',), ('A', 'B')]

@@ -18,7 +18,7 @@ from functools import reduce
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import Folded, fold
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import cluster as written
 from clusckpt_spec.formats.cluster import Cluster
 

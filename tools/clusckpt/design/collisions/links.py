@@ -10,8 +10,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import FoldedPath, Path, fold_path, join_path, lies_under, parse_path
-from clusckpt.core.registry import ALTERNATE, canonical
+from clusckpt_model.names import FoldedPath, Path, fold_path, join_path, lies_under, parse_path
+from clusckpt_model.registry import ALTERNATE, canonical
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 
 _CLASSES: Final = ("Software", "Classes")

@@ -14,9 +14,6 @@ from dataclasses import dataclass
 from itertools import chain, combinations, islice, product
 from typing import cast
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import SEPARATOR, Folded, fold, fold_path, join_path, parse_path
-from clusckpt.core.registry import ALTERNATE, canonical
 from clusckpt.design.collisions.graph import Relation, checkpoint_graph
 from clusckpt.design.collisions.roots import (
     CheckpointedRoot,
@@ -25,6 +22,9 @@ from clusckpt.design.collisions.roots import (
     checkpointed_root,
     entries_of,
 )
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import SEPARATOR, Folded, fold, fold_path, join_path, parse_path
+from clusckpt_model.registry import ALTERNATE, canonical
 from clusckpt_spec.formats.cluster import Cluster, Platform
 
 Overlap = tuple[CheckpointedRoot, CheckpointedRoot]

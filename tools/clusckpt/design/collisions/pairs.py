@@ -10,7 +10,6 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Literal
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions.hosts import (
     Hosts,
     Reach,
@@ -22,6 +21,7 @@ from clusckpt.design.collisions.hosts import (
 from clusckpt.design.collisions.overlaps import Overlap
 from clusckpt.design.collisions.roots import CheckpointedRoot, Root
 from clusckpt.files.messages import quoted
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
 
 

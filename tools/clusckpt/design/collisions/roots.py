@@ -7,10 +7,10 @@ key container is a single component, the folded `Type\Name\Key`, with a default 
 
 from dataclasses import dataclass
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.initial import crypto_checkpoint, registry_checkpoint
-from clusckpt.core.names import FoldedPath, Path, join_path, lies_under
-from clusckpt.core.state import Checkpoint, CheckpointKind, CheckpointName
+from clusckpt_model.containers import container_id
+from clusckpt_model.initial import crypto_checkpoint, registry_checkpoint
+from clusckpt_model.names import FoldedPath, Path, join_path, lies_under
+from clusckpt_model.state import Checkpoint, CheckpointKind, CheckpointName
 from clusckpt_spec.formats import cluster as written
 
 Entry = written.RegistryCheckpoint | str

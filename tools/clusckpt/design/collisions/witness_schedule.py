@@ -9,13 +9,13 @@ its copy is captured.
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import fold, join_path
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
-from clusckpt.core.rules import Part
-from clusckpt.core.state import CheckpointKind, ClusterState, Container, Copy
 from clusckpt.design.collisions.roots import CheckpointedRoot
 from clusckpt.design.collisions.witness_setup import MARKER_VALUE, Roles, keys_of, marker_of
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import fold, join_path
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, find
+from clusckpt_model.rules import Part
+from clusckpt_model.state import CheckpointKind, ClusterState, Container, Copy
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats.events import (

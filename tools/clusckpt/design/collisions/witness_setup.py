@@ -5,9 +5,6 @@ from dataclasses import dataclass
 
 import msgspec
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import fold
-from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions.hosts import (
     dependency_closures,
     hosts_of_groups,
@@ -21,6 +18,9 @@ from clusckpt.design.collisions.roots import (
     checkpoint_of,
     roots_of,
 )
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import fold
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster, Platform, Resource
 from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.formats.values import WrittenTree

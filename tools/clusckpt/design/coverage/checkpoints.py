@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
-from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path, parse_path
-from clusckpt.core.registry import canonical
+from clusckpt_model.names import Folded, FoldedPath, Path, fold, fold_path, parse_path
+from clusckpt_model.registry import canonical
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, RegistryCheckpoint, Resource
 
 _T = TypeVar("_T")

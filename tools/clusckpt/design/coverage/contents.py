@@ -2,10 +2,10 @@
 
 from collections.abc import Iterable
 
-from clusckpt.core.names import Path
-from clusckpt.core.registry import RegistryKey, canonical, find
 from clusckpt.design.coverage.checkpoints import KeyIndex
 from clusckpt.importers.facts import NodeRegistry
+from clusckpt_model.names import Path
+from clusckpt_model.registry import RegistryKey, canonical, find
 
 
 class NodeContents:

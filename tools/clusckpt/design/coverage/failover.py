@@ -14,9 +14,16 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path, join_path
-from clusckpt.core.registry import (
+from clusckpt.design.collisions.hosts import hosts_of_groups, owners_of_groups
+from clusckpt.design.coverage.checkpoints import Checkpoints, KeyIndex, ResourceKey
+from clusckpt.design.coverage.contents import NodeContents
+from clusckpt.design.coverage.sql_server import SqlServer
+from clusckpt.importers.facts import NodeRegistry
+from clusckpt.importers.hives.pending_restores import compare_trees
+from clusckpt.importers.hives.tree_builder import describe_difference, describe_value
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import Folded, FoldedPath, Path, fold, fold_path, join_path
+from clusckpt_model.registry import (
     EMPTY_KEY,
     RegistryKey,
     Value,
@@ -26,15 +33,8 @@ from clusckpt.core.registry import (
     in_32bit_view,
     put_key,
 )
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.steps import step
-from clusckpt.design.collisions.hosts import hosts_of_groups, owners_of_groups
-from clusckpt.design.coverage.checkpoints import Checkpoints, KeyIndex, ResourceKey
-from clusckpt.design.coverage.contents import NodeContents
-from clusckpt.design.coverage.sql_server import SqlServer
-from clusckpt.importers.facts import NodeRegistry
-from clusckpt.importers.hives.pending_restores import compare_trees
-from clusckpt.importers.hives.tree_builder import describe_difference, describe_value
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.steps import step
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from enum import StrEnum
 
-from clusckpt.core.names import fold
 from clusckpt.design.coverage.checkpoints import Checkpoints, ResourceKey
 from clusckpt.design.coverage.sql_server import SETTINGS, Instance, SqlServer, may_be_instance
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster
 
 

@@ -12,11 +12,11 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path, join_path, parse_path
-from clusckpt.core.registry import EMPTY_KEY, canonical, find, put_key
 from clusckpt.design.coverage.checkpoints import Checkpoints, ResourceKey, has_known_group
 from clusckpt.files.pseudonyms import SQL_RESOURCE_NAME
 from clusckpt.importers.facts import NodeRegistry
+from clusckpt_model.names import Folded, FoldedPath, Path, fold, fold_path, join_path, parse_path
+from clusckpt_model.registry import EMPTY_KEY, canonical, find, put_key
 from clusckpt_spec.formats.cluster import Resource
 
 PRODUCT_KEY: Final = ("SOFTWARE", "Microsoft", "Microsoft SQL Server")

@@ -9,12 +9,12 @@ from typing import Final
 
 from rich.console import Group, RenderableType
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.design.fleet.results import Results
 from clusckpt.design.fleet.rows import GRADES
 from clusckpt.design.review.descriptions import SEVERITY_TEXT
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
 from clusckpt.design.review.text_layout import indented, plain, section, table
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.fleet import (
     FLEET_FORMAT,
     ClusterRow,

@@ -5,8 +5,8 @@ from typing import Final, Self
 
 from msgspec import Struct
 
-from clusckpt.core.names import join_path, parse_path
-from clusckpt.core.registry import canonical
+from clusckpt_model.names import join_path, parse_path
+from clusckpt_model.registry import canonical
 from clusckpt_spec.formats.cluster import Platform, View
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
 from clusckpt_spec.register import RuleID

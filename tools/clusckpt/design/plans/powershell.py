@@ -4,7 +4,6 @@ import re
 from itertools import groupby
 from typing import Final
 
-from clusckpt.core.names import SEPARATOR
 from clusckpt.design.plans.plan import (
     ADD_CRYPTO,
     ADD_REGISTRY,
@@ -21,6 +20,7 @@ from clusckpt.design.plans.plan import (
 )
 from clusckpt.files.messages import escaped
 from clusckpt.pages.powershell import quoted_for_powershell
+from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.values import WrittenValue

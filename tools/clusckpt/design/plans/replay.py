@@ -6,14 +6,14 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.core.names import Folded, FoldedPath, fold, fold_path, overlap, parse_path
-from clusckpt.core.registry import RegistryKey, canonical, find
-from clusckpt.core.registry.serialization import written_tree
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import step
-from clusckpt.core.steps.internal import CaptureStep, internal_events
 from clusckpt.design.plans.plan import Action, CopyKey, ExportKey, ImportKey, OwnerOf, SetOwners
+from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, overlap, parse_path
+from clusckpt_model.registry import RegistryKey, canonical, find
+from clusckpt_model.registry.serialization import written_tree
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import step
+from clusckpt_model.steps.internal import CaptureStep, internal_events
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

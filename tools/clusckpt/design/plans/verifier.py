@@ -7,12 +7,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import FoldedPath, fold, lies_under
-from clusckpt.core.registry import RegistryKey, find
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
-from clusckpt.core.state import Backup, ClusterState, Container, Node
-from clusckpt.core.steps.elementary import can_host
 from clusckpt.design.plans.plan import Plan, PlanStep
 from clusckpt.design.plans.replay import (
     Run,
@@ -23,6 +17,12 @@ from clusckpt.design.plans.replay import (
     successors,
     with_captures,
 )
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import FoldedPath, fold, lies_under
+from clusckpt_model.registry import RegistryKey, find
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook
+from clusckpt_model.state import Backup, ClusterState, Container, Node
+from clusckpt_model.steps.elementary import can_host
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import (
     AnyEvent,

@@ -13,10 +13,10 @@ from typing import TypeVar
 
 import msgspec
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions import Conflict
 from clusckpt.design.collisions.hosts import Hosts, hosts_of_groups, owners_of_groups
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster, Resource, View
 
 

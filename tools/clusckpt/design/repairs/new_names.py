@@ -23,8 +23,13 @@ from dataclasses import dataclass
 from itertools import count
 from typing import Final
 
-from clusckpt.core.containers import TYPE_NOT_SHOWN, container_id
-from clusckpt.core.names import (
+from clusckpt.design.collisions import Cause, CheckpointedRoot
+from clusckpt.design.collisions.containers import container_parts
+from clusckpt.design.collisions.overlaps import MAX_PAIRS, comparison_key
+from clusckpt.design.collisions.roots import Entry, Root, canonical_root, checkpoint_of, entries_of
+from clusckpt.design.repairs.changes import RenamedRoot, cheapest_changes
+from clusckpt_model.containers import TYPE_NOT_SHOWN, container_id
+from clusckpt_model.names import (
     SEPARATOR,
     Folded,
     FoldedPath,
@@ -34,13 +39,8 @@ from clusckpt.core.names import (
     join_path,
     parse_path,
 )
-from clusckpt.core.registry import ALTERNATE, CURRENT_CONTROL_SET, MAX_KEY_NAME_LENGTH, canonical
-from clusckpt.core.state import Checkpoint, CheckpointKind
-from clusckpt.design.collisions import Cause, CheckpointedRoot
-from clusckpt.design.collisions.containers import container_parts
-from clusckpt.design.collisions.overlaps import MAX_PAIRS, comparison_key
-from clusckpt.design.collisions.roots import Entry, Root, canonical_root, checkpoint_of, entries_of
-from clusckpt.design.repairs.changes import RenamedRoot, cheapest_changes
+from clusckpt_model.registry import ALTERNATE, CURRENT_CONTROL_SET, MAX_KEY_NAME_LENGTH, canonical
+from clusckpt_model.state import Checkpoint, CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster, Platform, Resource, View
 
 _CONTROL_SET = re.compile("CONTROLSET[0-9]{3}")

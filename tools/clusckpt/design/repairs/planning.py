@@ -15,8 +15,6 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
 
-from clusckpt.core.names import SEPARATOR, Folded, fold, join_path, parse_path
-from clusckpt.core.state import CheckpointKind
 from clusckpt.design import plans
 from clusckpt.design.collisions import CheckpointedRoot, Conflict
 from clusckpt.design.collisions.hosts import Hosts, hosts_of_groups, owners_of_groups
@@ -25,6 +23,8 @@ from clusckpt.design.collisions.witness_setup import MARKER_VALUE, marker_of
 from clusckpt.design.plans import OwnerOf, PlanStep, physical_key
 from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
 from clusckpt.files.messages import escaped
+from clusckpt_model.names import SEPARATOR, Folded, fold, join_path, parse_path
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.register import RuleID

@@ -7,9 +7,6 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.components import connected_components
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions import Analysis, Cause, ModelBug, find_conflicts
 from clusckpt.design.collisions.hosts import (
     Hosts,
@@ -30,6 +27,9 @@ from clusckpt.design.repairs.changes import (
 from clusckpt.design.repairs.new_names import CannotRename, NameAllocator, renames
 from clusckpt.design.repairs.planning import BACKUP, DesignIndex, narrowing_plan, renaming_plan
 from clusckpt.design.repairs.verification import violation
+from clusckpt_model.components import connected_components
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster
 
 NO_OWNERS = (

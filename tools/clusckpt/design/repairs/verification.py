@@ -15,10 +15,6 @@ from typing import Final
 
 from msgspec import Struct, structs
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import SEPARATOR, Folded, fold
-from clusckpt.core.registry import key_from_written
-from clusckpt.core.state import ClusterState, Container
 from clusckpt.design.collisions import Conflict
 from clusckpt.design.collisions.witness_setup import MARKER_VALUE, marker_of
 from clusckpt.design.plans import Goal, OwnerOf, Plan, PlanStep, Property, successors, verify
@@ -31,6 +27,10 @@ from clusckpt.design.repairs.planning import (
     placement,
     scopes,
 )
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import SEPARATOR, Folded, fold
+from clusckpt_model.registry import key_from_written
+from clusckpt_model.state import ClusterState, Container
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

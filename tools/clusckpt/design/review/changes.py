@@ -13,12 +13,12 @@ from dataclasses import dataclass, field, replace
 from pathlib import PureWindowsPath
 from typing import Final, NamedTuple
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.design.review.partial_objects import PartialResource
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import resources_after
 from clusckpt.importers.facts import ADDITIONS, Action, Change, ResourceFacts
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt_model.names import Folded, fold
 
 MAX_ANALYSES: Final = 20
 """The limit on the intermediate states that are analysed. After it, no removal counts."""

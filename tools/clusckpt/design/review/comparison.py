@@ -10,7 +10,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.design.repairs.alternatives import names_or_count
 from clusckpt.design.review.descriptions import SEVERITY_TEXT
 from clusckpt.design.review.document import document_of
@@ -22,6 +21,7 @@ from clusckpt.files.documents import parse_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed
 from clusckpt.files.source_text import contains_text, decoded_text, read_source
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.review import (
     REVIEW_FORMAT,

@@ -3,7 +3,6 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from clusckpt.core.names import fold
 from clusckpt.design.collisions import (
     CheckpointedRoot,
     Conflict,
@@ -29,6 +28,7 @@ from clusckpt.design.review.report import Review
 from clusckpt.files.secondary_output import errors_so_far
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.importers.logs.findings import log_findings
+from clusckpt_model.names import fold
 from clusckpt_spec.formats import review as written
 from clusckpt_spec.formats.review import Seen
 from clusckpt_spec.register import RuleID, rule

@@ -10,8 +10,6 @@ from dataclasses import dataclass, field, replace
 from pathlib import PurePath
 from typing import Literal
 
-from clusckpt.core.components import connected_components
-from clusckpt.core.names import Folded, fold
 from clusckpt.design.advice import ALL_ADVICE, places_of_advice
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.collisions import Analysis, Cause, Conflict, Separated
@@ -27,6 +25,8 @@ from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.options import ReviewOptions
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.importers.facts import Action, Change
+from clusckpt_model.components import connected_components
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Failover, Severity
 from clusckpt_spec.register import RuleID

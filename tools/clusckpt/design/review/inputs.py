@@ -11,7 +11,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.collisions.corrections import PossibleCollision, possible_collisions
 from clusckpt.design.collisions.links import with_links_resolved
@@ -27,6 +26,7 @@ from clusckpt.importers.detection import read_facts
 from clusckpt.importers.facts import ALL_KINDS, ExportedKey, Facts, NodeRegistry, Unread
 from clusckpt.importers.hives.pending_restores import change_rows, predict_restores
 from clusckpt.importers.node_registries import exported_registries
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Overwritten, Restore
 

@@ -11,9 +11,6 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import groupby
 
-from clusckpt.core.components import connected_components
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.collisions.links import with_links_resolved
 from clusckpt.design.review.changes import ChangeApplier, Uncounted
@@ -33,6 +30,9 @@ from clusckpt.importers.facts import (
 )
 from clusckpt.importers.powershell.columns import LIST_OWNERS
 from clusckpt.importers.powershell.outputs import text_before_key
+from clusckpt_model.components import connected_components
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     UNKNOWN_GROUP,

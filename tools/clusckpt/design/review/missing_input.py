@@ -13,7 +13,6 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions import Analysis, Undecided, find_conflicts
 from clusckpt.design.collisions.conflicts import has_complete_lists, incompletely_known
 from clusckpt.design.collisions.hosts import stranded_resources, with_current_owners
@@ -22,6 +21,7 @@ from clusckpt.design.collisions.pairs import PROVIDER_LEFT_OUT
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import NotKnown
 

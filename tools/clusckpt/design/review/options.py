@@ -5,8 +5,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final, Literal
 
-from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt.design.repairs import RepairStrategy
+from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Severity
 
 _GRADES: Final = (*SEVERITIES, "advice", "note")

@@ -10,7 +10,6 @@ from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from clusckpt.core.names import SEPARATOR, Folded, fold
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput
 from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
@@ -20,6 +19,7 @@ from clusckpt.files.source_text import contains_text, declares_encoding, decoded
 from clusckpt.files.yaml_text import yaml_tokens
 from clusckpt.importers.code_pages import Transcoder
 from clusckpt.importers.facts import Facts
+from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 
 CheckpointId = tuple[Folded, Folded]

@@ -7,10 +7,10 @@ disagreement is recorded for the report.
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, is_same
 from clusckpt.importers.facts import NO_KINDS, GroupFacts, Kinds, ResourceFacts
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 

@@ -5,9 +5,6 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.core.names import SEPARATOR, Path, fold, fold_path, join_path, parse_path
-from clusckpt.core.registry import ALTERNATE, RegistryKey, Value, canonical
-from clusckpt.core.registry.views import CURRENT_CONTROL_SET
 from clusckpt.design.collisions.corrections import PossibleCollision
 from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_key
 from clusckpt.design.review.changes import Uncounted
@@ -17,6 +14,9 @@ from clusckpt.files.pseudonyms import Pseudonyms
 from clusckpt.importers.facts import Action, Change, EarlyEdit, NodeRegistry, Sighting
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.native_formats import facts_of_cluster
+from clusckpt_model.names import SEPARATOR, Path, fold, fold_path, join_path, parse_path
+from clusckpt_model.registry import ALTERNATE, RegistryKey, Value, canonical
+from clusckpt_model.registry.views import CURRENT_CONTROL_SET
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Overwritten, Restore
 

@@ -11,7 +11,6 @@ from datetime import date
 from itertools import combinations
 from pathlib import PurePath
 
-from clusckpt.core.names import fold
 from clusckpt.design.collisions import (
     Analysis,
     Conflict,
@@ -44,6 +43,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import listed
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.baseline import Baseline
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Acceptance, Failover, NotKnown

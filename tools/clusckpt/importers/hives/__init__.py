@@ -13,14 +13,14 @@ import re
 from collections.abc import Collection, Container
 from dataclasses import replace
 
-from clusckpt.core.names import Folded, Path, fold, fold_path, join_path, lies_under
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
 from clusckpt.importers.facts import ExportedKey, Facts, Unread
 from clusckpt.importers.hives.database import database_facts, is_database
 from clusckpt.importers.hives.hive import read_hive
 from clusckpt.importers.hives.hive_file import SIGNATURE
 from clusckpt.importers.hives.reg_text import RegExport, begins_as_reg, read_reg
 from clusckpt.importers.reader import FileContents, Reader
+from clusckpt_model.names import Folded, Path, fold, fold_path, join_path, lies_under
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, find
 
 __all__ = ["READERS", "registry_facts"]
 

@@ -14,9 +14,6 @@ import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
-from clusckpt.core.names import Folded, Path, fold, join_path
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, find
-from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import crypto_fault
 from clusckpt.files.messages import cut, quoted
 from clusckpt.files.written_keys import WrittenKey, read_key
@@ -28,6 +25,9 @@ from clusckpt.importers.backstop import (
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, GroupFacts, ResourceFacts, Unread
 from clusckpt.importers.hives.tree_builder import list_of, text_of
 from clusckpt.importers.reader import describe_fault
+from clusckpt_model.names import Folded, Path, fold, join_path
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value, find
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.values import RegistryType
 

@@ -5,11 +5,11 @@ Security descriptors and class names are skipped, because no rule refers to them
 
 import struct
 
-from clusckpt.core.names import MAX_LEVELS, Folded, fold
-from clusckpt.core.registry import RegistryKey, Value
 from clusckpt.files.messages import quoted
 from clusckpt.importers.hives.hive_file import Cells, DamagedHive
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
+from clusckpt_model.names import MAX_LEVELS, Folded, fold
+from clusckpt_model.registry import RegistryKey, Value
 
 _VALUE = struct.Struct("<2sHI4sIHxx")
 _BIG_DATA = struct.Struct("<2sHI")

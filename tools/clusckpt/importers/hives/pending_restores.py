@@ -12,7 +12,9 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from clusckpt.core.names import (
+from clusckpt.importers.facts import ExportedKey, Facts, Unread
+from clusckpt.importers.hives.tree_builder import describe_difference, describe_value
+from clusckpt_model.names import (
     SEPARATOR,
     Folded,
     FoldedPath,
@@ -22,9 +24,7 @@ from clusckpt.core.names import (
     join_path,
     parse_path,
 )
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, canonical, find
-from clusckpt.importers.facts import ExportedKey, Facts, Unread
-from clusckpt.importers.hives.tree_builder import describe_difference, describe_value
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value, canonical, find
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,7 +61,7 @@ def compare_trees(live: RegistryKey | None, saved: RegistryKey) -> Differences:
         live: the current tree on the node, or None if the key does not exist.
         saved: the stored copy.
 
-    >>> from clusckpt.core.registry import value_of
+    >>> from clusckpt_model.registry import value_of
     >>> port, path = value_of("Port", 80), value_of("Path", "C:\\")
     >>> changes = compare_trees(EMPTY_KEY.with_value(port), EMPTY_KEY.with_value(path))
     >>> [(change.name, change.live is None, change.saved is None) for change in changes.values]
@@ -150,7 +150,7 @@ def predict_restores(files: Iterable[Facts]) -> Restores:
     Args:
         files: the facts from stored copies, live exports and the cluster database.
 
-    >>> from clusckpt.core.registry import EMPTY_KEY
+    >>> from clusckpt_model.registry import EMPTY_KEY
     >>> saved = ExportedKey(EMPTY_KEY, number="00000001")
     >>> live = ExportedKey(EMPTY_KEY, key=("Software", "Acme"))
     >>> predict_restores([Facts(keys=(saved, live))]).compared[0].differences.values
@@ -251,7 +251,7 @@ def change_rows(restore: Restore) -> Iterator[tuple[str, str, str, str]]:
     r"""Yield a table row for each change: created keys, deleted keys, then values.
 
     >>> from clusckpt.importers.hives.pending_restores import compare_trees
-    >>> from clusckpt.core.registry import EMPTY_KEY, value_of
+    >>> from clusckpt_model.registry import EMPTY_KEY, value_of
     >>> live = EMPTY_KEY.with_value(value_of("Port", 80))
     >>> changes = compare_trees(live, EMPTY_KEY)
     >>> [row] = change_rows(Restore("Web", "Software\\Acme", "N1.reg", changes))

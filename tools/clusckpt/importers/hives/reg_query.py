@@ -11,15 +11,15 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Final
 
-from clusckpt.core.buffers import encode_string
-from clusckpt.core.names import MAX_LEVELS, SEPARATOR, Path, fold
-from clusckpt.core.registry import Value
 from clusckpt.files.messages import cut
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives.reg_text import RegExport
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.pasted_text import PROMPT
+from clusckpt_model.buffers import encode_string
+from clusckpt_model.names import MAX_LEVELS, SEPARATOR, Path, fold
+from clusckpt_model.registry import Value
 from clusckpt_spec.formats.values import RegistryType
 
 VALUE_LINE: Final = re.compile(

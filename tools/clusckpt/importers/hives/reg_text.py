@@ -13,13 +13,13 @@ types with one byte per character. Both are checked against Samba's `net registr
 import re
 from dataclasses import dataclass, field
 
-from clusckpt.core.buffers import encode_string
-from clusckpt.core.names import MAX_LEVELS, SEPARATOR, Path, fold
-from clusckpt.core.registry import RegistryKey, Value
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
+from clusckpt_model.buffers import encode_string
+from clusckpt_model.names import MAX_LEVELS, SEPARATOR, Path, fold
+from clusckpt_model.registry import RegistryKey, Value
 from clusckpt_spec.formats.values import RegistryType
 
 _TEXTS = frozenset({RegistryType.REG_SZ, RegistryType.REG_EXPAND_SZ, RegistryType.REG_MULTI_SZ})

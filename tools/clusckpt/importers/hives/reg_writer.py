@@ -3,8 +3,8 @@
 import re
 from collections.abc import Iterator
 
-from clusckpt.core.names import SEPARATOR, Path
-from clusckpt.core.registry import RegistryKey, Value
+from clusckpt_model.names import SEPARATOR, Path
+from clusckpt_model.registry import RegistryKey, Value
 from clusckpt_spec.formats.values import RegistryType
 
 LINE_WIDTH = 80

@@ -8,10 +8,10 @@ from typing import Literal
 
 from rpds import HashTrieMap
 
-from clusckpt.core.buffers import MalformedList, decode_list
-from clusckpt.core.names import Folded, Path, fold
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value
 from clusckpt.files.messages import listed, quoted
+from clusckpt_model.buffers import MalformedList, decode_list
+from clusckpt_model.names import Folded, Path, fold
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value
 from clusckpt_spec.formats.values import RegistryType
 
 _SHOWN_BYTES = 16

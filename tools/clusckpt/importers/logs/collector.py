@@ -15,10 +15,10 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from typing import Final
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.steps.restore import REGISTRY_RESTORE_FAILED
 from clusckpt.importers.backstop import Backstop, with_repeat_count
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Sighting, Unread
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.steps.restore import REGISTRY_RESTORE_FAILED
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 MAX_KEPT: Final = 100_000

@@ -12,8 +12,6 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Final
 
-from clusckpt.core.rules.capture import SAVE_FAILED
-from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt.files.key_checks import spelling_fault
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.collector import LogCollector
@@ -26,6 +24,8 @@ from clusckpt.importers.logs.messages import (
     opens_message,
 )
 from clusckpt.importers.pasted_text import normalize_text
+from clusckpt_model.rules.capture import SAVE_FAILED
+from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 
 CHECKPOINT_EVENTS: Final = {REGISTRY_RESTORE_FAILED, CRYPTO_RESTORE_FAILED, SAVE_FAILED}
 """The IDs of the events that concern checkpoints."""

@@ -8,10 +8,10 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED
 from clusckpt.files.messages import cut, quoted
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.events import ROOT_DELETED
+from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED
 from clusckpt_spec.register import RuleID
 
 EVENTS_REFERENCE = "Microsoft's system-events reference"

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from itertools import pairwise, zip_longest
 from typing import Final
 
-from clusckpt.core.rules.capture import SAVE_FAILED
-from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
+from clusckpt_model.rules.capture import SAVE_FAILED
+from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 
 _MAX_MESSAGE: Final = 4096
 """The number of characters read per message. The published ones have a few hundred."""

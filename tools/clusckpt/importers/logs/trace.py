@@ -14,14 +14,14 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Final
 
-from clusckpt.core.initial import crypto_checkpoint, registry_checkpoint
-from clusckpt.core.names import Folded, fold, join_path
-from clusckpt.core.rules.capture import SAVE_FAILED
-from clusckpt.core.state import Checkpoint, CheckpointKind
-from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt.files.messages import escaped, listed, quoted
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.events import ROOT_DELETED
+from clusckpt_model.initial import crypto_checkpoint, registry_checkpoint
+from clusckpt_model.names import Folded, fold, join_path
+from clusckpt_model.rules.capture import SAVE_FAILED
+from clusckpt_model.state import Checkpoint, CheckpointKind
+from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.events import CaptureCheckpoint, RestoreCheckpoint
 from clusckpt_spec.formats.trace import (

@@ -13,9 +13,6 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from clusckpt.core.containers import DEFAULT_PROVIDERS, TYPE_NOT_SHOWN
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, CheckpointList, parse_checkpoint
 from clusckpt.importers.facts import NO_KINDS, Kinds, ResourceFacts
@@ -23,6 +20,9 @@ from clusckpt.importers.powershell.commands import ParsedCommand
 from clusckpt.importers.powershell.objects import CmdletObject, text_of, texts_of
 from clusckpt.importers.powershell.outputs import ShownObjects
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt_model.containers import DEFAULT_PROVIDERS, TYPE_NOT_SHOWN
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import CheckpointKind
 
 WMI_LIST_PROPERTIES: Final = {
     CheckpointKind.REGISTRY: "RegistryCheckpoints",

@@ -2,7 +2,6 @@
 
 from contextlib import suppress
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.powershell.commands import ParsedCommand
@@ -15,6 +14,7 @@ from clusckpt.importers.powershell.outputs import (
     ShownObjects,
 )
 from clusckpt.importers.reader import UnclearInput
+from clusckpt_model.names import Folded, fold
 
 _LOCAL = "."
 """The cmdlets' name for the cluster on which the console runs."""

@@ -11,7 +11,6 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import cast
 
-from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.cluster_call import parse_call
 from clusckpt.importers.effects import (
@@ -26,6 +25,7 @@ from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Kinds
 from clusckpt.importers.pasted_text import normalize_command
 from clusckpt.importers.powershell.edits import ADD, EDIT_CMDLET, CheckpointEdit, edits_in_line
 from clusckpt.importers.powershell.objects import ObjectKind
+from clusckpt_model.state import CheckpointKind
 
 _PART = re.compile(
     r"""(?P<quoted>"[^"]*+"|'[^']*+')|(?P<mark>[|;,(){}"'])|(?P<bare>[^\s"'|;,(){}]++)"""

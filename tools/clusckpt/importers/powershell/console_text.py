@@ -11,7 +11,6 @@ Sources: the examples in the FailoverClusters module reference, and about_Format
 import re
 from itertools import pairwise, takewhile
 
-from clusckpt.core.names import fold
 from clusckpt.importers.backstop import is_title, mentions_checkpoint
 from clusckpt.importers.effects import named_effects
 from clusckpt.importers.facts import Facts, Unread
@@ -53,6 +52,7 @@ from clusckpt.importers.powershell.table_rows import (
 )
 from clusckpt.importers.powershell.trimmed_tables import checkpoint_row, with_plain_dashes
 from clusckpt.importers.reader import FileContents, Reader
+from clusckpt_model.names import fold
 
 _EQUIVALENT_CMDLET = {
     "resource": "Get-ClusterResource",

@@ -7,7 +7,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
-from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, parse_checkpoint
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Action, Change, Kinds
@@ -22,6 +21,7 @@ from clusckpt.importers.powershell.syntax import (
 from clusckpt.importers.powershell.values import PLACEHOLDER, Argument, Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt_model.state import CheckpointKind
 
 if TYPE_CHECKING:
     from tree_sitter import Node

@@ -12,7 +12,6 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
-from clusckpt.core.names import fold
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.backstop import Backstop, mentions_checkpoint
 from clusckpt.importers.effects import NOT_KNOWN, Effect
@@ -48,6 +47,7 @@ from clusckpt.importers.powershell.outputs import (
     possible_kinds,
 )
 from clusckpt.importers.reader import NoUsableData, UnclearInput, reject_if
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Platform
 
 _NAMED_BY: Final[dict[ObjectKind, str]] = {

@@ -4,8 +4,6 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import quoted
 from clusckpt.importers.facts import (
     NO_KINDS,
@@ -34,6 +32,8 @@ from clusckpt.importers.powershell.outputs import (
     owned_kind,
 )
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import CheckpointKind
 
 _ONLINE = {"online", "2"}
 """The Online state of a resource, as text and as its number in CLUSTER_RESOURCE_STATE."""

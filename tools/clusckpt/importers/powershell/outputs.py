@@ -15,12 +15,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import escaped, listed
 from clusckpt.importers.facts import ALL_KINDS, Kinds
 from clusckpt.importers.powershell.commands import ParsedCommand
 from clusckpt.importers.powershell.objects import CmdletObject, ObjectKind, kind_of, make_object
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import CheckpointKind
 
 _KEY = re.compile(r"\b(?:SOFTWARE|SYSTEM)\\", re.IGNORECASE)
 _PLURALS: Final[dict[ObjectKind | None, str]] = {

@@ -11,13 +11,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from clusckpt.core.names import fold, is_under
 from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import Action, Change, EarlyEdit
 from clusckpt.importers.powershell.syntax import Script, ancestors, name_of, source_of, words_of
 from clusckpt.importers.powershell.values import Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput
+from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 if TYPE_CHECKING:

@@ -18,7 +18,6 @@ from typing import Final, Self
 
 from msgspec import structs
 
-from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.budget import is_out_of_work, out_of_work_message, share_of_budget, spend
 from clusckpt.oracle.candidates import NoLikelyState
 from clusckpt.oracle.factored.component import MAX_PRODUCTS
@@ -30,6 +29,7 @@ from clusckpt.oracle.line import is_settled
 from clusckpt.oracle.missing.impossible import TraceFacts
 from clusckpt.oracle.replay import UNDECIDED_ERRORS, Follower, RunSearch
 from clusckpt.oracle.verdict import Report, Violation
+from clusckpt_model.rules import Rulebook, rulebook
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 QUICK_CONTROLS: Final = 24

@@ -7,8 +7,16 @@ from functools import partial
 from operator import attrgetter
 from typing import Final
 
-from clusckpt.core.names import Folded, FoldedPath, fold, parse_path
-from clusckpt.core.registry import (
+from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
+from clusckpt.oracle.factored.cell import place_of, valid_value
+from clusckpt.oracle.factored.component import Component
+from clusckpt.oracle.factored.layout import Cell
+from clusckpt.oracle.factored.provenance import MAX_REGISTRY_CHANGES
+from clusckpt.oracle.factored.shapes import Place
+from clusckpt.oracle.factored.states import FactoredStates
+from clusckpt.oracle.factored.versions import Tree, summarized, summarized_apart, with_value
+from clusckpt_model.names import Folded, FoldedPath, fold, parse_path
+from clusckpt_model.registry import (
     EMPTY_KEY,
     MAX_LEVELS_PER_CALL,
     RegistryKey,
@@ -20,16 +28,8 @@ from clusckpt.core.registry import (
     observed_matches,
     put_key,
 )
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
-from clusckpt.oracle.factored.cell import place_of, valid_value
-from clusckpt.oracle.factored.component import Component
-from clusckpt.oracle.factored.layout import Cell
-from clusckpt.oracle.factored.provenance import MAX_REGISTRY_CHANGES
-from clusckpt.oracle.factored.shapes import Place
-from clusckpt.oracle.factored.states import FactoredStates
-from clusckpt.oracle.factored.versions import Tree, summarized, summarized_apart, with_value
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

@@ -7,8 +7,16 @@ from functools import lru_cache
 from itertools import islice
 from typing import Final, TypeVar
 
-from clusckpt.core.names import FoldedPath, fold, fold_path, parse_path
-from clusckpt.core.registry import (
+from clusckpt.oracle.budget import spend
+from clusckpt.oracle.candidates import TooManyCandidates
+from clusckpt.oracle.factored.projection import cell_data, in_context
+from clusckpt.oracle.factored.provenance import NO_HISTORY, History
+from clusckpt.oracle.factored.shapes import Place, Shape, parents
+from clusckpt.oracle.factored.transitions import Context, Label, Precision, Row, Transitions
+from clusckpt.oracle.factored.versions import Tree, Version
+from clusckpt.oracle.observation import container_mismatches, copy_of
+from clusckpt_model.names import FoldedPath, fold, fold_path, parse_path
+from clusckpt_model.registry import (
     EMPTY_KEY,
     RegistryKey,
     Value,
@@ -21,15 +29,7 @@ from clusckpt.core.registry import (
     value_name_fits,
     value_of,
 )
-from clusckpt.core.state import ClusterState
-from clusckpt.oracle.budget import spend
-from clusckpt.oracle.candidates import TooManyCandidates
-from clusckpt.oracle.factored.projection import cell_data, in_context
-from clusckpt.oracle.factored.provenance import NO_HISTORY, History
-from clusckpt.oracle.factored.shapes import Place, Shape, parents
-from clusckpt.oracle.factored.transitions import Context, Label, Precision, Row, Transitions
-from clusckpt.oracle.factored.versions import Tree, Version
-from clusckpt.oracle.observation import container_mismatches, copy_of
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.events import AnyEvent, KeyEvent

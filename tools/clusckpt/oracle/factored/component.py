@@ -14,10 +14,6 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import STOPPED, ClusterState
-from clusckpt.core.steps import Outcome
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, candidate_key
 from clusckpt.oracle.factored.cell import CellStates, both_ends
@@ -26,6 +22,10 @@ from clusckpt.oracle.factored.move_orders import MoveOrders
 from clusckpt.oracle.factored.projection import join
 from clusckpt.oracle.factored.reach import affected_cells, cause_of
 from clusckpt.oracle.factored.transitions import Context, Precision, Transitions
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import STOPPED, ClusterState
+from clusckpt_model.steps import Outcome
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent

@@ -8,8 +8,6 @@ from typing import Any, Final
 
 from msgspec import structs
 
-from clusckpt.core.rules import Part
-from clusckpt.core.state import ClusterState
 from clusckpt.oracle.blame import Mismatch
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored.cell import CellStates, Rows, observed_keys, opaque_state
@@ -26,6 +24,8 @@ from clusckpt.oracle.verdict import (
     remoteness,
     wrong_observation,
 )
+from clusckpt_model.rules import Part
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats.trace import Observation, TraceLine
 

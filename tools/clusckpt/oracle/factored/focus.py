@@ -15,11 +15,6 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, FoldedPath, fold, lies_under
-from clusckpt.core.registry import find, key_path
-from clusckpt.core.rules import Part
-from clusckpt.core.state import ClusterState
 from clusckpt.oracle.blame import Mismatch
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.capture_delay import is_query
@@ -29,6 +24,11 @@ from clusckpt.oracle.histories.reduction import Choice, with_effect
 from clusckpt.oracle.histories.search import Focus
 from clusckpt.oracle.histories.steps import Step, precedes
 from clusckpt.oracle.line import call_failed
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
+from clusckpt_model.registry import find, key_path
+from clusckpt_model.rules import Part
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.trace import Observation, ObservedTree, TraceLine

@@ -10,11 +10,6 @@ from typing import Any, ClassVar, Self, TypeVar
 
 from msgspec import structs
 
-from clusckpt.core.backups import has_file_name
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState
 from clusckpt.oracle.candidates import MAX_CANDIDATES, Candidate, NoLikelyState, TooManyCandidates
 from clusckpt.oracle.factored import focus
 from clusckpt.oracle.factored.bursts import Bursts
@@ -35,6 +30,11 @@ from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.missing.log import IncompleteLog
 from clusckpt.oracle.replay import MAX_NAMED_RESOURCES, UNDECIDED_ERRORS, BaseFollower, Progress
 from clusckpt.oracle.verdict import Violation
+from clusckpt_model.backups import has_file_name
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent

@@ -7,8 +7,6 @@ nothing, so `oracle.passes` then follows the trace again without guesses.
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
-from clusckpt.core.names import Folded, FoldedPath, fold, lies_under
-from clusckpt.core.registry import RegistryKey, find, key_path, observed_matches
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import persistent_names
 from clusckpt.oracle.factored.cell import CellStates, Rows
@@ -16,6 +14,8 @@ from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.shapes import Place
 from clusckpt.oracle.factored.versions import Version
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
+from clusckpt_model.registry import RegistryKey, find, key_path, observed_matches
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import ObservedKey, TraceLine
 from clusckpt_spec.formats.values import WrittenValue

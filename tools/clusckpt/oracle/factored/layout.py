@@ -7,12 +7,12 @@ from typing import Any, Final
 
 from msgspec import Struct
 
-from clusckpt.core.components import connected_components
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, FoldedPath, fold
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps.elementary import sorted_checkpoints
+from clusckpt_model.components import connected_components
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, FoldedPath, fold
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps.elementary import sorted_checkpoints
 
 CheckpointID = tuple[Folded, Folded]
 """A resource and one of its checkpoints; equal for all spellings of the checkpoint's name."""

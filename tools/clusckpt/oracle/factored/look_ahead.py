@@ -7,8 +7,8 @@ from itertools import islice
 from math import inf
 from typing import Final
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.oracle.budget import spend
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import TraceLine
 

@@ -6,9 +6,9 @@ in every run, and the step shares no data with other steps, it can be taken firs
 
 from collections.abc import Collection, Sequence
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import ClusterState
 from clusckpt.oracle.partial_order import resource_of
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import InternalEvent

@@ -8,9 +8,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.core.names import FoldedPath, fold, join_path
-from clusckpt.core.registry import key_path, value_of
 from clusckpt.oracle.factored.cell import valid_value
+from clusckpt_model.names import FoldedPath, fold, join_path
+from clusckpt_model.registry import key_path, value_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.events import AnyEvent

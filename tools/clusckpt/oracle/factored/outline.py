@@ -7,10 +7,10 @@ the resources that it keeps. Every answer errs on the side of allowing more.
 from copy import copy
 from graphlib import TopologicalSorter
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Rulebook
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.partial_order import resource_of
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

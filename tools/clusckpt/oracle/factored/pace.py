@@ -12,8 +12,6 @@ from enum import Enum, auto
 from functools import cache, partial
 from typing import Final, NamedTuple
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import ClusterState, group_state
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import TooManyCandidates, candidate_key
 from clusckpt.oracle.factored.component import (
@@ -30,6 +28,8 @@ from clusckpt.oracle.factored.postponing import cells_with_changes, enabling_ste
 from clusckpt.oracle.factored.transitions import Precision
 from clusckpt.oracle.logged_failures import are_logged, failed_restores
 from clusckpt.oracle.partial_order import ONLINE, resource_of, shares_data
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import ClusterState, group_state
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import InternalEvent

@@ -8,11 +8,11 @@ during a later line, so the state before that step stands for the states after i
 from collections.abc import Collection, Iterable, Iterator
 from collections.abc import Set as AbstractSet
 
-from clusckpt.core.names import Folded
-from clusckpt.core.state import STOPPED, ClusterState
 from clusckpt.oracle.factored.component import Product
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.partial_order import resource_of
+from clusckpt_model.names import Folded
+from clusckpt_model.state import STOPPED, ClusterState
 from clusckpt_spec.formats.events import InternalEvent
 
 

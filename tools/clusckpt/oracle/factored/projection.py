@@ -8,11 +8,12 @@ from typing import Any, Final, TypeAlias, TypeVar
 
 from rpds import HashTrieMap
 
-from clusckpt.core.blocking import without_blocks
-from clusckpt.core.components import connected_components
-from clusckpt.core.names import Folded, FoldedPath, fold, lies_under
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, delete_key
-from clusckpt.core.state import (
+from clusckpt.oracle.factored.layout import UNCOVERED, Cell, checkpoint_id
+from clusckpt_model.blocking import without_blocks
+from clusckpt_model.components import connected_components
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, delete_key
+from clusckpt_model.state import (
     PROGRESS_FIELDS,
     Backup,
     CheckpointName,
@@ -22,9 +23,8 @@ from clusckpt.core.state import (
     NoTree,
     Resource,
 )
-from clusckpt.core.steps.dependencies import transitive_dependencies, wanted_online
-from clusckpt.core.steps.elementary import enter_state
-from clusckpt.oracle.factored.layout import UNCOVERED, Cell, checkpoint_id
+from clusckpt_model.steps.dependencies import transitive_dependencies, wanted_online
+from clusckpt_model.steps.elementary import enter_state
 
 Resources: TypeAlias = "HashTrieMap[Folded, Resource]"
 

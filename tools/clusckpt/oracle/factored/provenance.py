@@ -5,11 +5,11 @@ from typing import Final
 
 from msgspec import Struct
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Change, Part
-from clusckpt.core.state import ClusterState
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Change, Part
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.register.record import RuleID
 
 DATA: Final = (Part.REGISTRY, Part.CONTAINER, Part.COPY)

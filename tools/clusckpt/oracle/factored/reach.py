@@ -5,11 +5,11 @@ from itertools import islice
 from operator import attrgetter
 from typing import Any
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import Outcome
 from clusckpt.oracle.factored.cell import CellStates
 from clusckpt.oracle.factored.layout import Cell
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent

@@ -10,8 +10,6 @@ from typing import TypeVar
 
 from rpds import HashTrieMap
 
-from clusckpt.core.names import Folded
-from clusckpt.core.state import CheckpointName, ClusterState
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import (
     NO_PROVENANCE,
@@ -40,6 +38,8 @@ from clusckpt.oracle.factored.projection import (
 )
 from clusckpt.oracle.factored.provenance import NO_HISTORY, History
 from clusckpt.oracle.factored.transitions import Precision, Transitions
+from clusckpt_model.names import Folded
+from clusckpt_model.state import CheckpointName, ClusterState
 
 _T = TypeVar("_T")
 

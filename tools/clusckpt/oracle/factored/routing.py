@@ -8,11 +8,6 @@ from typing import Any, TypeGuard, cast
 
 from msgspec import Struct
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import FoldedPath, fold, fold_path
-from clusckpt.core.registry import canonical, key_path
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.steps.codes.call import container_text, input_bytes, registry_path
 from clusckpt.oracle.factored.cell import place_of
 from clusckpt.oracle.factored.layout import (
     UNCOVERED,
@@ -25,6 +20,11 @@ from clusckpt.oracle.factored.layout import (
     union_of,
 )
 from clusckpt.oracle.factored.look_ahead import UNREAD_BACKUP
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import FoldedPath, fold, fold_path
+from clusckpt_model.registry import canonical, key_path
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.steps.codes.call import container_text, input_bytes, registry_path
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform, View

@@ -11,11 +11,11 @@ from collections.abc import Callable, Iterator
 from itertools import groupby, islice
 from typing import Final
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import ClusterState
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.factored.component import Component, Product, insert_product
 from clusckpt.oracle.partial_order import resource_of
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import InternalEvent

@@ -12,12 +12,12 @@ from typing import Final
 from msgspec import Struct
 from rpds import HashTrieMap
 
-from clusckpt.core.names import Folded, FoldedPath, fold, lies_under
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, value_of, walk
-from clusckpt.core.state import Backup, CheckpointName, ClusterState, Copy, Node
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.symmetry import Naming, placeholders, renamed_data
 from clusckpt.oracle.observation import copy_of
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, value_of, walk
+from clusckpt_model.state import Backup, CheckpointName, ClusterState, Copy, Node
 
 _NUMBER: Final = fold("")
 

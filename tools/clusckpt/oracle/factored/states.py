@@ -10,9 +10,6 @@ from typing import Final
 from msgspec import structs
 from rpds import HashTrieMap
 
-from clusckpt.core.names import fold, join_path
-from clusckpt.core.registry import EMPTY_KEY, find, put_key
-from clusckpt.core.state import ClusterState
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.candidates import Candidate, NoLikelyState, TooManyCandidates
 from clusckpt.oracle.factored.cell import CellStates, observed_keys, place_of
@@ -37,6 +34,9 @@ from clusckpt.oracle.line import call_failed, force_event, is_pending_move
 from clusckpt.oracle.observation import ObservationComparer
 from clusckpt.oracle.partial_order import observed_online, resource_of
 from clusckpt.oracle.verdict import Violation, impossible_event, wrong_status
+from clusckpt_model.names import fold, join_path
+from clusckpt_model.registry import EMPTY_KEY, find, put_key
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, KeyEvent

@@ -13,11 +13,11 @@ from typing import Any, Final
 from msgspec import Struct, structs
 from rpds import HashTrieMap
 
-from clusckpt.core.names import Folded, Path, fold, fold_path, join_path
-from clusckpt.core.registry import RegistryKey
-from clusckpt.core.rules import Change, Part
-from clusckpt.core.state import PROGRESS_FIELDS, Checkpoint, CheckpointName, ClusterState, Node
 from clusckpt.oracle.factored.layout import Cell, single_cell
+from clusckpt_model.names import Folded, Path, fold, fold_path, join_path
+from clusckpt_model.registry import RegistryKey
+from clusckpt_model.rules import Change, Part
+from clusckpt_model.state import PROGRESS_FIELDS, Checkpoint, CheckpointName, ClusterState, Node
 from clusckpt_spec.formats.events import AnyEvent
 
 _RESOURCE: Final = fold("M")

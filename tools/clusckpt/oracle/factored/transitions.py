@@ -11,12 +11,6 @@ from weakref import WeakValueDictionary
 
 from msgspec import Struct, structs
 
-from clusckpt.core.names import Folded, FoldedPath, join_path
-from clusckpt.core.registry import RegistryKey, Value
-from clusckpt.core.rules import Change, Move, Part, Rulebook
-from clusckpt.core.state import CheckpointName, ClusterState, Resource
-from clusckpt.core.steps import Outcome, internal_events
-from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.oracle.budget import Budget, outermost_budget, spend
 from clusckpt.oracle.candidates import MAX_CANDIDATES, size_of, sorted_outcomes
 from clusckpt.oracle.factored.layout import Cell, LayoutTooFine, checkpoint_id
@@ -41,6 +35,12 @@ from clusckpt.oracle.factored.symmetry import (
 )
 from clusckpt.oracle.factored.versions import Tree, with_value
 from clusckpt.oracle.logged_failures import failed_restores
+from clusckpt_model.names import Folded, FoldedPath, join_path
+from clusckpt_model.registry import RegistryKey, Value
+from clusckpt_model.rules import Change, Move, Part, Rulebook
+from clusckpt_model.state import CheckpointName, ClusterState, Resource
+from clusckpt_model.steps import Outcome, internal_events
+from clusckpt_model.steps.internal import CaptureStep
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent

@@ -9,10 +9,6 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.core.components import connected_components
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.registry import key_path
-from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.factored.cell import CellStates
 from clusckpt.oracle.factored.component import Component, Product
@@ -23,6 +19,10 @@ from clusckpt.oracle.factored.transitions import Precision
 from clusckpt.oracle.factored.view import View, projected
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Violation
+from clusckpt_model.components import connected_components
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.registry import key_path
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 

@@ -16,9 +16,9 @@ from typing import Final
 
 from msgspec import Struct
 
-from clusckpt.core.names import fold
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, find, put_key
 from clusckpt.oracle.budget import spend
+from clusckpt_model.names import fold
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value, find, put_key
 
 
 @dataclass(frozen=True, eq=False)

@@ -19,13 +19,6 @@ from itertools import product as cartesian_product
 
 from msgspec import structs
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import Folded, fold, lies_under, overlap
-from clusckpt.core.registry import key_path
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps.elementary import set_persistent_state
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import NoLikelyState
 from clusckpt.oracle.factored.component import Component
@@ -44,6 +37,13 @@ from clusckpt.oracle.factored.states import (
 from clusckpt.oracle.factored.transitions import transitions_for
 from clusckpt.oracle.line import is_pending_move
 from clusckpt.oracle.verdict import Violation
+from clusckpt_model.containers import container_id
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import Folded, fold, lies_under, overlap
+from clusckpt_model.registry import key_path
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps.elementary import set_persistent_state
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Resource

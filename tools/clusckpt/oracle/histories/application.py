@@ -20,13 +20,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import Folded, fold, overlap
-from clusckpt.core.registry import key_path
-from clusckpt.core.steps.dependencies import resources_to_start
 from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, has_status
 from clusckpt.oracle.histories.intervals import Call, margin_of
+from clusckpt_model.containers import container_id
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import Folded, fold, overlap
+from clusckpt_model.registry import key_path
+from clusckpt_model.steps.dependencies import resources_to_start
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

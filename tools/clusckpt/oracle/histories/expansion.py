@@ -9,12 +9,12 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.files.trace_line import has_status, is_extended
 from clusckpt.oracle.histories.application import ApplicationView
 from clusckpt.oracle.histories.intervals import Call, margin_of, timed_calls
 from clusckpt.oracle.histories.steps import SETTLED, Run, Step, precedes
 from clusckpt.oracle.histories.whole_keys import with_whole_keys
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

@@ -7,8 +7,8 @@ from itertools import accumulate, groupby, pairwise
 from math import inf
 from typing import Final
 
-from clusckpt.core.names import fold
 from clusckpt.files.trace_line import orders_by_time
+from clusckpt_model.names import fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
 

@@ -15,11 +15,11 @@ from operator import attrgetter
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import Folded, FoldedPath, fold
-from clusckpt.core.registry import key_path, value_of
 from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.histories.steps import Step, precedes
+from clusckpt_model.names import Folded, FoldedPath, fold
+from clusckpt_model.registry import key_path, value_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, Observation
 from clusckpt_spec.formats.values import WrittenValue

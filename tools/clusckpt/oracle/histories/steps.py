@@ -6,8 +6,8 @@ from itertools import accumulate, chain
 from math import inf
 from typing import Final
 
-from clusckpt.core.names import Folded
 from clusckpt.oracle.budget import spend
+from clusckpt_model.names import Folded
 from clusckpt_spec.formats.trace import TraceLine
 
 SETTLED: Final = "not pending"

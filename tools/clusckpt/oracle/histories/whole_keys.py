@@ -8,8 +8,8 @@ from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import Folded, FoldedPath, fold
-from clusckpt.core.registry import key_path
+from clusckpt_model.names import Folded, FoldedPath, fold
+from clusckpt_model.registry import key_path
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Header, ObservedTree, TraceLine

@@ -9,10 +9,11 @@ from typing import Any
 
 import msgspec
 
-from clusckpt.core.buffers import read_string
-from clusckpt.core.components import connected_components as connected_sets
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import (
+from clusckpt.oracle.minimization.trials import Lines, ResultPath, keep_results, result_paths
+from clusckpt_model.buffers import read_string
+from clusckpt_model.components import connected_components as connected_sets
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import (
     Folded,
     FoldedPath,
     InvalidPath,
@@ -21,8 +22,7 @@ from clusckpt.core.names import (
     lies_under,
     parse_path,
 )
-from clusckpt.core.registry import canonical
-from clusckpt.oracle.minimization.trials import Lines, ResultPath, keep_results, result_paths
+from clusckpt_model.registry import canonical
 from clusckpt_spec.formats.cluster import Cluster, Platform, Resource, View
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
 from clusckpt_spec.formats.trace import Header, TraceLine

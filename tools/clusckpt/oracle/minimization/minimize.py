@@ -26,8 +26,6 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Rulebook
 from clusckpt.oracle import VerdictKind, Violation
 from clusckpt.oracle.budget import is_out_of_work
 from clusckpt.oracle.followers import FollowerFactory, follower_for
@@ -54,6 +52,8 @@ from clusckpt.oracle.observation_text import describe_observation
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt.oracle.verdict import Slice
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine

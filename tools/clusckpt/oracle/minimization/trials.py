@@ -11,7 +11,6 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.core.rules import Rulebook
 from clusckpt.files.trace_checks import (
     ClusterNames,
     event_faults,
@@ -22,6 +21,7 @@ from clusckpt.oracle import VerdictKind, Violation
 from clusckpt.oracle.budget import is_out_of_work
 from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.underspecified import count_checkpoints
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.events import RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 

@@ -4,8 +4,8 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import Folded, fold, overlap, parse_path
 from clusckpt.oracle.missing.run import Events
+from clusckpt_model.names import Folded, fold, overlap, parse_path
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import AnyEvent

@@ -10,10 +10,6 @@ from heapq import heapify, heappop, heappush
 from itertools import count
 from typing import Final
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import Outcome, internal_events
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.candidates import (
     NO_PROVENANCE,
@@ -27,6 +23,10 @@ from clusckpt.oracle.line import is_pending_move, is_settled, status_matches
 from clusckpt.oracle.missing.alphabet import control_events
 from clusckpt.oracle.missing.run import Events, Step
 from clusckpt.oracle.observation import ObservationComparer
+from clusckpt_model.initial import initial_state
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome, internal_events
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
 from clusckpt_spec.formats.trace import Header, TraceLine
 

@@ -11,17 +11,17 @@ from typing import get_args
 
 from msgspec.structs import replace
 
-from clusckpt.core.components import connected_components
-from clusckpt.core.containers import container_id
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.registry import find, value_of
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.rules.capture import SAVE_FAILED
-from clusckpt.core.state import Checkpoint
-from clusckpt.core.steps.elementary import can_host
-from clusckpt.core.steps.restore import failure_log_entry
 from clusckpt.oracle.partial_order import resource_of
+from clusckpt_model.components import connected_components
+from clusckpt_model.containers import container_id
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.registry import find, value_of
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.rules.capture import SAVE_FAILED
+from clusckpt_model.state import Checkpoint
+from clusckpt_model.steps.elementary import can_host
+from clusckpt_model.steps.restore import failure_log_entry
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, LoggedEvent, Observation, ObservedTree, TraceLine
 from clusckpt_spec.formats.values import WrittenValue

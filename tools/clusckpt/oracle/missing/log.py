@@ -6,13 +6,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.missing.impossible import TraceFacts
 from clusckpt.oracle.missing.run import Step, apply_lines, expanded
 from clusckpt.oracle.state_set import States
 from clusckpt.oracle.verdict import Report, Violation
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import Header, Missing, Observation, TraceLine
 

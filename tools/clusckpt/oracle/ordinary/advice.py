@@ -11,7 +11,6 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.histories.steps import Run, Step
@@ -19,6 +18,7 @@ from clusckpt.oracle.line import call_failed, is_pending_move
 from clusckpt.oracle.logged_failures import RESTORE_FAILED
 from clusckpt.oracle.ordinary.run import OrdinaryRun
 from clusckpt.oracle.partial_order import ONLINE, resource_of
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

@@ -14,7 +14,6 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.budget import BASE_UNITS, OutOfWork, spend, work_budget
 from clusckpt.oracle.histories.steps import Run
@@ -23,6 +22,7 @@ from clusckpt.oracle.ordinary.run import OrdinaryRun
 from clusckpt.oracle.passes import ordinary_report
 from clusckpt.oracle.resource_failures import is_failure
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionKind, AssumptionRecord
 from clusckpt_spec.formats.trace import TraceLine

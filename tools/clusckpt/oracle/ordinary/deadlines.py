@@ -14,9 +14,6 @@ from itertools import product as combinations
 from math import inf
 from typing import NamedTuple
 
-from clusckpt.core.names import FoldedPath
-from clusckpt.core.registry import RegistryKey, walk
-from clusckpt.core.state import ClusterState, Copy
 from clusckpt.oracle.budget import spend
 from clusckpt.oracle.capture_delay import IMPLIED_DELAY
 from clusckpt.oracle.factored.bursts import Burst
@@ -26,6 +23,9 @@ from clusckpt.oracle.factored.layout import Cell, CheckpointID, checkpoint_id
 from clusckpt.oracle.factored.shapes import Shape, number_in
 from clusckpt.oracle.factored.transitions import Row
 from clusckpt.oracle.factored.versions import Version
+from clusckpt_model.names import FoldedPath
+from clusckpt_model.registry import RegistryKey, walk
+from clusckpt_model.state import ClusterState, Copy
 from clusckpt_spec.formats.trace import TraceLine
 
 

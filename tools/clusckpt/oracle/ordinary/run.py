@@ -7,8 +7,6 @@ from functools import cached_property, partial
 from math import inf
 from typing import Any, Final, Self
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.accepted_run import exact_header
 from clusckpt.oracle.capture_delay import may_show_capture
 from clusckpt.oracle.factored.follower import FactoredProgress, ProductFollower
@@ -21,6 +19,8 @@ from clusckpt.oracle.line import call_failed, is_settled
 from clusckpt.oracle.ordinary.deadlines import Deadlines
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Violation
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine

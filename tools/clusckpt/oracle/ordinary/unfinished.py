@@ -9,14 +9,14 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Rulebook
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.factored.outline import Outline
 from clusckpt.oracle.factored.pace import GROUP_PENDING, PENDING, Unfinished
 from clusckpt.oracle.line import call_failed, is_pending_move
 from clusckpt.oracle.logged_failures import RESTORE_FAILED
 from clusckpt.oracle.partial_order import resource_of
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

@@ -17,8 +17,8 @@ from random import Random
 from typing import Final
 from urllib.parse import quote, unquote
 
-from clusckpt.core.names import SEPARATOR
-from clusckpt.core.registry.tree import MAX_KEY_NAME_LENGTH, MAX_VALUE_NAME_LENGTH
+from clusckpt_model.names import SEPARATOR
+from clusckpt_model.registry.tree import MAX_KEY_NAME_LENGTH, MAX_VALUE_NAME_LENGTH
 from clusckpt_spec.formats.values import RawValue, WrittenValue
 
 # None of these is a command: an adapter that pastes a name into a shell must do no harm.

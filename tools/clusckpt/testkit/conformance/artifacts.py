@@ -7,7 +7,6 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.rules import rulebook
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace
@@ -21,6 +20,7 @@ from clusckpt.testkit.conformance.result import Finding, Result, shortest_by_rul
 from clusckpt.testkit.conformance.saved_traces import saved_trace
 from clusckpt.testkit.conformance.shrinking import progress_lines
 from clusckpt.testkit.regression_files import write_slice
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.adapter import ADAPTER_PROTOCOL, Capabilities
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading

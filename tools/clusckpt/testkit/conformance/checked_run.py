@@ -5,9 +5,6 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import step
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.factored import FactoredFollower
@@ -17,6 +14,9 @@ from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.rule_coverage import RuleCoverage
 from clusckpt.testkit.conformance.tolerances import is_unspecified
 from clusckpt.testkit.systems.system import Fault
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import step
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Trace, TraceLine

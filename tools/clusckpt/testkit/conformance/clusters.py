@@ -7,10 +7,10 @@ from typing import Final
 
 from hypothesis import strategies as st
 
-from clusckpt.core.names import SEPARATOR
 from clusckpt.testkit.conformance.alphabets import draw_key_name
 from clusckpt.testkit.conformance.contents import VALUES, drawn_trees, sample_tree, stale_tree
 from clusckpt.testkit.conformance.program import ProgramNames
+from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

@@ -9,7 +9,7 @@ from typing import Final
 
 from hypothesis import strategies as st
 
-from clusckpt.core.names import fold
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.values import (
     RawValue,
     RegistryType,

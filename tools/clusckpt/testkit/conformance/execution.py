@@ -6,8 +6,6 @@ from functools import partial
 
 import msgspec
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.files.trace_line import parse_line
@@ -16,6 +14,8 @@ from clusckpt.testkit.conformance.observations import decisive_parts, observatio
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Answer, Capabilities, ObserveParams, ResetParams

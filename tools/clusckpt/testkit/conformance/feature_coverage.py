@@ -10,12 +10,12 @@ from dataclasses import dataclass
 from itertools import combinations, product
 from typing import Final
 
-from clusckpt.core.names import FoldedPath, fold, is_under, lies_under
-from clusckpt.core.registry import key_path
 from clusckpt.testkit.conformance.observations import named_roots
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.transfers import Transfer, transfers
 from clusckpt.testkit.conformance.walk_state import KnownCluster, has_succeeded
+from clusckpt_model.names import FoldedPath, fold, is_under, lies_under
+from clusckpt_model.registry import key_path
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams

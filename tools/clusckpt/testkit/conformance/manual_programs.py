@@ -2,13 +2,13 @@
 
 from collections.abc import Iterator
 
-from clusckpt.core.rules import rulebook
 from clusckpt.oracle.blame import blame_substitutes, reportable_rules
 from clusckpt.testkit.conformance.execution import execute
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.programs import callable_events, scenarios_for
 from clusckpt.testkit.conformance.search import Batch, simplest_program
 from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.adapter import Capabilities
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID

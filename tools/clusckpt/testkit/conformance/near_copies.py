@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from random import Random
 from typing import Final
 
-from clusckpt.core.registry import Value
-from clusckpt.core.registry.serialization import value_of, written_value
 from clusckpt.testkit.conformance.alphabets import draw_bytes, draw_text, draw_value, lookalike
 from clusckpt.testkit.conformance.contents import raw
+from clusckpt_model.registry import Value
+from clusckpt_model.registry.serialization import value_of, written_value
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 
 _OTHER_TYPES: Final[dict[int, RegistryType]] = {

@@ -5,8 +5,13 @@ from typing import Any
 
 import msgspec
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import (
+from clusckpt.oracle.candidates import TooManyCandidates
+from clusckpt.oracle.line import apply_line
+from clusckpt.testkit.conformance.checked_run import CheckedRun
+from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.systems.model_view import StateView, observation_of
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import (
     FoldedPath,
     InvalidPath,
     Path,
@@ -16,14 +21,9 @@ from clusckpt.core.names import (
     lies_under,
     parse_path,
 )
-from clusckpt.core.registry import canonical
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps.restore import TooManyOrders
-from clusckpt.oracle.candidates import TooManyCandidates
-from clusckpt.oracle.line import apply_line
-from clusckpt.testkit.conformance.checked_run import CheckedRun
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.systems.model_view import StateView, observation_of
+from clusckpt_model.registry import canonical
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps.restore import TooManyOrders
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import NamedValues, Observable, ObserveParams

@@ -8,9 +8,9 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.names import SEPARATOR
 from clusckpt.files.trace_checks import header_faults
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
+from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.events import (

@@ -13,7 +13,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.core.rules import rulebook
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import did_you_mean, quoted
@@ -45,6 +44,7 @@ from clusckpt.testkit.conformance.saved_traces import session_header
 from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule
 from clusckpt.testkit.conformance.shrinking import Shrinker
 from clusckpt.testkit.systems.system import Fault, SystemUnderTest
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities, ResetParams
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster

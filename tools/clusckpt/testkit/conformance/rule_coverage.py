@@ -11,17 +11,17 @@ from typing import Any, Final, cast
 
 from msgspec.structs import replace
 
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, fold, is_under, lies_under
-from clusckpt.core.registry import key_path
-from clusckpt.core.rules import Part, Rulebook
-from clusckpt.core.rules.clause import Where
 from clusckpt.oracle.blame import Mismatch, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.rule_coverage import has_service_status, last_change, observed_places
 from clusckpt.testkit.conformance.walk_state import KnownCluster, has_succeeded
 from clusckpt.testkit.systems.objects import method_of
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, fold, is_under, lies_under
+from clusckpt_model.registry import key_path
+from clusckpt_model.rules import Part, Rulebook
+from clusckpt_model.rules.clause import Where
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams

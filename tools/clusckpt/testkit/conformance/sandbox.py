@@ -13,14 +13,14 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.core.buffers import read_string
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import SEPARATOR, fold, fold_path
-from clusckpt.core.registry import is_shared
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.messages import quoted
 from clusckpt.testkit.conformance.program import Program
+from clusckpt_model.buffers import read_string
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import SEPARATOR, fold, fold_path
+from clusckpt_model.registry import is_shared
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl

@@ -8,7 +8,6 @@ from typing import Final, Protocol, runtime_checkable
 
 import msgspec
 
-from clusckpt.core.rules import Rulebook
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import closest, quoted
@@ -33,6 +32,7 @@ from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.conformance.tolerances import alternatives, tolerant_rulebook
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities, Observable, ResetParams
 from clusckpt_spec.formats.trace import Trace

@@ -3,12 +3,12 @@
 from collections.abc import Iterator, Sequence
 from typing import get_args
 
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState, Quorum
-from clusckpt.core.steps.elementary import RUNNING
 from clusckpt.oracle.saved_by_conform import tolerant_rulebook
 from clusckpt.oracle.underspecified import variants
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState, Quorum
+from clusckpt_model.steps.elementary import RUNNING
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent

@@ -6,9 +6,9 @@ Only a capture or a restore can have put it there, so a wrong one would have cha
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from clusckpt.core.names import Folded, FoldedPath, fold
-from clusckpt.core.registry import key_path
 from clusckpt.testkit.conformance.walk_state import has_succeeded
+from clusckpt_model.names import Folded, FoldedPath, fold
+from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import Observation, ObservedTree, TraceLine

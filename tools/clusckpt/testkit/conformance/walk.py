@@ -24,8 +24,6 @@ from typing import Final, TypeVar
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import SEPARATOR, fold, is_under, parse_path
-from clusckpt.core.registry import key_fits, value_name_fits
 from clusckpt.testkit.conformance.alphabets import draw_key_name
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.conformance.walk_blocks import MAX_BLOCKS, Blocker
@@ -43,6 +41,8 @@ from clusckpt.testkit.conformance.walk_edits import (
 )
 from clusckpt.testkit.conformance.walk_state import KnownCluster, Tree
 from clusckpt.testkit.systems.objects import method_of
+from clusckpt_model.names import SEPARATOR, fold, is_under, parse_path
+from clusckpt_model.registry import key_fits, value_name_fits
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenValue

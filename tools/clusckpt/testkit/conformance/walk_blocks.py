@@ -8,9 +8,9 @@ from collections.abc import Collection, Sequence
 from random import Random
 from typing import Final
 
-from clusckpt.core.names import SEPARATOR, fold, is_under
 from clusckpt.testkit.conformance.walk_state import Block, KnownCluster, Tree
 from clusckpt.testkit.systems.objects import method_of
+from clusckpt_model.names import SEPARATOR, fold, is_under
 from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
 from clusckpt_spec.formats.values import WrittenValue
 

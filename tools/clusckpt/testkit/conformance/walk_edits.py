@@ -11,7 +11,6 @@ from typing import Final, NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import SEPARATOR, fold, is_under
 from clusckpt.testkit.conformance.alphabets import (
     draw_key_name,
     draw_value,
@@ -24,6 +23,7 @@ from clusckpt.testkit.conformance.alphabets import (
 from clusckpt.testkit.conformance.contents import NAME_POOL, VALUE_POOL
 from clusckpt.testkit.conformance.near_copies import NEAR_COPIES, draw_near_copy
 from clusckpt.testkit.conformance.walk_state import Tree
+from clusckpt_model.names import SEPARATOR, fold, is_under
 from clusckpt_spec.formats.events import (
     AnyEvent,
     CaptureDelayPasses,

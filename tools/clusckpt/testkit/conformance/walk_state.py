@@ -2,9 +2,9 @@
 
 from typing import NamedTuple
 
-from clusckpt.core.names import SEPARATOR, Folded, fold, is_under
 from clusckpt.files.trace_line import status_number
 from clusckpt.testkit.systems.objects import method_of
+from clusckpt_model.names import SEPARATOR, Folded, fold, is_under
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent, RegDeleteTree, RegDeleteValue, RegSetValueEx

@@ -11,15 +11,15 @@ from typing import Final
 
 from rpds import HashTrieMap
 
-from clusckpt.core.names import Folded
-from clusckpt.core.registry import RegistryKey, Value
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
-from clusckpt.core.rules.capture import ignore_change
-from clusckpt.core.state import Checkpoint, ClusterState
-from clusckpt.core.steps import Outcome, step
 from clusckpt.testkit.gallery.case import GalleryCase
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import SystemUnderTest
+from clusckpt_model.names import Folded
+from clusckpt_model.registry import RegistryKey, Value
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook
+from clusckpt_model.rules.capture import ignore_change
+from clusckpt_model.state import Checkpoint, ClusterState
+from clusckpt_model.steps import Outcome, step
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Answer, ResetParams
 from clusckpt_spec.formats.events import AnyEvent

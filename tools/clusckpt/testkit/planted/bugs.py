@@ -2,12 +2,12 @@
 
 from dataclasses import replace
 
-from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES
-from clusckpt.core.rules.removal import case_sensitive
-from clusckpt.core.state import CheckpointKind
 from clusckpt.testkit.planted import clauses, codes, service_faults
 from clusckpt.testkit.planted.definitions import PlantedBug
 from clusckpt.testkit.planted.failure_bugs import DELAY_BUGS, FAILURE_BUGS
+from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES
+from clusckpt_model.rules.removal import case_sensitive
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.readings import KB174070
 from clusckpt_spec.register.record import RuleID

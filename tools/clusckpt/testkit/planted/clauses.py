@@ -7,13 +7,13 @@ from dataclasses import replace
 
 from rpds import HashTrieMap
 
-from clusckpt.core.names import Folded
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
-from clusckpt.core.rules import MSCS_PAGE_RULES, Transition
-from clusckpt.core.rules.capture import IsChanged
-from clusckpt.core.rules.removal import delete_with_copies, full_backup
-from clusckpt.core.rules.restore import RestoreClauses, apply_restore, with_restored
-from clusckpt.core.state import (
+from clusckpt_model.names import Folded
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, find
+from clusckpt_model.rules import MSCS_PAGE_RULES, Transition
+from clusckpt_model.rules.capture import IsChanged
+from clusckpt_model.rules.removal import delete_with_copies, full_backup
+from clusckpt_model.rules.restore import RestoreClauses, apply_restore, with_restored
+from clusckpt_model.state import (
     Backup,
     Checkpoint,
     CheckpointKind,

@@ -2,12 +2,12 @@
 
 from dataclasses import replace
 
-from clusckpt.core.buffers import OutputBuffer, list_results
-from clusckpt.core.names import fold
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import CheckpointKind, ClusterState, Resource
-from clusckpt.core.steps import Outcome, step
 from clusckpt.testkit.systems.model import Behaviour
+from clusckpt_model.buffers import OutputBuffer, list_results
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import CheckpointKind, ClusterState, Resource
+from clusckpt_model.steps import Outcome, step
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

@@ -2,9 +2,9 @@
 
 from dataclasses import dataclass
 
-from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
-from clusckpt.core.steps import step
 from clusckpt.testkit.systems.model import Behaviour
+from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook
+from clusckpt_model.steps import step
 from clusckpt_spec.readings import MSCS_PAGE, Reading
 from clusckpt_spec.register.record import RuleID
 

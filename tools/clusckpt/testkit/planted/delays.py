@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from clusckpt.core.names import Folded
-from clusckpt.core.registry import RegistryKey, find
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import Checkpoint, ClusterState, Copies, Quorum
-from clusckpt.core.steps import Outcome, step
 from clusckpt.testkit.planted.clauses import merged
+from clusckpt_model.names import Folded
+from clusckpt_model.registry import RegistryKey, find
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import Checkpoint, ClusterState, Copies, Quorum
+from clusckpt_model.steps import Outcome, step
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import (
     AnyEvent,

@@ -1,9 +1,9 @@
 """Planted bugs in delayed captures, failed restores, dependencies and quorum handling."""
 
-from clusckpt.core.rules import KB174070_RULES, WINDOWS_OBSERVED_RULES, rulebook
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.testkit.planted import delays, service_faults
 from clusckpt.testkit.planted.definitions import PlantedBug
+from clusckpt_model.rules import KB174070_RULES, WINDOWS_OBSERVED_RULES, rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import OfflineClusterResource, OnlineClusterResource
 from clusckpt_spec.readings import KB174070, LIVE_PAIR, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED

@@ -6,14 +6,14 @@ from dataclasses import replace
 
 from rpds import HashTrieMap
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.registry import RegistryKey, find, put_key
-from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import STOPPED, ClusterState, Node, Resource
-from clusckpt.core.steps import Outcome, step
-from clusckpt.core.steps.restore import restore_blocker
 from clusckpt.testkit.planted.clauses import restores_no_tree
 from clusckpt.testkit.systems.model import Behaviour
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.registry import RegistryKey, find, put_key
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import STOPPED, ClusterState, Node, Resource
+from clusckpt_model.steps import Outcome, step
+from clusckpt_model.steps.restore import restore_blocker
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (

@@ -8,9 +8,12 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.registry import RegistryKey, Value, find
-from clusckpt.core.rules import (
+from clusckpt.oracle.evidence import with_choice
+from clusckpt.testkit.planted.clauses import captured
+from clusckpt.testkit.planted.definitions import ValidVariant
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.registry import RegistryKey, Value, find
+from clusckpt_model.rules import (
     KB174070_RULES,
     MSCS_PAGE_RULES,
     WINDOWS_OBSERVED_RULES,
@@ -18,12 +21,9 @@ from clusckpt.core.rules import (
     Transition,
     rulebook,
 )
-from clusckpt.core.rules.capture import IsChanged, ignore_change
-from clusckpt.core.state import Backup, CheckpointName, ClusterState, Quorum
-from clusckpt.core.steps import Outcome, step
-from clusckpt.oracle.evidence import with_choice
-from clusckpt.testkit.planted.clauses import captured
-from clusckpt.testkit.planted.definitions import ValidVariant
+from clusckpt_model.rules.capture import IsChanged, ignore_change
+from clusckpt_model.state import Backup, CheckpointName, ClusterState, Quorum
+from clusckpt_model.steps import Outcome, step
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import (

@@ -13,12 +13,12 @@ from importlib import resources
 from importlib.resources.abc import Traversable
 from typing import Any, Final
 
-from clusckpt.core.rules import rulebook
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle.evidence import evidence
 from clusckpt.oracle.judgement import judge
 from clusckpt.oracle.rule_coverage import rules_tested
 from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading

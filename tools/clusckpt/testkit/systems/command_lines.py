@@ -13,9 +13,9 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.core.containers import InvalidContainer, parse_container
 from clusckpt.files.messages import escaped
 from clusckpt.pages.powershell import quoted_for_powershell
+from clusckpt_model.containers import InvalidContainer, parse_container
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl, RegSetValueEx

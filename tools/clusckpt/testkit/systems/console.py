@@ -6,11 +6,11 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from clusckpt.core.names import fold
 from clusckpt.testkit.systems.command_lines import MANUAL_CALLS, command_line
 from clusckpt.testkit.systems.console_view import ask_observation, status_fault
 from clusckpt.testkit.systems.prompts import BACK, AnswerUndone, Check, Dialogue, SessionEnded
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
+from clusckpt_model.names import fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import (
     ADAPTER_PROTOCOL,

@@ -6,7 +6,6 @@ from typing import Final, Literal
 
 import msgspec
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.files.key_checks import key_fault, value_fault
 from clusckpt.files.messages import listed
 from clusckpt.pages.powershell import quoted_for_powershell
@@ -19,6 +18,7 @@ from clusckpt.testkit.systems.reg_query import (
     is_reg_query_output,
     printed_keys,
 )
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.adapter import NamedValues, ObserveParams

@@ -16,20 +16,20 @@ from importlib.metadata import version
 from random import Random
 from typing import Any, get_args
 
-from clusckpt.core.buffers import Listing
-from clusckpt.core.initial import initial_state
-from clusckpt.core.names import fold
-from clusckpt.core.registry import Value
-from clusckpt.core.rules import LogEntry, Rulebook, rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import Outcome, internal_events, step
-from clusckpt.core.steps.internal import CaptureStep
-from clusckpt.core.steps.restore import TooManyOrders
 from clusckpt.files.locations import LocatedFault, format_location
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt.files.trace_line import CALLS
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
+from clusckpt_model.buffers import Listing
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import fold
+from clusckpt_model.registry import Value
+from clusckpt_model.rules import LogEntry, Rulebook, rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome, internal_events, step
+from clusckpt_model.steps.internal import CaptureStep
+from clusckpt_model.steps.restore import TooManyOrders
 from clusckpt_spec.api.control_codes import UnknownControlCode
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.adapter import (
@@ -104,8 +104,8 @@ def settle(
         choose: selects the outcome of each internal step.
 
     >>> from clusckpt.examples import two_nodes
-    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
-    >>> from clusckpt.core.steps import step
+    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_model.steps import step
     >>> def first(state, event):
     ...     return min(step(state, event), key=str)
     >>> from clusckpt_spec.formats.events import NodeCrash

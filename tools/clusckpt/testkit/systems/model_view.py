@@ -4,15 +4,15 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import TypeVar
 
-from clusckpt.core.backups import manifest
-from clusckpt.core.buffers import Listing
-from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, fold, parse_path
-from clusckpt.core.registry import RegistryKey, canonical, find
-from clusckpt.core.registry.serialization import written_value
-from clusckpt.core.rules import LogEntry
-from clusckpt.core.state import ClusterState, group_state
 from clusckpt.oracle.observation import copy_of
+from clusckpt_model.backups import manifest
+from clusckpt_model.buffers import Listing
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, fold, parse_path
+from clusckpt_model.registry import RegistryKey, canonical, find
+from clusckpt_model.registry.serialization import written_value
+from clusckpt_model.rules import LogEntry
+from clusckpt_model.state import ClusterState, group_state
 from clusckpt_spec.api.states import group_label, state_label
 from clusckpt_spec.formats.adapter import NamedValues, ObserveParams
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
@@ -23,7 +23,7 @@ from clusckpt_spec.readings import Reading
 def written_key(key: RegistryKey | None, names: Iterable[str]) -> ObservedKey:
     """Return the named values of a key, with None for a missing value or a missing key.
 
-    >>> from clusckpt.core.registry.serialization import key_from_written
+    >>> from clusckpt_model.registry.serialization import key_from_written
     >>> written_key(key_from_written({"Port": 80}), ("port", "Name"))
     {'port': 80, 'Name': None}
     """

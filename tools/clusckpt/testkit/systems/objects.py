@@ -3,9 +3,9 @@
 from collections.abc import Callable, Mapping
 from typing import Any, Final, NoReturn, Protocol
 
-from clusckpt.core.names import SEPARATOR, Folded, fold
-from clusckpt.core.registry.serialization import tree_from_written, written_tree
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
+from clusckpt_model.names import SEPARATOR, Folded, fold
+from clusckpt_model.registry.serialization import tree_from_written, written_tree
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import (

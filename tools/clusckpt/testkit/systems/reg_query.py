@@ -7,7 +7,6 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.files.key_checks import value_fault
 from clusckpt.files.messages import quoted
 from clusckpt.importers.hives.reg_query import (
@@ -17,6 +16,7 @@ from clusckpt.importers.hives.reg_query import (
     VALUE_LINE,
     printed_bytes,
 )
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.values import RawValue, WrittenValue
 
 KEY_PREFIX: Final = "HKEY_"

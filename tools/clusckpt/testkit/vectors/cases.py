@@ -7,7 +7,6 @@ from typing import Any, Literal
 
 import msgspec
 
-from clusckpt.core.rules import rulebook
 from clusckpt.testkit.planted import GALLERY, PlantedBug
 from clusckpt.testkit.vectors.exploration import Model, Note, VisibleResult
 from clusckpt.testkit.vectors.mutants import (
@@ -21,6 +20,7 @@ from clusckpt.testkit.vectors.mutants import (
 )
 from clusckpt.testkit.vectors.paths import Paths, PathStep
 from clusckpt.testkit.vectors.script import Script, Topic
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.vectors import Start
 from clusckpt_spec.readings import READINGS

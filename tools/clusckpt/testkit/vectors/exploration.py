@@ -12,13 +12,13 @@ from typing import TypeAlias
 
 import msgspec
 
-from clusckpt.core.initial import initial_state
-from clusckpt.core.rules import LogEntry, Rulebook
-from clusckpt.core.state import ClusterState
-from clusckpt.core.steps import Outcome, internal_events, step
-from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.testkit.systems.model import Behaviour
 from clusckpt.testkit.systems.model_view import StateView, observation_of
+from clusckpt_model.initial import initial_state
+from clusckpt_model.rules import LogEntry, Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome, internal_events, step
+from clusckpt_model.steps.internal import CaptureStep
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, RegistryWrite
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header

@@ -5,9 +5,6 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.core.names import fold
-from clusckpt.core.registry import value_of
-from clusckpt.core.rules import Rulebook
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.minimization.trials import RETURNED, ResultPath, result_paths
 from clusckpt.oracle.verdict import Slice
@@ -22,6 +19,9 @@ from clusckpt.testkit.vectors.exploration import (
 from clusckpt.testkit.vectors.files import serialize_topic
 from clusckpt.testkit.vectors.paths import PathStep, states_observed_as
 from clusckpt.testkit.vectors.script import PlannedEvent, Script, Topic
+from clusckpt_model.names import fold
+from clusckpt_model.registry import value_of
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.adapter import NamedValues, ObserveParams
 from clusckpt_spec.formats.events import RegDeleteValue, RegSetValueEx, TraceOnly

@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cache
 
-from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.testkit.planted import GALLERY, PlantedBug
 from clusckpt.testkit.vectors.exploration import (
     Explorer,
@@ -16,6 +15,7 @@ from clusckpt.testkit.vectors.exploration import (
 )
 from clusckpt.testkit.vectors.paths import PathStep, states_observed_as
 from clusckpt.testkit.vectors.script import Program
+from clusckpt_model.rules import Rulebook, rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.vectors import Start

@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from itertools import islice, zip_longest
 from typing import Final
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.design.review.descriptions import natural_key
 from clusckpt.files.messages import counted, shortened
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Failure, Finding, ReviewDocument, Severity
 

@@ -11,7 +11,6 @@ from difflib import unified_diff
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from clusckpt.core.names import fold
 from clusckpt.design.repairs.repair import BACKUP_FIRST
 from clusckpt.design.review.formats.summary import open_findings
 from clusckpt.files.documents import is_json
@@ -23,6 +22,7 @@ from clusckpt.files.syntax import Token
 from clusckpt.files.written_keys import read_key
 from clusckpt.files.yaml_text import yaml_tokens
 from clusckpt.importers.code_pages import is_utf8
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 from clusckpt_spec.formats.review import Repair, ReviewDocument
 

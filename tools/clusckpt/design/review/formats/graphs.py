@@ -8,7 +8,6 @@ from collections.abc import Iterator, Mapping
 from itertools import count
 from typing import TYPE_CHECKING, Final, TypeAlias
 
-from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions import CheckpointedRoot
 from clusckpt.design.collisions.graph import (
     CollisionGraph,
@@ -19,6 +18,7 @@ from clusckpt.design.collisions.graph import (
 )
 from clusckpt.design.review.formats.summary import SYMBOLS, kind_of
 from clusckpt.files.messages import escaped, shortened
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 

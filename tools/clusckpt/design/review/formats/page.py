@@ -13,8 +13,6 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Rulebook
 from clusckpt.design.review.descriptions import (
     NO_COLLISION,
     NO_COLLISION_MEANS,
@@ -35,6 +33,8 @@ from clusckpt.files.trace_file import parse_trace
 from clusckpt.pages.diagram_builder import build_diagram
 from clusckpt.pages.figure import SCRIPT, STYLE, Figure, figure
 from clusckpt.pages.html_frame import PAGE_STYLES, render_template, report_date
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Root
 from clusckpt_spec.formats.trace import Header

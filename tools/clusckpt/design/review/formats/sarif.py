@@ -15,7 +15,6 @@ from pathlib import Path
 from typing import Any, Final
 from urllib.parse import quote
 
-from clusckpt.core.names import fold
 from clusckpt.design.repairs.repair import BACKUP_FIRST
 from clusckpt.design.review.descriptions import (
     MAX_NAMES,
@@ -30,6 +29,7 @@ from clusckpt.design.review.findings import fingerprint_of
 from clusckpt.design.review.origins import CheckpointId, Origin
 from clusckpt.design.review.text_layout import visible_items
 from clusckpt.files.messages import counted, shortened
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.review import (
     Advice,
     Failover,

@@ -10,15 +10,15 @@ from dataclasses import dataclass, field
 from itertools import groupby
 from typing import Final
 
-from clusckpt.core.names import SEPARATOR, Folded, fold, join_path, parse_path
-from clusckpt.core.registry import in_32bit_view
-from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.plans import physical_key
 from clusckpt.design.repairs import NarrowedOwners, RenamedRoot
 from clusckpt.design.repairs.changes import changed_cluster
 from clusckpt.design.repairs.planning import DesignIndex, renaming_plan
 from clusckpt.design.repairs.script_steps import Action, ScriptStep, script_step
+from clusckpt_model.names import SEPARATOR, Folded, fold, join_path, parse_path
+from clusckpt_model.registry import in_32bit_view
+from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from clusckpt_spec.formats.review import Finding
 
