@@ -1,15 +1,13 @@
-"""Configure Hypothesis, test collection and the marking of slow tests."""
+"""Configure Hypothesis and test collection."""
 
 import gc
 import os
 from contextlib import suppress
 
-import pytest
 from hypothesis import HealthCheck, settings
 
 from clusckpt.files.secondary_output import RAISE_VARIABLE
-from tests.programs import perl
-from tests.selection import THOROUGH
+from tests.support.programs import perl
 
 # Deadlines are off, because a loaded machine is not a bug.
 _COMMON = {
@@ -40,16 +38,9 @@ with suppress(ImportError, AttributeError):
 collect_ignore = [
     "data/queries",  # they are query files, and some import their neighbours
     "data/released/0.5.0",  # a query file and an adapter, which reads its input when imported
-    "data/other_project",  # tests/releases/test_other_project.py runs its tests
-    "hives/hivex_program.py",  # it runs under Debian's own Python, which has hivex
+    "data/other_project",  # tests/project/releases/test_other_project.py runs its tests
+    "support/hives/hivex_program.py",  # it runs under Debian's own Python, which has hivex
 ]
-
-
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark the slow tests as `thorough`."""
-    for item in items:
-        if item.name in THOROUGH or item.name.partition("[")[0] in THOROUGH:
-            item.add_marker("thorough")
 
 
 def pytest_runtest_setup(item):

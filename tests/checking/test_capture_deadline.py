@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 
-from tests.checking.test_ordinary_run import only, trace_file
+from tests.support.checking.ordinary_traces import only, trace_file
 
 A, B, INNER, OTHER = "Software\\A", "Software\\B", "Software\\A\\Inner", "Software\\Other"
 DELAY = 60

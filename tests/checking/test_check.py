@@ -21,7 +21,7 @@ from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.check import CheckReport, TraceReport
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.commands import run
+from tests.support.commands import run
 
 DATA = Path(__file__).parents[1] / "data" / "realistic"
 FAILURE = str(DATA / "unlogged-failure.jsonl")

@@ -7,7 +7,7 @@ import pytest
 
 from clusckpt.checking.api import check
 from clusckpt.files.trace_file import parse_trace
-from tests.commands import run
+from tests.support.commands import run
 
 DATA = Path(__file__).parents[1] / "data"
 NOTHING_LOST = DATA / "verdicts" / "nothing-lost.jsonl"

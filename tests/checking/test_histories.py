@@ -15,7 +15,7 @@ from clusckpt.pages.diagram_builder import build_diagram
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt_spec.formats import events
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.commands import run
+from tests.support.commands import run
 
 HISTORIES = Path(__file__).parents[1] / "data" / "histories"
 

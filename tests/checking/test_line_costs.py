@@ -10,9 +10,9 @@ from clusckpt.oracle.budget import BASE_UNITS, work_budget
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.ordinary import OrdinaryRun
 from clusckpt.oracle.passes import ordinary_report
-from tests.benchmarks import line_costs
-from tests.benchmarks.line_costs import trace_of
-from tests.benchmarks.width import save
+from tests.support.benchmarks import line_costs
+from tests.support.benchmarks.line_costs import trace_of
+from tests.support.benchmarks.width import save
 
 DATA = Path(__file__).parents[1] / "data" / "verdicts"
 ROOT = "Software\\App"

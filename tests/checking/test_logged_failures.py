@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import clusckpt
-from tests.benchmarks.width import save
+from tests.support.benchmarks.width import save
 
 SAMPLE = Path(__file__).parents[1] / "data" / "verdicts" / "other-restore-logged.jsonl"
 INCIDENTS = Path(clusckpt.__file__).parent / "data" / "incidents"

@@ -23,7 +23,7 @@ from clusckpt.testkit.systems.objects import OPERATIONS
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, WINDOWS_OBSERVED
-from tests.checking.routes import (
+from tests.support.checking.routes import (
     BLACK_BOX,
     EVERYTHING,
     by_command,
@@ -33,7 +33,7 @@ from tests.checking.routes import (
     by_plugin,
     by_replay,
 )
-from tests.oracle.factored.traces import random_trace
+from tests.support.oracle.factored.traces import random_trace
 
 VERDICTS = Path(__file__).parents[1] / "data" / "verdicts"
 AT_MOVE = with_choice(WINDOWS_OBSERVED, AmbiguityID.A30, "at-move")

@@ -1,6 +1,5 @@
 """A trace passes outright only if the ordinary run explains it. The results are model-labelled."""
 
-import json
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -17,11 +16,11 @@ from clusckpt.oracle.ordinary import causes
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Trace, TraceLine
-from tests.commands import run
-from tests.oracle.simulator import simulate
+from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, only, trace_file
+from tests.support.commands import run
+from tests.support.oracle.simulator import simulate
 
 DATA = Path(__file__).parents[1] / "data" / "ordinary"
-KEY = "Software\\App"
 
 CONDITIONAL = {
     "crash-lost-write": ("pending", "R0 had not started again after line 3", 7),
@@ -32,11 +31,6 @@ CONDITIONAL = {
     "no-delay-crash": ("late capture", "a change was not captured in 24 hours", 4),
     "missing-ownership-stale": ("unlogged events", "an unlogged event, just before line 10", 10),
 }
-
-
-def only(trace, **options):
-    """Return the report on one trace."""
-    return check(trace, other_readings=False, **options).traces[0]
 
 
 @pytest.mark.parametrize("name", CONDITIONAL)
@@ -85,26 +79,6 @@ def test_strict_slice_reproduces_the_violation_and_is_no_test_vector(tmp_path):
     assert (check(written).status, check(written, strict=True).status) == (0, 1)
 
 
-def trace_file(folder, *lines, **header):
-    """Write a trace of a resource R in the group G, whose value `v` starts as 1 on N1."""
-    resource = {"name": "R", "group": "G", "registry_checkpoints": [{"key": KEY}]}
-    cluster = {
-        "format": "clusckpt-cluster/1",
-        "nodes": ["N1", "N2"],
-        "groups": [{"name": "G", "owner": "N1"}],
-        "resources": [resource],
-    }
-    first = {"format": "clusckpt-trace/1", "cluster": cluster, "registry": {"N1": {KEY: {"v": 1}}}}
-    path = folder / "trace.jsonl"
-    path.write_text("\n".join(map(json.dumps, [first | header, *lines])), encoding="utf-8")
-    return path
-
-
-def online(returned=0, **more):
-    """Return a request to bring R online."""
-    return {"call": "OnlineClusterResource", "resource": "R", "returned": returned, **more}
-
-
 def write(value, node="N1", **more):
     """Return a write of `v`."""
     return {"call": "RegSetValueEx", "node": node, "key": KEY, "name": "v", "value": value, **more}
@@ -125,7 +99,6 @@ def crash(value, **more):
     return {"call": "NodeCrash", "node": "N1", "observed": seen(value), **more}
 
 
-DELAY = {"call": "CaptureDelayPasses"}
 PENDING = {"states": {"R": "OnlinePending"}}
 BLOCK = [write(7, "N2"), {"call": "RegOpenKeyEx", "node": "N2", "key": KEY}]
 FAILURE = {"id": 1024, "resource": "R"}
@@ -134,7 +107,6 @@ QUERY = {
     "resource": "R",
     "code": "CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS",
 }
-OFFLINE = {"call": "OfflineClusterResource", "resource": "R"}
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from clusckpt import check, rulebook
 from clusckpt.oracle.replay import Follower
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS
-from tests.oracle.factored.traces import random_trace
+from tests.support.oracle.factored.traces import random_trace
 
 
 def compare(name, seed):

@@ -14,8 +14,8 @@ from typer.testing import CliRunner, Result
 from clusckpt.cli.app import app
 from clusckpt.oracle import rule_coverage, underspecified
 from clusckpt_spec.formats.check import CheckReport
-from tests.commands import run
-from tests.releases.test_released import RELEASED, has_all
+from tests.support.commands import run
+from tests.support.releases.released import RELEASED, has_all
 
 DATA = Path(__file__).parents[1] / "data" / "incidents"
 MOVED = DATA / "01-lab-value-follows-move.jsonl"

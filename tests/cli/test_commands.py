@@ -18,7 +18,7 @@ from clusckpt.cli.rules import REVIEW_ADVICE, UNEXPLAINED
 from clusckpt.design.advice import ALL_ADVICE
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES
-from tests.commands import run
+from tests.support.commands import run
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
 CONFORMING = DATA / "incidents" / "rc03-optimizer-edits-lost.jsonl"
@@ -347,6 +347,7 @@ def test_empty_list_of_proofs_gives_status_3() -> None:
     assert exit_status([]) == 3
 
 
+@pytest.mark.thorough
 def test_demo_prints_proved_rules_within_two_screens() -> None:
     result = _run("demo")
 

@@ -7,7 +7,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from tests.commands import run
+from tests.support.commands import run
 
 ADAPTER = (sys.executable, "-m", "clusckpt.testkit.systems")
 

@@ -17,8 +17,8 @@ from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
 from clusckpt.testkit.conformance.session import Session
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.commands import run
-from tests.testkit.conformance.test_limited_systems import NoRestore, Replicator
+from tests.support.commands import run
+from tests.support.testkit.conformance.limited_systems import NoRestore, Replicator
 
 TESTS = Path(__file__).parents[1]
 CORRECT = (TESTS.parent / "docs" / "examples" / "adapter.py").read_text(encoding="utf-8")

@@ -8,7 +8,7 @@ import pytest
 from rich.console import Console
 
 from clusckpt.cli.output import write_json, write_verbatim
-from tests.commands import run
+from tests.support.commands import run
 
 HOSTILE = '[red]x[/red] \x9b31m\u202e<b>&amp;|`"'
 SHOWN = '[red]x[/red] \\u009b31m\\u202e<b>&amp;|`"'

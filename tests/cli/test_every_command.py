@@ -6,8 +6,8 @@ import sys
 import pytest
 
 from clusckpt.cli.app import SUMMARIES
-from tests.commands import run
-from tests.documents import DOCS
+from tests.support.commands import run
+from tests.support.documents import DOCS
 
 RUNS = {
     "review cluster.yaml --witness": (1, "Payroll overwrites the data of Billing"),

@@ -6,7 +6,7 @@ import pytest
 from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
-from tests.explain.test_confirmed_keys import BIRCH, BOUND, LEDGER, STOPPED, UNLISTED, changes
+from tests.support.explain.confirmed_keys import BIRCH, BOUND, LEDGER, STOPPED, UNLISTED, changes
 
 
 @pytest.fixture

@@ -22,8 +22,8 @@ from clusckpt.cli.review import validate_options
 from clusckpt.design.fleet.results import FILE_NAME
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.schemas import committed_schema
-from tests.design.fleet.cases import colliding, sound, written
-from tests.fleets import ODD, write_fleet
+from tests.support.design.fleet.cases import colliding, sound, written
+from tests.support.fleets import ODD, write_fleet
 
 WRITTEN = ["clusters.jsonl", "clusters.parquet", "findings.jsonl", "findings.parquet"]
 

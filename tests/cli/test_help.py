@@ -9,7 +9,7 @@ import pytest
 
 from clusckpt.cli.app import SUMMARIES, TASKS
 from clusckpt.cli.output import PlainConsole, write_verbatim
-from tests.commands import run
+from tests.support.commands import run
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
 TRACE = DATA / "incidents" / "rc11-login-mode-flips.jsonl"

@@ -9,7 +9,7 @@ from z3 import Z3Exception
 
 from clusckpt.cli import check, main
 from clusckpt.files.secondary_output import TRACEBACK_VARIABLE
-from tests.commands import run
+from tests.support.commands import run
 
 
 def failing(*_: object, **__: object) -> None:

@@ -17,7 +17,7 @@ from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_proofs.obligation import Kind
 from clusckpt_spec.formats.events import NodeCrash
-from tests.commands import run
+from tests.support.commands import run
 
 SQL = Path(__file__).parents[1] / "data" / "designs" / "sql.yaml"
 

@@ -9,7 +9,7 @@ import typer
 from clusckpt.cli.options import is_reading_path, resolve_reading
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.readings import READINGS
-from tests.commands import run
+from tests.support.commands import run
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
 EXAMPLE = DATA / "readings" / "example.toml"

@@ -12,8 +12,8 @@ from typer.testing import CliRunner
 from clusckpt.cli.app import app
 from clusckpt_proofs import Obligation, engine
 from clusckpt_spec.system.workers import WorkerCrashed
-from tests.commands import run_into
-from tests.undecided import undecided
+from tests.support.commands import run_into
+from tests.support.undecided import undecided
 
 NEEDED = "mscs-page/calls/needed/checkpoint_code_is_answerable/checkpoint code"
 ONE_RULE = ("--only", "CKPT-NOT-PASSED-TO-DLL", "--reading", "mscs-page")

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.commands import run
+from tests.support.commands import run
 
 NAME = "Zürich 東京 😀"
 RESOURCES = [

@@ -14,7 +14,7 @@ from clusckpt.design.fleet.worker import review_on_worker
 from clusckpt.files.secondary_output import RAISE_VARIABLE, errors_so_far
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.readings import MSCS_PAGE, READINGS
-from tests.cli.test_secondary_outputs import (  # noqa: F401 - the last two are fixtures
+from tests.support.cli.secondary_outputs import (  # noqa: F401 - the last two are fixtures
     ARTIFACTS,
     CHECK,
     CONFORM,
@@ -27,7 +27,7 @@ from tests.cli.test_secondary_outputs import (  # noqa: F401 - the last two are 
     _small_runs_in_an_empty_folder,
     as_for_a_user,
 )
-from tests.commands import run
+from tests.support.commands import run
 
 pytest_plugins = ["pytester"]
 

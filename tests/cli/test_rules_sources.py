@@ -14,7 +14,7 @@ from clusckpt.design.advice.definitions import AdviceText
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.register import RULES
 from clusckpt_spec.sources import cited, sources_with_ids
-from tests.documents import page
+from tests.support.documents import page
 
 SOURCES = {
     **{(str(rule.id),): cited(rule.source) for rule in RULES.values()},

@@ -2,46 +2,30 @@
 
 import errno
 import json
-from importlib.resources import files
 from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
 
-from clusckpt.files.secondary_output import RAISE_VARIABLE
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
-from clusckpt.testkit.conformance import quick
-from clusckpt.testkit.conformance.quick_cases import CASES
 from clusckpt_spec.readings import MSCS_PAGE
-from tests.commands import run
+from tests.support.cli.secondary_outputs import (
+    ARTIFACTS,
+    CHECK,
+    CONFORM,
+    DESIGN,
+    EXPLAIN,
+    QUICK,
+    REVIEW,
+    STORED,
+)
+from tests.support.commands import run
 
-DATA = Path(__file__).parents[1] / "data"
-TRACE = str(DATA / "refused" / "slice-crash.jsonl")
-DESIGN = str(files("clusckpt").joinpath("data", "clusters", "sql-key-management.yaml"))
-CHECK, REVIEW = ("check", TRACE), ("review", DESIGN)
 SLICE = (*CHECK, "--slice", "out")
-CONFORM = ("conform", "--model", "vcs-regrep", "--reading", "mscs-page", "--budget", "30")
-ARTIFACTS = (*CONFORM, "--artifacts", "out")
-QUICK = ("conform", "--model", "mscs-page", "--suite", "quick", "--artifacts", "out")
 PROVE = ("prove", "--only", "CKPT-NOT-PASSED-TO-DLL", "--reading", "mscs-page", "--jobs", "1")
-EXPLAIN = ("explain", "--setting", "Port", "--online", "no", "--then", "start")
-STORED = ("--file", str(DATA / "exports" / "sql-key-management"), "--reg", "copy.reg")
 WARNING = "clusckpt: warning: could not "
-
-
-@pytest.fixture(autouse=True)
-def as_for_a_user(monkeypatch):
-    """Let an internal error in a secondary output be a warning, which it is not in other tests."""
-    monkeypatch.delenv(RAISE_VARIABLE)
-
-
-@pytest.fixture(autouse=True)
-def _small_runs_in_an_empty_folder(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    names = {"nested-roots", "add-a-missing-key"}
-    monkeypatch.setattr(quick, "CASES", [case for case in CASES if case.name in names])
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.commands import run, run_into
+from tests.support.commands import run, run_into
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
 TRACE = str(DATA / "incidents" / "rc11-login-mode-flips.jsonl")

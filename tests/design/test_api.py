@@ -8,7 +8,7 @@ import pytest
 import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.review import ReviewDocument
-from tests.commands import run
+from tests.support.commands import run
 
 PATH = Path(__file__).parents[2] / "docs/examples/cluster.yaml"
 

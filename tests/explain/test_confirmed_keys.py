@@ -14,18 +14,21 @@ from clusckpt.design.plans import physical_key
 from clusckpt.design.review.inputs import read_design
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
-from tests.explain.test_printed_plans import PROVIDER, VIEW, printed
+from tests.support.explain.confirmed_keys import (
+    BIRCH,
+    BOUND,
+    EXPORTS,
+    LEDGER,
+    SERVICE,
+    STOPPED,
+    UNLISTED,
+    changes,
+)
+from tests.support.explain.printed_plans import PROVIDER, VIEW, printed
 
-DATA = Path(__file__).parents[1] / "data"
 INCIDENTS = Path(str(resources.files("clusckpt").joinpath("data", "incidents")))
-BIRCH, EXPORTS = DATA / "designs" / "birch.yaml", DATA / "exports" / "sql-key-management"
-LEDGER, SERVICE = r"SOFTWARE\Birch\Ledger", r"SYSTEM\CurrentControlSet\Services\Acme"
 DATABASE = r"Cluster\Resources\0a1b\Parameters"
 WARNINGS = [advice for advice in ALL_ADVICE if advice.level == "warning"]
-READ_ONLY = re.compile("Get-(?!.*Where-Object)|Test-Path |reg export |gpresult |clusckpt |#")
-BOUND = "--online yes --on-owner yes --then failover --alternates yes"
-UNLISTED = "--online yes --on-owner yes --then failover --on-list no"
-STOPPED = "--online no --then start --starts no"
 HISTORIES = (
     BOUND,
     f"{BOUND} --on-list yes",
@@ -47,14 +50,6 @@ def ask(options, key="", service="", files=()):
     """Return the JSON result."""
     paths = (word for path in files for word in ("--file", path))
     return printed(*options.split(), "--key", key, "--service", service, *paths)
-
-
-def changes(answer):
-    """Return the commands that are not known to be read-only."""
-    commands = (command for step in answer["now"] for command in step["commands"])
-    return [
-        command for command in commands if "| Remove-" in command or not READ_ONLY.match(command)
-    ]
 
 
 def named(answer, parameter):

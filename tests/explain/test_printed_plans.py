@@ -1,13 +1,9 @@
 """Printed plans work on the user's topology: on the model, and on the PowerShell mock."""
 
-import json
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
-from typer.testing import CliRunner
 
-from clusckpt.cli.app import app
 from clusckpt.design.plans import Failure, ImportKey, PlanStep, Property, verify
 from clusckpt.design.plans.verifier import good_copies
 from clusckpt.design.review.inputs import read_design
@@ -16,19 +12,10 @@ from clusckpt.explain.facts import Facts, Names, Then
 from clusckpt.explain.repair import find_plan
 from clusckpt.explain.topology import locate
 from clusckpt_spec.formats.events import OfflineClusterResource, RegDeleteValue
-from tests.powershell.check import faults
+from tests.support.explain.printed_plans import CASES, KEY, VIEW, WOW, commands, printed
+from tests.support.powershell.check import faults
 
-DATA = Path(__file__).parents[1] / "data" / "explain"
-VIEW, PROVIDER = DATA / "32-bit-view.yaml", DATA / "checkpoint-on-provider.yaml"
-KEY, WOW = "Software\\Acme", "Software\\Wow6432Node\\Acme"
 OFFLINE_EDIT = Facts(then=Then.START, online=False, lost=True)
-CASES = [
-    (VIEW, KEY, "", WOW),
-    (VIEW, WOW, "", WOW),
-    (PROVIDER, KEY, "", KEY),
-    (PROVIDER, KEY, "SQL", KEY),
-    (PROVIDER, f"{KEY}\\Sub", "SQL", f"{KEY}\\Sub"),
-]
 
 
 def planned(facts, names, design=None):
@@ -37,21 +24,6 @@ def planned(facts, names, design=None):
     found = diagnose(Incident(facts, names, topology), facts)
     states = {state for scenario in found.scenarios for state in scenario.states}
     return find_plan(found.cause, facts, found.setting, states), states, found.setting
-
-
-def printed(*arguments):
-    """Return the JSON result."""
-    result = CliRunner().invoke(app, ["explain", *map(str, arguments), "--format", "json"])
-    return json.loads(result.stdout)
-
-
-def commands(design, key, service, starts):
-    """Return the commands for an offline edit of Port."""
-    answer = printed(
-        *("--setting", "Port", "--should-be", "2", "--online", "no", "--then", "start"),
-        *("--file", design, "--key", f"HKLM\\{key}", "--service", service, "--starts", starts),
-    )
-    return [line for step in answer["now"] for line in step["commands"] if "<" not in line]
 
 
 @pytest.mark.parametrize(("design", "key", "service", "physical"), CASES)

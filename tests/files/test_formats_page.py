@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 from clusckpt.files.call_aliases import event_of_cmdlet
-from tests import documents
+from tests.support import documents
 
 PAGE = documents.page("reference/formats.md")
 

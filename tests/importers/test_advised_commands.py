@@ -13,9 +13,9 @@ from clusckpt.design.review.merging import WHOSE
 from clusckpt.design.review.missing_input import EXPORT_DATABASE
 from clusckpt.importers.detection import read_facts
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS
-from tests.commands import run
-from tests.importers.reviews import DESIGN, EVIDENCE, MESSAGE, review, saved
-from tests.programs import program
+from tests.support.commands import run
+from tests.support.importers.reviews import DESIGN, EVIDENCE, MESSAGE, review, saved
+from tests.support.programs import program
 
 KEY = r"Software\Microsoft\Microsoft SQL Server\MSSQL15.A_LONG_INSTANCE_NAME\MSSQLServer\Parameters"
 PROVIDER = "Microsoft Enhanced Cryptographic Provider v1.0"

@@ -3,8 +3,8 @@
 import pytest
 
 from clusckpt.importers.detection import read_facts
-from tests.commands import run
-from tests.importers.reviews import DESIGN, EVIDENCE, FAILED_RESTORE, review
+from tests.support.commands import run
+from tests.support.importers.reviews import DESIGN, EVIDENCE, FAILED_RESTORE, review
 
 
 def numbered(number):

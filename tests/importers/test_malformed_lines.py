@@ -6,8 +6,8 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from tests.commands import run
-from tests.importers.reviews import EVIDENCE, review, saved
+from tests.support.commands import run
+from tests.support.importers.reviews import EVIDENCE, review, saved
 
 DESIGNS = Path(__file__).parents[1] / "data" / "designs"
 BIRCH = DESIGNS / "birch.yaml"

@@ -8,8 +8,8 @@ import pytest
 
 import clusckpt
 from clusckpt.importers.detection import read_facts
-from tests.commands import run
-from tests.importers.reviews import MESSAGE, review, saved
+from tests.support.commands import run
+from tests.support.importers.reviews import MESSAGE, review, saved
 
 DATA = Path(__file__).parents[1] / "data" / "ordinary-files"
 DESIGN = DATA / "design.yaml"

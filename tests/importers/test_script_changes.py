@@ -15,8 +15,8 @@ from clusckpt.design.review.inputs import design_of
 from clusckpt.importers.detection import read_contents, read_facts
 from clusckpt.importers.effects import CMDLETS, NOT_KNOWN, SWITCHES
 from clusckpt.importers.reader import FileContents
-from tests.commands import run
-from tests.importers.reviews import HEALTHY, review, saved
+from tests.support.commands import run
+from tests.support.importers.reviews import HEALTHY, review, saved
 
 DATA = Path(__file__).parents[1] / "data"
 SCRIPTS = DATA / "scripts"

@@ -12,8 +12,8 @@ import pytest
 
 from clusckpt.importers.detection import read_facts
 from clusckpt.importers.scripts.source import MAX_SCRIPT_BYTES
-from tests.commands import run
-from tests.importers.reviews import HEALTHY, review, saved
+from tests.support.commands import run
+from tests.support.importers.reviews import HEALTHY, review, saved
 
 DESIGNS = Path(__file__).parents[1] / "data" / "designs"
 BIRCH = DESIGNS / "birch.yaml"

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from clusckpt.importers.effects import Effect, effect_of, named_effects
-from tests.commands import run
-from tests.importers.reviews import review, saved
+from tests.support.commands import run
+from tests.support.importers.reviews import review, saved
 
 DATA = Path(__file__).parents[1] / "data" / "installers"
 DESIGN, APART = DATA / "design.yaml", DATA / "design-apart.yaml"

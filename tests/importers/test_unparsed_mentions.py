@@ -7,7 +7,7 @@ import pytest
 
 from clusckpt.importers.backstop import MAX_REPORTED
 from clusckpt.importers.detection import read_facts
-from tests.importers.reviews import DESIGN, EVIDENCE, HEALTHY, review, saved
+from tests.support.importers.reviews import DESIGN, EVIDENCE, HEALTHY, review, saved
 
 COLLECTED = Path(__file__).parents[1] / "data" / "exports" / "powershell" / "script" / "design.json"
 STAMP = "00000844.00001278::2017/10/23-21:01:11.623"

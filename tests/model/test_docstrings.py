@@ -18,7 +18,7 @@ PACKAGES = [
     "clusckpt_model.rules",
     "clusckpt_model.steps",
     "clusckpt_model.steps.codes",
-    "tests.model.waits.wait_graph",
+    "tests.support.model.waits.wait_graph",
 ]
 MODULES = [
     "clusckpt_model.backups",

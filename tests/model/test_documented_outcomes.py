@@ -16,7 +16,7 @@ from clusckpt.oracle.factored import replay
 from clusckpt.oracle.replay import Follower
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
-from tests import documents
+from tests.support import documents
 
 PAGE = documents.page("reference/events.md")
 VERDICTS = Path(__file__).parents[1] / "data" / "verdicts"

@@ -14,8 +14,15 @@ from clusckpt.oracle.ordinary.advice import NOTHING, Gaps
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import TraceLine
-from tests.oracle import simulated_campaign
-from tests.oracle.simulator import FAILED, OFFLINE, ONLINE, RESTORE_FAILED, Simulator, simulate
+from tests.support.oracle import simulated_campaign
+from tests.support.oracle.simulator import (
+    FAILED,
+    OFFLINE,
+    ONLINE,
+    RESTORE_FAILED,
+    Simulator,
+    simulate,
+)
 
 DATA = Path(__file__).parents[1] / "data" / "verdicts"
 

@@ -31,9 +31,9 @@ from clusckpt.oracle.replay import Follower
 from clusckpt_spec.formats.events import BackupClusterDatabase
 from clusckpt_spec.formats.trace import Trace, TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
-from tests.benchmarks.hard_traces import SHAPES, Shape, hard_trace
-from tests.benchmarks.oracle import NEW, write_trace
-from tests.benchmarks.width import save
+from tests.support.benchmarks.hard_traces import SHAPES, Shape, hard_trace
+from tests.support.benchmarks.oracle import NEW, write_trace
+from tests.support.benchmarks.width import save
 
 DATA = Path(__file__).parents[1] / "data"
 SHARED = DATA / "hard" / "slow-shared-5.jsonl"

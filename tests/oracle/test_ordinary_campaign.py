@@ -8,8 +8,8 @@ from itertools import islice
 
 import pytest
 
-from tests.oracle.simulated_campaign import check, classify, evaluate
-from tests.oracle.simulator import BUGS, STYLES, simulate
+from tests.support.oracle.simulated_campaign import check, classify, evaluate
+from tests.support.oracle.simulator import BUGS, STYLES, simulate
 
 RUNS_PER_STYLE = 2
 LAST_SEED = 100_000

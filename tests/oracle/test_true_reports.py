@@ -7,8 +7,8 @@ import pytest
 from clusckpt import check, load_trace, replay
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.register import RuleID
-from tests.checking.test_ordinary_run import DELAY, KEY, OFFLINE, online, trace_file
-from tests.commands import run
+from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, trace_file
+from tests.support.commands import run
 
 DATA = Path(__file__).parents[1] / "data" / "verdicts"
 SUB, OUTSIDE, BOX = f"{KEY}\\Sub", "Software\\Other", "1\\\\Box"

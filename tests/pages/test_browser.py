@@ -8,8 +8,8 @@ from selenium import webdriver
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from tests.browsing import chromium, logged
-from tests.pages.traces import judged, render_page, unrestored
+from tests.support.browsing import chromium, logged
+from tests.support.pages.traces import judged, render_page, unrestored
 
 
 @pytest.fixture(scope="module")

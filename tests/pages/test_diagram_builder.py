@@ -13,7 +13,7 @@ from clusckpt_model.state import CheckpointKind, CheckpointName
 from clusckpt_spec.formats.events import CaptureDelayPasses, LoseStoredCopy
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.register import RuleID
-from tests.pages.traces import (
+from tests.support.pages.traces import (
     CRASH,
     MOVE,
     OFFLINE,

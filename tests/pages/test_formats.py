@@ -6,8 +6,8 @@ from xml.etree import ElementTree as ET
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.pages.diagram_builder import MAX_STEPS
 from clusckpt_spec.formats.trace import Observation, Trace
-from tests.commands import run
-from tests.pages.traces import MOVE, ONLINE, holding, trace, unrestored, write
+from tests.support.commands import run
+from tests.support.pages.traces import MOVE, ONLINE, holding, trace, unrestored, write
 
 
 def check(*arguments: str | Path) -> tuple[int, str]:

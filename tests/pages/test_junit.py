@@ -8,7 +8,7 @@ import pytest
 from clusckpt.checking import CheckedTrace, document_of
 from clusckpt.checking.junit import junit
 from clusckpt.oracle import JudgementKind
-from tests.pages.traces import (
+from tests.support.pages.traces import (
     HOSTILE,
     MOVE,
     ONLINE,

@@ -2,7 +2,7 @@
 
 from clusckpt.pages.svg import Chart, chart
 from clusckpt_spec.formats.events import AnyEvent
-from tests.pages.traces import CRASH, MOVE, ONLINE, diagram, trace, unrestored, write
+from tests.support.pages.traces import CRASH, MOVE, ONLINE, diagram, trace, unrestored, write
 
 
 def picture(*events: AnyEvent) -> Chart:

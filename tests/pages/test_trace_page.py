@@ -14,9 +14,9 @@ from clusckpt.oracle import JudgementKind
 from clusckpt.testkit.predictions.verdicts import bundled_names, bundled_trace
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
-from tests.browsing import HtmlReader
-from tests.commands import run
-from tests.pages.traces import (
+from tests.support.browsing import HtmlReader
+from tests.support.commands import run
+from tests.support.pages.traces import (
     HOSTILE,
     ONLINE,
     explained,

@@ -8,7 +8,7 @@ import pytest
 from clusckpt_proofs import Kind, Result, Verdict
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.symbols import Scope, enumerated, unbounded
-from tests.benchmarks import fleet, hives, logs, proofs
+from tests.support.benchmarks import fleet, hives, logs, proofs
 
 SMALL = enumerated(Scope(node=1, resource=1, key=1, data=2))
 

@@ -5,7 +5,7 @@ import pytest
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.reader import FileContents, Reader
-from tests.fuzz.outcome import survives
+from tests.support.fuzz.outcome import survives
 
 INPUT = FileContents("input", b"any text")
 

@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.mutants import __main__ as mutants
-from tests.mutants.source import Mutant, possible_mutations, sample_mutations
-from tests.mutants.trial import Outcome, Trial, run_conform
+from tests.support.mutants import __main__ as mutants
+from tests.support.mutants.source import Mutant, possible_mutations, sample_mutations
+from tests.support.mutants.trial import Outcome, Trial, run_conform
 
 MODULE = '''"""A module."""
 

@@ -77,6 +77,31 @@ def test_top_level_has_exactly_the_allowed_entries() -> None:
     assert names == TOP_LEVEL
 
 
+def test_test_folders_mirror_the_source():
+    tests = REPOSITORY / "tests"
+    tools = {path.parent.name for path in (REPOSITORY / "tools/clusckpt").glob("*/__init__.py")}
+    folders = {path.relative_to(tests).parts[0] for path in tests.rglob("*.py")}
+
+    assert folders - tools == {
+        *("spec", "model", "proofs", "project", "support", "data"),
+        *("__init__.py", "conftest.py"),
+    }
+
+
+def test_helpers_are_in_support_and_no_module_imports_a_test():
+    """`tests/__init__.py` would also resolve a helper without `support`, as a second module."""
+    tests = REPOSITORY / "tests"
+    modules = [path for path in tests.glob("*/**/*.py") if not path.is_relative_to(tests / "data")]
+    other_import = re.compile(r"^ *(?:from|import) tests\b(?!\.support\b)", re.MULTILINE)
+
+    assert [
+        path
+        for path in modules
+        if path.name.startswith("test_") == path.is_relative_to(tests / "support")
+        or other_import.search(path.read_text(encoding="utf-8"))
+    ] == []
+
+
 def test_modules_are_short() -> None:
     lengths = {
         str(path.relative_to(REPOSITORY)): len(path.read_text(encoding="utf-8").splitlines())

@@ -5,7 +5,7 @@ import pytest
 from clusckpt.testkit import rule_table as links
 from clusckpt_spec.register import RULES, RuleID
 from clusckpt_spec.register.record import PENDING, REQUIRED, LinkKind
-from tests.rule_links import (
+from tests.support.rule_links import (
     COMMITTED,
     COMMITTED_MONITORS,
     REPOSITORY,

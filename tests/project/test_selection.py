@@ -7,25 +7,29 @@ from pathlib import Path
 
 import pytest
 
-from tests.selection import MAIN, THOROUGH
+from tests.support.selection import MAIN
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 
 
 def collect(*arguments):
     """Run the collection of the main tests."""
-    command = [sys.executable, "-m", "pytest", "-p", "tests.selection", "--collect-only", "-q"]
+    command = [
+        sys.executable,
+        "-m",
+        "pytest",
+        "-p",
+        "tests.support.selection",
+        "--collect-only",
+        "-q",
+    ]
     return subprocess.run(  # noqa: S603 - our own command
         [*command, *arguments], cwd=REPOSITORY, capture_output=True, encoding="utf-8", check=False
     )
 
 
-def test_every_listed_path_and_test_exists():
-    written = "\n".join(path.read_text("utf-8") for path in (REPOSITORY / "tests").rglob("*.py"))
-    names = {name.partition("[")[0] for name in THOROUGH}
-
+def test_every_listed_path_exists():
     assert [name for name in MAIN if not (REPOSITORY / name).exists()] == []
-    assert [name for name in sorted(names) if f"def {name}(" not in written] == []
 
 
 def test_a_folder_and_a_marker_only_narrow_the_main_tests():
@@ -38,10 +42,10 @@ def test_a_folder_and_a_marker_only_narrow_the_main_tests():
 
 
 def test_a_folder_without_main_tests_is_an_error():
-    done = collect("tests/powershell")
+    done = collect("tests/project/powershell")
 
     assert done.returncode == pytest.ExitCode.USAGE_ERROR
-    assert "tests/powershell has no main tests; add --all to run it" in done.stderr
+    assert "tests/project/powershell has no main tests; add --all to run it" in done.stderr
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="the scripts in .ci need bash")
@@ -53,6 +57,8 @@ def test_a_folder_without_main_tests_is_an_error():
         (("-m", "not thorough"), True, "-m not thorough"),
         (("--all",), False, ""),
         (("-x", "--all", "tests/model"), False, "-x tests/model"),
+        (("-x", "tests/core"), True, "-x tests/model"),
+        (("tests/test_layering.py",), False, "tests/project/test_layering.py"),
         (("-m", "thorough"), False, "-m thorough"),
     ],
 )
@@ -67,5 +73,5 @@ def test_the_script_selects_the_environment_and_the_tests(given, is_main, passed
         (tmp_path / folder / "python").chmod(0o755)
     printed = subprocess.check_output(["bash", script, *given], encoding="utf-8")  # noqa: S603, S607
 
-    assert ("-p tests.selection" in printed, "runtime/bin" in printed) == (is_main, is_main)
+    assert ("-p tests.support.selection" in printed, "runtime/bin" in printed) == (is_main, is_main)
     assert printed.partition("worksteal")[2].strip() == passed

@@ -14,7 +14,8 @@ from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, Transition
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.terms import Term
-from tests.undecided import undecided
+from tests.support.selection import case
+from tests.support.undecided import undecided
 
 COUNTS = {
     "mscs-page": (59, 1227, 557, 28, 60, 0, 162, 109),
@@ -42,7 +43,11 @@ PAGE = (
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL", "CKPT-KB-SAVE-AT-OFFLINE", "CKPT-KB-RESTORE-AT-ONLINE")
 @pytest.mark.parametrize(
     "reading",
-    [one for one in PROVED_READINGS if one is not WINDOWS_OBSERVED],
+    [
+        case(reading, thorough=reading.name != "mscs-page")
+        for reading in PROVED_READINGS
+        if reading is not WINDOWS_OBSERVED
+    ],
     ids=lambda one: one.name,
 )
 def test_every_obligation_holds(reading: Reading) -> None:

@@ -13,7 +13,7 @@ from clusckpt_spec.system.events import Event, event
 from clusckpt_spec.system.state import State, online, pending, stopping
 from clusckpt_spec.system.symbols import DELETED, OFFLINE, Role, declarations, declare
 from clusckpt_spec.system.terms import ground
-from tests.proofs.page_runs import AFTER, BEFORE, SORTS, elements, page
+from tests.support.proofs.page_runs import AFTER, BEFORE, SORTS, elements, page
 
 LENGTH = 8
 S = [declare(State, SORTS, MSCS_PAGE, f"@{step}") for step in range(LENGTH + 1)]

@@ -13,7 +13,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import DELETED, ONLINE, Bounds, invariant, load_queries, reachable
 from clusckpt_spec.readings import READINGS
-from tests.commands import run
+from tests.support.commands import run
 
 DOCS = Path(__file__).parents[2] / "docs"
 QUESTIONS = {query.name: query for query in load_queries(DOCS / "examples/questions.py")}

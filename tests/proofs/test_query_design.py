@@ -28,8 +28,9 @@ from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
-from tests.commands import run
-from tests.proofs.test_query_design_random import WRITES, not_overwritten
+from tests.support.commands import run
+from tests.support.proofs.design_queries import WRITES, not_overwritten
+from tests.support.selection import case
 
 EXAMPLES = Path(__file__).parents[2] / "docs/examples"
 GROUPED = Path(__file__).parents[1] / "data/queries/group-prevents-collision.yaml"
@@ -82,6 +83,7 @@ def test_counterexample_uses_names_and_placement():
     )
 
 
+@pytest.mark.thorough
 def test_group_prevents_collision():
     """A resource that is not selected still restricts its group."""
     result = check_invariant(OWN_DATA, design=GROUPED, resources=["a", "B"])
@@ -219,7 +221,7 @@ def test_copies_that_meet_where_neither_resource_runs(tmp_path):
     assert check_invariant(ALONE, "live-pair", design=design).verdict == "proved"
 
 
-@pytest.mark.parametrize("without", [(), "faults"])
+@pytest.mark.parametrize("without", [(), case("faults", thorough=True)])
 def test_invariants_stay_inductive_with_separate_hosts(without):
     """Under live-pair, a proof about a design assumes changed invariants."""
     specification = with_hosts(specification_without(excluded_actions(without)))

@@ -6,25 +6,15 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from z3 import And, Implies
 
 from clusckpt import rulebook
 from clusckpt_proofs import check_invariant
-from clusckpt_proofs.queries import ONLINE, invariant, load_queries, step_property
+from clusckpt_proofs.queries import invariant, load_queries
 from clusckpt_spec.readings import READINGS
-from tests.design.runs import observe, random_design
+from tests.support.design.runs import observe, random_design
+from tests.support.proofs.design_queries import WRITES, not_overwritten
 
 (OWN_DATA,) = load_queries(Path(__file__).parents[2] / "docs/examples/own_data.py")
-WRITES = ("write", "delete_tree")
-
-
-@step_property(r="resource", k="key")
-def not_overwritten(s, t, r, k):
-    """The keys of an online resource do not change."""
-    node = s.owner(r)
-    return Implies(
-        And(s.status(r) == ONLINE, s.covers(r, k)), t.registry(node, k) == s.registry(node, k)
-    )
 
 
 @pytest.fixture(autouse=True)
@@ -73,6 +63,7 @@ def test_verdicts_agree_with_the_model(tmp_path, reading):
         compare(tmp_path / "design.json", reading, seed, ("anywhere", "alone", "own data"), 3)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("reading", READINGS)
 def test_verdicts_agree_with_the_model_on_more_designs(tmp_path, reading):
     """The search is deep enough for a restore on another node to change data."""

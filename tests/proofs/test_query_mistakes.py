@@ -20,7 +20,7 @@ from clusckpt_proofs.queries import (
 )
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.system.symbols import declare, unbounded
-from tests.commands import run
+from tests.support.commands import run
 
 DATA = Path(__file__).parents[1] / "data/queries"
 STATE = declare(State, unbounded(), WINDOWS_OBSERVED)

@@ -20,7 +20,7 @@ from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import mentioned
-from tests.commands import run
+from tests.support.commands import run
 
 EXAMPLE = Path(__file__).parents[2] / "docs/examples/without_faults.py"
 HAS_COPY, RULE_3 = load_queries(EXAMPLE)
@@ -74,6 +74,7 @@ def test_example_is_proved_with_its_assumption():
     ] == [("proved", [assumption], [])] * 2
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("query", "without", "cause"),
     [(HAS_COPY, "fail_restore", "lose_copy"), (RULE_3, "lose_copy", "fail_restore")],

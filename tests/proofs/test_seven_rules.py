@@ -38,8 +38,8 @@ from clusckpt_spec.system.rule_theorems import OURS, PAGE, PUBLISHED
 from clusckpt_spec.system.state import NEVER, State, above, online
 from clusckpt_spec.system.symbols import bound, declarations, declare, unbounded
 from clusckpt_spec.system.terms import mentioned
-from tests.proofs.page_runs import OBSERVABLE, satisfies_the_page
-from tests.proofs.unseen_clusters import UNSEEN
+from tests.support.proofs.page_runs import OBSERVABLE, satisfies_the_page
+from tests.support.proofs.unseen_clusters import UNSEEN
 
 ROOT = Path(__file__).parents[2]
 DATA = ROOT / "tests/data/queries"
@@ -246,6 +246,7 @@ def test_a_failed_restore_refutes_rule_three_under_windows_observed():
     assert any("fail_restore" in step for step in verdict.story)
 
 
+@pytest.mark.thorough
 def test_restored_is_documented_as_set_by_a_failed_restore():
     """Only a failed restore makes a resource `restored` without its copy."""
     (query,) = load_queries(DATA / "online_without_the_copy.py")

@@ -12,10 +12,13 @@ from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
+from tests.support.selection import case
 
 
 @pytest.mark.parametrize(
-    "specification", [CHECKPOINTS, CALLS, LISTS, CONTAINERS], ids=lambda one: one.name
+    "specification",
+    [case(CHECKPOINTS, thorough=True), CALLS, LISTS, CONTAINERS],
+    ids=lambda one: one.name,
 )
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
 def test_sort_graph_is_acyclic(specification: Specification, reading: Reading) -> None:

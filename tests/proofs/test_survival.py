@@ -32,7 +32,7 @@ from clusckpt_spec.system.seven_rules import setting_survives
 from clusckpt_spec.system.symbols import Role, declarations, unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import mentioned
-from tests.proofs.page_runs import HIDDEN
+from tests.support.proofs.page_runs import HIDDEN
 
 THEOREM = "Theorem setting_survives"
 ELSEWHERE = (("crash", (N1,)), ("failover", (R1, N2)), *start(R1))

@@ -30,7 +30,7 @@ from clusckpt_spec.formats.schemas import (
     write_schemas,
 )
 from clusckpt_spec.formats.trace import Header, Observation
-from tests import documents
+from tests.support import documents
 
 EVENTS = tuple(LINE_CALLS.values())
 README = documents.page("reference/formats.md")

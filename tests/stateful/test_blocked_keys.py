@@ -19,8 +19,8 @@ from clusckpt.testkit.systems.objects import OPERATIONS
 from clusckpt_model.names import is_under
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import TraceLine
-from tests.machines import bounded
-from tests.stateful.blocking_replicator import VARIANTS, Replicator
+from tests.support.machines import bounded
+from tests.support.stateful.blocking_replicator import VARIANTS, Replicator
 
 UNREAD = partial(Replicator, bug="denied_subkey_not_read")
 

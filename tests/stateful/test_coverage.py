@@ -13,8 +13,8 @@ from clusckpt.stateful import CheckpointMachine, CoverageWarning
 from clusckpt.stateful.coverage import situations, take_reports
 from clusckpt.testkit.conformance.clusters import walk_cluster
 from clusckpt_spec.formats import events
-from tests.machines import bounded
-from tests.stateful.journal_replicator import Replicator
+from tests.support.machines import bounded
+from tests.support.stateful.journal_replicator import Replicator
 
 
 def run_machine(factory=Replicator, **attributes):

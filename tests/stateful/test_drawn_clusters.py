@@ -6,15 +6,16 @@ from collections import Counter
 
 import pytest
 from hypothesis import Phase, Verbosity, settings
-from hypothesis.stateful import initialize, rule, run_state_machine_as_test
+from hypothesis.stateful import run_state_machine_as_test
 from msgspec.structs import replace
 
 from clusckpt.stateful import RuleBroken, clusters
 from clusckpt.stateful.coverage import UNREPORTED, Coverage
 from clusckpt.testkit.conformance.clusters import WALK_LAYOUTS
 from clusckpt_spec.formats.cluster import Resource
-from tests.machines import bounded
-from tests.stateful.test_machine import NeverSaves, Replicator, machine_for
+from tests.support.machines import bounded
+from tests.support.stateful.drawn_clusters import check_own_rules, drawing
+from tests.support.stateful.replicators import NeverSaves, Replicator, machine_for
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
 
@@ -25,11 +26,6 @@ class FirstRootOnly(Replicator):
     def roots(self, name):
         """Forget the other roots."""
         return super().roots(name)[:1]
-
-
-def drawing(factory):
-    """Return the machine of the how-to."""
-    return type("Machine", (machine_for(factory),), {"cluster": clusters(dependencies=False)})
 
 
 def test_examples_spread_over_the_layouts(monkeypatch):
@@ -69,25 +65,6 @@ def test_a_machine_constructed_by_hand_has_the_simplest_cluster():
     state.move("G1", "N3")
 
     assert state.cluster.nodes == ("N1", "N2", "N3")
-
-
-def check_own_rules():
-    """Run a machine with rules that compare clusters, and return the clusters that they saw."""
-    seen = set()
-
-    class Machine(drawing(Replicator)):
-        @initialize()
-        def remember(self):
-            self.first = self.cluster, self.system
-            seen.add(self.cluster)
-
-        @rule()
-        def compare(self):
-            assert self.first == (self.cluster, self.system)
-
-    run_state_machine_as_test(Machine, settings=bounded(30, 4))
-    UNREPORTED.clear()
-    return seen
 
 
 def test_own_rules_see_the_drawn_cluster():

@@ -18,8 +18,8 @@ from clusckpt.cli.demo_replicator import ReplicatorMachine
 from clusckpt.stateful import RuleBroken, clusters, machine, shrinking
 from clusckpt.stateful.coverage import UNREPORTED
 from clusckpt.stateful.failures import Artifacts
-from tests.machines import bounded
-from tests.stateful.test_machine import NeverSaves, Replicator, machine_for
+from tests.support.machines import bounded
+from tests.support.stateful.replicators import NeverSaves, Replicator, machine_for
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
 

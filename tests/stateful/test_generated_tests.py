@@ -15,9 +15,9 @@ from clusckpt.testkit.conformance import Budget, Plan, quick
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES
 from clusckpt.testkit.systems.objects import ObjectSystem
-from tests.machines import bounded
-from tests.stateful import diff_replicator
-from tests.stateful.journal_replicator import BUGS, VARIANTS, Replicator
+from tests.support.machines import bounded
+from tests.support.stateful import diff_replicator
+from tests.support.stateful.journal_replicator import BUGS, VARIANTS, Replicator
 
 THREE_NODES = replace(CheckpointMachine.cluster, nodes=("N1", "N2", "N3"))
 SEARCH = settings(bounded(100, 50), phases=[Phase.generate])
@@ -36,6 +36,7 @@ def reproduction(machine, steps=50):
     return [note for note in failure.value.__notes__ if note.startswith("state.")][:-1]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("bug", BUGS)
 def test_the_machine_finds_each_bug(bug):
     """The default numbers of examples and steps are enough."""
@@ -43,6 +44,7 @@ def test_the_machine_finds_each_bug(bug):
         run_state_machine_as_test(machine_for(partial(Replicator, bug=bug)), settings=SEARCH)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("bug", BUGS)
 def test_conform_finds_and_shrinks_each_bug(bug):
     """The first line of a finding's trace is its header."""

@@ -15,9 +15,9 @@ from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
 import clusckpt
 from clusckpt.stateful import RuleBroken, internals, machine
 from clusckpt.stateful.coverage import UNREPORTED
-from tests.machines import bounded
-from tests.stateful.test_drawn_clusters import check_own_rules, drawing
-from tests.stateful.test_machine import NeverSaves, Replicator
+from tests.support.machines import bounded
+from tests.support.stateful.drawn_clusters import check_own_rules, drawing
+from tests.support.stateful.replicators import NeverSaves, Replicator
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
 

@@ -1,6 +1,5 @@
 """CheckpointMachine finds and shrinks bugs in the example replicator, and drives adapters."""
 
-import runpy
 import sys
 from pathlib import Path
 
@@ -16,24 +15,15 @@ from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.events import RegDeleteTree, RegSetValueEx
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
-from tests.machines import bounded
+from tests.support.machines import bounded
+from tests.support.stateful.replicators import NeverSaves, Replicator, is_under, machine_for
 
-EXAMPLE = runpy.run_path(str(Path(__file__).parents[2] / "docs/examples/replicator.py"))
-Replicator, is_under = EXAMPLE["Replicator"], EXAMPLE["is_under"]
 ADAPTER = (
     sys.executable,
     str(Path(clusckpt.__file__).parent / "data/examples/small_cluster/adapter.py"),
     "--delay",
     "0.01",
 )
-
-
-class NeverSaves(Replicator):
-    """Loses changes made while online."""
-
-    def offline(self, resource):
-        """Skip the save."""
-        self.running.discard(resource)
 
 
 class Merges(Replicator):
@@ -104,11 +94,6 @@ class Complete(Replicator):
     def delete_value(self, node, key, name):
         """Ignore a missing value."""
         (self.read_key(node, key) or {}).pop(name.lower(), None)
-
-
-def machine_for(factory):
-    """A machine that tests one class."""
-    return type("Machine", (CheckpointMachine,), {"create_system": staticmethod(factory)})
 
 
 @pytest.mark.parametrize("system", [Replicator, Complete])

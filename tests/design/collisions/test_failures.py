@@ -6,7 +6,7 @@ from clusckpt.design.collisions import Conflict, find_conflicts
 from clusckpt.design.collisions.failures import Failover, FailureSimulator, failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
-from tests.designs import colliding_clusters
+from tests.support.designs import colliding_clusters
 
 NODES = ("N1", "N2", "N3")
 

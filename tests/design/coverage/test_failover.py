@@ -11,9 +11,16 @@ from clusckpt.files.cluster_file import dump_cluster
 from clusckpt.importers.node_registries import node_of_file
 from clusckpt_spec.formats.review import FailoverChange
 from clusckpt_spec.readings import READINGS
-from tests.commands import run
-from tests.design.coverage import cases
-from tests.design.coverage.cases import DRIFT, advice_ids, cluster, reg_file, resource, review_json
+from tests.support.commands import run
+from tests.support.design.coverage import cases
+from tests.support.design.coverage.cases import (
+    DRIFT,
+    advice_ids,
+    cluster,
+    reg_file,
+    resource,
+    review_json,
+)
 
 ACME = r"SOFTWARE\Acme"
 APP = resource("App", "G", needs=[ACME])

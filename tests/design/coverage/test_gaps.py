@@ -6,9 +6,9 @@ import clusckpt
 from clusckpt.files.cluster_file import dump_cluster, load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, RegistryCheckpoint, Resource
-from tests.commands import run
-from tests.design.coverage import cases
-from tests.design.coverage.cases import SQL, advice_ids, cluster, resource, review_json
+from tests.support.commands import run
+from tests.support.design.coverage import cases
+from tests.support.design.coverage.cases import SQL, advice_ids, cluster, resource, review_json
 
 PARTIAL = ("registry_checkpoints",)
 ACME = r"SOFTWARE\Acme"

@@ -13,8 +13,8 @@ from clusckpt.design.fleet.summary import summarize
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, FleetSummary
-from tests.browsing import HtmlReader, chromium, logged
-from tests.design.fleet.cases import KEY, cluster, colliding, sound
+from tests.support.browsing import HtmlReader, chromium, logged
+from tests.support.design.fleet.cases import KEY, cluster, colliding, sound
 
 HOSTILE = "<script>alert(1)</script>\u202e"
 TITLES = [

@@ -10,7 +10,7 @@ from clusckpt.design.fleet.processes import review_in_processes
 from clusckpt.design.fleet.task import Task
 from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.fleet import ClusterRow
-from tests.design.fleet.cases import cluster, colliding, sound
+from tests.support.design.fleet.cases import cluster, colliding, sound
 
 
 class Hostile(FileContents):

@@ -20,7 +20,7 @@ from clusckpt.design.fleet.task import Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.design.review.options import FailOn
 from clusckpt.files.errors import UnusableInput
-from tests.design.fleet.cases import cluster, colliding, sound, written
+from tests.support.design.fleet.cases import cluster, colliding, sound, written
 
 REFUSED = (
     "allowed: a new folder or the results folder of one fleet, not in use by another run; "

@@ -18,7 +18,7 @@ from clusckpt.design.fleet.task import VERSION, Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.fleet import FindingRow
-from tests.design.fleet.cases import cluster, colliding, sound
+from tests.support.design.fleet.cases import cluster, colliding, sound
 
 ADVICE = (
     "allowed: the address of a running scheduler, such as tcp://127.0.0.1:8786; "

@@ -21,7 +21,7 @@ from clusckpt_spec.formats.fleet import (
     SeverityCount,
     SharedKey,
 )
-from tests.design.fleet.cases import KEY, cluster, colliding, sound
+from tests.support.design.fleet.cases import KEY, cluster, colliding, sound
 
 TEXT = r"""
 Fleet all: 6 clusters: 3 fail, 2 are open (1 could not be read), 1 hold

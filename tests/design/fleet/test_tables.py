@@ -11,7 +11,7 @@ from clusckpt.design.fleet.results import open_results, write_json_lines
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
-from tests.design.fleet.cases import cluster, colliding
+from tests.support.design.fleet.cases import cluster, colliding
 
 
 @pytest.mark.parametrize("kind", [ClusterRow, FindingRow])

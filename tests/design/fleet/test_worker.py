@@ -11,7 +11,7 @@ from clusckpt.design.fleet.worker import review_cluster, review_on_worker
 from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow
 from clusckpt_spec.formats.review import Acceptance
-from tests.design.fleet.cases import KEY, NODES, cluster, colliding, sound
+from tests.support.design.fleet.cases import KEY, NODES, cluster, colliding, sound
 
 
 def without_time(row: ClusterRow) -> ClusterRow:

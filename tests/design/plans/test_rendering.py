@@ -5,7 +5,7 @@ import pytest
 from clusckpt.design import plans
 from clusckpt.design.plans import PlanStep, render
 from clusckpt_spec.formats import events
-from tests.powershell.check import faults
+from tests.support.powershell.check import faults
 
 
 @pytest.mark.parametrize(

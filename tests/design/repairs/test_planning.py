@@ -14,8 +14,8 @@ from clusckpt.design.review.formats.powershell import powershell
 from clusckpt.pages.powershell import quoted_for_powershell
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import BackupClusterDatabase, MoveClusterGroup
-from tests.design.repairs.test_repair import resource
-from tests.powershell.check import faults
+from tests.support.design.repairs.resources import resource
+from tests.support.powershell.check import faults
 
 KEY, BOX = r"Software\X", r"1\P\K"
 NODES = ("N1", "N2", "N3", "N4")

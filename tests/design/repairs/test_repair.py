@@ -15,27 +15,13 @@ from clusckpt.design.repairs import (
 from clusckpt.design.repairs.repair import NO_OWNERS, OWNERS_NOT_KNOWN
 from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt_model.registry import MAX_KEY_NAME_LENGTH
-from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View
-from tests.design.repairs.witness_replay import replay_witness
-from tests.designs import colliding_clusters
+from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
+from tests.support.design.repairs.resources import resource
+from tests.support.design.repairs.witness_replay import replay_witness
+from tests.support.designs import colliding_clusters
 
 KEY = r"Software\X"
 NODES = ("N1", "N2", "N3")
-
-
-def resource(name: str, *keys: str | tuple[str, View], crypto: tuple[str, ...] = ()) -> Resource:
-    """A resource in a group of its own on both nodes."""
-    roots = tuple(
-        RegistryCheckpoint(key) if isinstance(key, str) else RegistryCheckpoint(*key)
-        for key in keys
-    )
-    return Resource(
-        name,
-        f"G{name}",
-        possible_owners=("N1", "N2"),
-        registry_checkpoints=roots,
-        crypto_checkpoints=crypto,
-    )
 
 
 def repaired(*resources: Resource) -> list[Repair]:

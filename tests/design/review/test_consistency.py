@@ -28,8 +28,8 @@ from clusckpt_spec.formats.cluster import (
     Resource,
 )
 from clusckpt_spec.formats.review import ReviewDocument
-from tests.commands import run
-from tests.design.collisions.definition import can_be_hosted
+from tests.support.commands import run
+from tests.support.design.collisions.definition import can_be_hosted
 
 ROOT = Path(__file__).parents[3]
 DESIGNS = ROOT / "tests/data/designs"

@@ -7,10 +7,10 @@ import pytest
 
 import clusckpt
 from clusckpt.files.cluster_file import dump_cluster
-from tests.commands import run
-from tests.design.coverage import cases
-from tests.design.coverage.cases import advice_ids, cluster, reg_file, resource, review_json
-from tests.design.review.test_exports import COPY, SHARED, SQL
+from tests.support.commands import run
+from tests.support.design.coverage import cases
+from tests.support.design.coverage.cases import advice_ids, cluster, reg_file, resource, review_json
+from tests.support.design.review.exports import COPY, SHARED, SQL
 
 FAILED = cases.DATA / "design.yaml", cases.DATA / "21-viewer.txt"
 

@@ -15,12 +15,8 @@ from clusckpt.design.review.inputs import design_of
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.cluster import Cluster
-from tests.design.repairs.witness_replay import replay_witness
-
-EXPORTS = Path(__file__).resolve().parents[2] / "data" / "exports"
-SQL = EXPORTS / "sql-key-management"
-SHARED = r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider"
-COPY = SQL / "3d0208ae-e09d-56b8-83e6-e4fb7dc93cd0" / "00000006.CPT"
+from tests.support.design.repairs.witness_replay import replay_witness
+from tests.support.design.review.exports import COPY, EXPORTS, SHARED, SQL
 
 
 def reviewed(*paths: Path) -> Review:

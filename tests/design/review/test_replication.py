@@ -11,9 +11,9 @@ from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.collisions.overlaps import MAX_PAIRS
 from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint
 from clusckpt_spec.readings import MSCS_PAGE, READINGS
-from tests.commands import run
-from tests.design.runs import observe, random_design
-from tests.spec.system.small_variants import choosing
+from tests.support.commands import run
+from tests.support.design.runs import observe, random_design
+from tests.support.spec.system.small_variants import choosing
 
 DESIGNS = Path(__file__).parents[2] / "data/queries/designs"
 APART = clusckpt.load_cluster(DESIGNS / "group_apart.yaml")

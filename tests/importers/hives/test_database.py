@@ -22,7 +22,7 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
     Resource,
 )
-from tests.hives.cluster_database import cluster_database, guid
+from tests.support.hives.cluster_database import cluster_database, guid
 
 RESOURCE = Resource(
     name="Web",

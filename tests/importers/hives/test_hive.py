@@ -13,9 +13,9 @@ from clusckpt.importers.hives.pending_restores import Differences, compare_trees
 from clusckpt.importers.reader import FileContents
 from clusckpt_model.names import MAX_LEVELS
 from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value, put_key
-from tests.fuzz.outcome import survives
-from tests.hives.hive_writer import hive_file, with_valid_checksum
-from tests.hives.trees import trees
+from tests.support.fuzz.outcome import survives
+from tests.support.hives.hive_writer import hive_file, with_valid_checksum
+from tests.support.hives.trees import trees
 
 BLOB = EMPTY_KEY.with_value(Value("Blob", 3, b"12345"))
 GOOD = hive_file(put_key(EMPTY_KEY, ("Software", "Acme"), BLOB))

@@ -9,10 +9,10 @@ from hypothesis import strategies as st
 
 from clusckpt.importers.hives.hive import read_hive
 from clusckpt_model.registry import RegistryKey
-from tests.hives.hive_writer import hive_file
-from tests.hives.key_management import FOLDER
-from tests.hives.peer import read_by_hivex, written_by_hivex
-from tests.hives.trees import trees
+from tests.support.hives.hive_writer import hive_file
+from tests.support.hives.key_management import FOLDER
+from tests.support.hives.peer import read_by_hivex, written_by_hivex
+from tests.support.hives.trees import trees
 
 HIVES = (FOLDER / "CLUSDB", next(FOLDER.rglob("*.CPT")))
 

@@ -18,7 +18,7 @@ from clusckpt.importers.hives.pending_restores import (
 from clusckpt.importers.reader import FileContents
 from clusckpt_model.registry import EMPTY_KEY, put_key, value_of
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
-from tests.hives.key_management import FOLDER, key_management_files
+from tests.support.hives.key_management import FOLDER, key_management_files
 
 SAVED = put_key(EMPTY_KEY, ("New",), EMPTY_KEY.with_value(value_of("Port", 80)))
 LIVE = put_key(EMPTY_KEY, ("Old", "Older"), EMPTY_KEY.with_value(value_of("Port", 81)))

@@ -7,8 +7,8 @@ from clusckpt.importers.hives import HIVE_READER, READERS, REG_READER
 from clusckpt.importers.hives.reg_writer import format_reg_file
 from clusckpt.importers.reader import FileContents
 from clusckpt_model.registry import EMPTY_KEY, RegistryKey, put_key, value_of
-from tests.hives.hive_writer import hive_file
-from tests.hives.key_management import FOLDER
+from tests.support.hives.hive_writer import hive_file
+from tests.support.hives.key_management import FOLDER
 
 ACME = EMPTY_KEY.with_value(value_of("Port", 80))
 IDENTIFIER = "3d0208ae-e09d-56b8-83e6-e4fb7dc93cd0"

@@ -12,7 +12,7 @@ from clusckpt.testkit.systems.reg_query import printed_keys
 from clusckpt_model.names import fold
 from clusckpt_model.registry import Value
 from clusckpt_spec.formats.values import RawValue
-from tests.importers.reviews import HEALTHY, review, saved
+from tests.support.importers.reviews import HEALTHY, review, saved
 
 KEY = "HKEY_LOCAL_MACHINE\\SOFTWARE\\Acme Inc"
 COMMAND = 'C:\\>reg query "HKLM\\Software\\Acme Inc" /s\n\n'

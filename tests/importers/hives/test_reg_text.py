@@ -11,8 +11,8 @@ from clusckpt.importers.hives.reg_text import RegExport, read_reg
 from clusckpt.importers.hives.reg_writer import format_reg_file
 from clusckpt.importers.reader import FileContents
 from clusckpt_model.registry import RegistryKey, Value, find
-from tests.fuzz.outcome import survives
-from tests.hives.trees import trees
+from tests.support.fuzz.outcome import survives
+from tests.support.hives.trees import trees
 
 VERSION_5 = "Windows Registry Editor Version 5.00\r\n\r\n"
 KEY = "HKEY_LOCAL_MACHINE\\Software\\Acme"

@@ -7,7 +7,7 @@ import pytest
 
 from clusckpt.importers.detection import read_facts
 from clusckpt.importers.facts import SightingKind
-from tests.importers.reviews import DESIGN, FAILED_RESTORE, HEALTHY, MESSAGE, review, saved
+from tests.support.importers.reviews import DESIGN, FAILED_RESTORE, HEALTHY, MESSAGE, review, saved
 
 STAMP = "00000844.00001278::2017/10/23-21:01:11.623"
 PROVIDER = "Microsoft-Windows-FailoverClustering"

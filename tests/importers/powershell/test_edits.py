@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.importers.detection import read_facts
-from tests.importers.reviews import HEALTHY, review, saved
+from tests.support.importers.reviews import HEALTHY, review, saved
 
 KEY = "Software\\Acme\\App"
 ADD = f'Add-ClusterCheckpoint -ResourceName "Stock Service" -RegistryCheckpoint "{KEY}"'

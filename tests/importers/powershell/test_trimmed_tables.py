@@ -5,7 +5,7 @@ import re
 import pytest
 
 from clusckpt.importers.detection import read_facts
-from tests.importers.reviews import HEALTHY, review, saved
+from tests.support.importers.reviews import HEALTHY, review, saved
 
 COMMAND = "PS C:\\> Get-ClusterCheckpoint\n\n"
 HEADER = "Resource           Name\n"

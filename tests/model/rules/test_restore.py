@@ -29,7 +29,7 @@ from clusckpt_spec.formats.events import (
     RegOpenKeyEx,
     RegSetKeySecurity,
 )
-from tests.drive import ADD, ADD_CRYPTO, Driver, rules_with
+from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with
 
 KEY = "Software\\Acme"
 BOX = "1\\\\Box"

@@ -25,7 +25,7 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
     RestoreCheckpoint,
 )
-from tests.drive import ADD, Driver, with_root
+from tests.support.drive import ADD, Driver, with_root
 
 KEY = "Software\\Acme"
 

@@ -6,7 +6,7 @@ import networkx as nx
 import pytest
 
 from clusckpt_spec.api.control_codes import ControlCode
-from tests.model.waits.wait_graph import (
+from tests.support.model.waits.wait_graph import (
     Caller,
     ClusterService,
     Code,

@@ -19,9 +19,9 @@ from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.readings import READINGS
-from tests.oracle.factored.groups import GroupRun
-from tests.oracle.factored.test_follower import random_rules
-from tests.oracle.factored.traces import random_trace
+from tests.support.oracle.factored.comparison import random_rules
+from tests.support.oracle.factored.groups import GroupRun
+from tests.support.oracle.factored.traces import random_trace
 
 RULES = WINDOWS_OBSERVED_RULES
 TRACES = Path(__file__).parents[2] / "data" / "realistic"
@@ -79,6 +79,7 @@ def test_a_group_of_thirty_is_decided(shows):
     assert [report.violation.line for report in wrong] == [run.lines[-1].number] * 2
 
 
+@pytest.mark.thorough
 def test_a_large_group_with_clock_skew_rejects_an_unwritten_value():
     """Views need the order of the lines, but the coarsest bound does not."""
     run = GroupRun(Random(2), RULES, 16, "one")
@@ -148,6 +149,7 @@ def assert_views_accept(header, lines, rules):
                 continue
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", READINGS)
 @settings(max_examples=12)
 @given(seed=seeds)

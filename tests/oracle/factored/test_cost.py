@@ -8,8 +8,8 @@ from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.transitions import Transitions, shared_transitions
 from clusckpt_spec.formats import events
-from tests.oracle.factored.clusters import header, line
-from tests.oracle.factored.test_follower import compare
+from tests.support.oracle.factored.clusters import header, line
+from tests.support.oracle.factored.comparison import compare
 
 ONLINE = line(events.OnlineClusterResource("A"), 0)
 

@@ -15,8 +15,8 @@ from clusckpt.oracle.passes import ordinary_report
 from clusckpt_model.steps import step
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import TraceLine
-from tests.oracle.factored.groups import NODES, GroupRun
-from tests.oracle.factored.test_follower import every_state
+from tests.support.oracle.factored.comparison import every_state
+from tests.support.oracle.factored.groups import NODES, GroupRun
 
 RULES = WINDOWS_OBSERVED_RULES
 SEEDS = range(12)

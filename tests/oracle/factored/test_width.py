@@ -10,8 +10,8 @@ from clusckpt.cli.app import app
 from clusckpt.oracle.budget import work_budget
 from clusckpt.oracle.factored.transitions import transitions_for
 from clusckpt_spec.formats import events
-from tests.benchmarks.width import WORKLOADS, save, through_plugin, wide_trace
-from tests.oracle.factored.clusters import header, line
+from tests.support.benchmarks.width import WORKLOADS, save, through_plugin, wide_trace
+from tests.support.oracle.factored.clusters import header, line
 
 KIT = Path(__file__).parents[2] / "data" / "kit"
 KEY = "S\\A"

@@ -20,8 +20,8 @@ from clusckpt.oracle.histories.steps import Ordering, precedes
 from clusckpt.oracle.ordinary import OrdinaryFollower
 from clusckpt.oracle.replay import Follower
 from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
-from tests.benchmarks.survives import survives
-from tests.oracle.histories.recorder import BUGS, Shape, key_of, record
+from tests.support.benchmarks.survives import survives
+from tests.support.oracle.histories.recorder import BUGS, Shape, key_of, record
 
 RULEBOOKS = (WINDOWS_OBSERVED_RULES, MSCS_PAGE_RULES, KB174070_RULES)
 KEYS = ("Software\\A", "Software\\B")

@@ -29,7 +29,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from clusckpt_spec.register import RuleID
-from tests.oracle.minimization.traces import NODES, header, key_of, run, trace, violation
+from tests.support.oracle.minimization.traces import NODES, header, key_of, run, trace, violation
 
 FLIPS = resources.files("clusckpt").joinpath("data", "incidents", "rc11-login-mode-flips.jsonl")
 

@@ -15,8 +15,8 @@ from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import Observation, Trace
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
-from tests.drive import ADD, DELETE
-from tests.oracle.minimization.traces import NODES, header, key_of, trace, violation
+from tests.support.drive import ADD, DELETE
+from tests.support.oracle.minimization.traces import NODES, header, key_of, trace, violation
 
 RULES = rulebook(WINDOWS_OBSERVED)
 REFUSED = Path(__file__).parents[2] / "data" / "refused"

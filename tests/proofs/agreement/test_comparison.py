@@ -11,6 +11,7 @@ from clusckpt_model.state import ClusterState
 from clusckpt_proofs.agreement import FINITE_SCOPES, Comparison, FiniteScope, compare
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.readings import READINGS
+from tests.support.selection import case
 
 PINNED = {
     "one node, backup": (2526, 282, 42546, 1780),
@@ -43,9 +44,26 @@ PINNED = {
 """States of model and system, then steps of both; a change here is a change of the rules."""
 
 SMALLEST = next(scope for scope in FINITE_SCOPES if scope.name == "nested roots")
+SLOW = {
+    "nested roots of two resources",
+    "one possible owner",
+    "one group",
+    "observed, one key",
+    "two nodes, one key",
+    "shared root",
+    "nested roots on two nodes",
+    "one node, backup",
+    "ms-cmrp, one key",
+    "observed, shared root",
+    "ms-cmrp, shared root",
+}
 
 
-@pytest.mark.parametrize("scope", FINITE_SCOPES, ids=lambda one: one.name)
+@pytest.mark.parametrize(
+    "scope",
+    [case(scope, thorough=scope.name in SLOW) for scope in FINITE_SCOPES],
+    ids=lambda scope: scope.name,
+)
 def test_model_and_transition_system_agree(scope: FiniteScope) -> None:
     """In every state of a finite scope, both allow the same steps."""
     assert compare(scope) == Comparison(*PINNED[scope.name], disagreement=None)

@@ -9,8 +9,13 @@ from clusckpt_proofs.witness_run import DEADLOCK, call_program, run
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.compiler import Concrete, Program
-from tests.model.waits.wait_graph import EntryPoint, OrdinaryCode, closed_cycle, wait_for_graph
-from tests.proofs.agreement.wait_comparison import (
+from tests.support.model.waits.wait_graph import (
+    EntryPoint,
+    OrdinaryCode,
+    closed_cycle,
+    wait_for_graph,
+)
+from tests.support.proofs.agreement.wait_comparison import (
     USUAL,
     CallCodes,
     WaitComparison,

@@ -17,6 +17,7 @@ FIGURES = ["mscs-page", "603", "413", "413", "413", "88944", "0"]
 SHARED = Design(Naming.NATIVE, Forest.ONE, ((0,), (0,)), ((0, 1), (1,)))
 
 
+@pytest.mark.thorough
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_exactly_the_flagged_resources_lose_data(capsys: pytest.CaptureFixture[str]) -> None:
     """The transition system and the model confirm the analysis on every small design."""

@@ -13,7 +13,7 @@ from clusckpt_proofs.witness_run import SCOPE, checkpoint_program, checkpoint_wi
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.symbols import Declaration
-from tests.proofs.mutation.toy import harness
+from tests.support.proofs.mutation.toy import harness
 
 
 def _after(world: Interpretation, entry: Declaration, place: tuple[int, ...], moment: int) -> int:

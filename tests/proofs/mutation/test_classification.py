@@ -6,7 +6,7 @@ from clusckpt_proofs.mutation.classification import Classifier, Fate
 from clusckpt_proofs.mutation.findings import describe_difference
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE
-from tests.proofs.mutation.toy import SYSTEM, fates, harness
+from tests.support.proofs.mutation.toy import SYSTEM, fates, harness
 
 
 def _of(fate: Fate, name: str) -> set[str]:

@@ -11,7 +11,7 @@ from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
-from tests.proofs.mutation.toy import LAMPS, SYSTEM
+from tests.support.proofs.mutation.toy import LAMPS, SYSTEM
 
 CALL_SYSTEM = TransitionSystem(CALLS, MSCS_PAGE, unbounded())
 

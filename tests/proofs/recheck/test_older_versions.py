@@ -18,7 +18,7 @@ from clusckpt_proofs.recheck.older_versions import (
     names_digest,
 )
 from clusckpt_proofs.recheck.records import MANIFEST, Manifest
-from tests.releases.test_released import RELEASES
+from tests.support.releases.released import RELEASES
 
 WRITTEN = Path(__file__).parents[2] / "data" / "earlier" / "certificates"
 STEP = "mscs-page/calls/step/one_code_at_a_time/pass_on"

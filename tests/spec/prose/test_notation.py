@@ -77,7 +77,7 @@ from clusckpt_spec.system.clause import (
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import OFFLINE, Symbols, declare, unbounded
 from clusckpt_spec.system.terms import mentioned
-from tests.spec.prose.printed import (
+from tests.support.spec.prose.printed import (
     BEGIN_OFFLINE,
     CAPTURE,
     CAPTURED_WHILE_ONLINE,

@@ -21,7 +21,7 @@ from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.containers.state import ContainerState
 from clusckpt_spec.system.symbols import DELETED, ONLINE, declare, unbounded
 from clusckpt_spec.system.terms import Term
-from tests.spec.system.small_variants import choosing, refuted
+from tests.support.spec.system.small_variants import choosing, refuted
 
 ACTIONS = {action.name: action for action in CONTAINERS.actions}
 

@@ -13,7 +13,7 @@ from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.lists.state import ListState
 from clusckpt_spec.system.symbols import declare, unbounded
 from clusckpt_spec.system.terms import Term
-from tests.spec.system.small_variants import choosing, refuted
+from tests.support.spec.system.small_variants import choosing, refuted
 
 ACTIONS = {action.name: action for action in LISTS.actions}
 

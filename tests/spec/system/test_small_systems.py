@@ -15,7 +15,7 @@ from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.symbols import Role, declarations, declare, unbounded, variables
 from clusckpt_spec.system.system import Specification
 from clusckpt_spec.system.terms import mentioned
-from tests.spec.system.small_variants import VARIANTS, proofs
+from tests.support.spec.system.small_variants import VARIANTS, proofs
 
 SMALL = (LISTS, CONTAINERS)
 BY_NAME = pytest.mark.parametrize("specification", SMALL, ids=lambda one: one.name)

@@ -32,7 +32,7 @@ from clusckpt_model.registry import key_fits, value_name_fits
 from clusckpt_model.steps import step
 from clusckpt_spec.formats.events import MoveClusterGroup
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.stateful.diff_replicator import Replicator
+from tests.support.stateful.diff_replicator import Replicator
 
 
 def drawn(draw, count=2000):

@@ -14,8 +14,8 @@ from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.adapter import Answer, ResetParams
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import MSCS_PAGE
-from tests.testkit.conformance.faulty_system import with_bug
-from tests.testkit.conformance.human import Human
+from tests.support.testkit.conformance.faulty_system import with_bug
+from tests.support.testkit.conformance.human import Human
 
 BUDGET = ("--reading", "mscs-page", "--rules", "CKPT-FAILOVER", "--rules", "CKPT-TREE-REPLACED")
 

@@ -1,9 +1,7 @@
 """Systems that refuse features or report little: what runs, and what the report claims."""
 
 import io
-import runpy
 import sys
-from pathlib import Path
 from unittest.mock import Mock
 
 import msgspec
@@ -23,11 +21,9 @@ from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.conformance import ConformanceReport
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
-from tests.commands import run
+from tests.support.commands import run
+from tests.support.testkit.conformance.limited_systems import NoRestore, Replicator
 
-Replicator = runpy.run_path(str(Path(__file__).parents[3] / "docs/examples/replicator.py"))[
-    "Replicator"
-]
 PLAN = Plan((WINDOWS_OBSERVED,), Budget(programs=1))
 FEATURES = ("instances-share-a-key", "nested-roots", "many-roots", "dependency-order")
 
@@ -70,13 +66,6 @@ class WithStates(WithCodes):
     def state(self, resource):
         """Return the resource's state."""
         return "Online" if resource in self.running else "Offline"
-
-
-class NoRestore(Replicator):
-    """Violates the restore rule."""
-
-    def restore(self, resource):
-        """Do nothing."""
 
 
 @pytest.fixture

@@ -19,7 +19,7 @@ from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
-from tests.commands import run
+from tests.support.commands import run
 
 PLAN = Plan((WINDOWS_OBSERVED,), Budget(programs=1))
 BLACK_BOX = ("RegSetValueEx", "OnlineClusterResource", "OfflineClusterResource", "MoveClusterGroup")
@@ -33,6 +33,7 @@ def only(monkeypatch):
     )
 
 
+@pytest.mark.thorough
 def test_quick_suite_tests_the_seven_rules_within_its_limits():
     system = Mock(wraps=ModelSystem(WINDOWS_OBSERVED))
     options = QuickOptions(frozenset(case.disruption for case in CASES))

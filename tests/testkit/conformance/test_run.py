@@ -21,7 +21,12 @@ from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resour
 from clusckpt_spec.formats.events import AnyEvent, OfflineClusterResource, QuorumChange
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID
-from tests.testkit.conformance.faulty_system import CrashingParty, ShyParty, planted_bug, with_bug
+from tests.support.testkit.conformance.faulty_system import (
+    CrashingParty,
+    ShyParty,
+    planted_bug,
+    with_bug,
+)
 
 CAUGHT = {
     "skip capture": 4,

@@ -29,7 +29,7 @@ from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.formats.trace import Observation, OwnChoice, Trace, TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
-from tests.commands import run
+from tests.support.commands import run
 
 RECREATED_ROOT = Path(__file__).parents[2] / "data" / "recreated-root.jsonl"
 ADD = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"

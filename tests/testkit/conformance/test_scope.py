@@ -13,7 +13,7 @@ from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.commands import run
+from tests.support.commands import run
 
 REFUSAL = SystemFault(Fault(FaultKind.UNSUPPORTED, "", "", ""))
 

@@ -26,8 +26,8 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
 )
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
-from tests.programs import c_compiler, perl, program
-from tests.testkit.examples.clusters import (
+from tests.support.programs import c_compiler, perl, program
+from tests.support.testkit.examples.clusters import (
     ADD,
     DELETE,
     LOOK,
@@ -37,7 +37,7 @@ from tests.testkit.examples.clusters import (
     readings_of,
     write,
 )
-from tests.testkit.examples.session import RpcError, Session, alive
+from tests.support.testkit.examples.session import RpcError, Session, alive
 
 FOLDER = Path(str(files("clusckpt") / "data" / "examples"))
 LINES = 150

@@ -32,7 +32,7 @@ from clusckpt_spec.formats.events import (
     RestoreClusterDatabase,
 )
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
-from tests.testkit.examples.clusters import (
+from tests.support.testkit.examples.clusters import (
     ADD,
     DELETE,
     GET,
@@ -44,7 +44,7 @@ from tests.testkit.examples.clusters import (
     readings_of,
     write,
 )
-from tests.testkit.examples.session import MAX_WAIT, RpcError, Session, alive
+from tests.support.testkit.examples.session import MAX_WAIT, RpcError, Session, alive
 
 FOLDER = Path(str(files("clusckpt") / "data" / "examples" / "small_cluster"))
 NEVER = "600"

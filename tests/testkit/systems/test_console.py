@@ -33,7 +33,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.formats.values import RawValue
-from tests.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
+from tests.support.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
 
 KEY = "Software\\Acme"
 START = ResetParams(

@@ -14,7 +14,7 @@ from clusckpt_spec.formats.adapter import Answer, Implementation, ObserveParams,
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 from clusckpt_spec.formats.events import NodeCrash
 
-HOSTILE = Path(__file__).parent / "hostile" / "adapter.py"
+HOSTILE = Path(__file__).parents[2] / "support/testkit/systems/hostile/adapter.py"
 CLUSTER = Cluster(CLUSTER_FORMAT, ("N1",), (), ())
 PATIENCE_S = 30.0
 IMPATIENCE_S = 1.0

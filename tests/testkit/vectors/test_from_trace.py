@@ -13,9 +13,9 @@ from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.events import DllOnline
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.formats.vectors import VectorFile
-from tests.oracle.minimization.traces import header, trace, violation
-from tests.testkit.vectors.samples import header as header_of
-from tests.testkit.vectors.samples import lines
+from tests.support.oracle.minimization.traces import header, trace, violation
+from tests.support.testkit.vectors.samples import header as header_of
+from tests.support.testkit.vectors.samples import lines
 
 FLIPS = resources.files("clusckpt").joinpath("data", "incidents", "rc11-login-mode-flips.jsonl")
 

@@ -46,6 +46,7 @@ def summary(case: GeneratedCase | Case) -> tuple[object, ...]:
     return case.id, case.readings, case.rules, case.ambiguities, case.kills
 
 
+@pytest.mark.thorough
 def test_output_does_not_depend_on_the_hash_seed() -> None:
     """Two processes that hash in different ways write the same file."""
     written = {

@@ -6,7 +6,7 @@ from clusckpt.oracle import VerdictKind, replay
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.vectors import Case, VectorFile
 from clusckpt_spec.readings import READINGS
-from tests.testkit.vectors.samples import header, lines, sample
+from tests.support.testkit.vectors.samples import header, lines, sample
 
 CASES = sample(24)
 

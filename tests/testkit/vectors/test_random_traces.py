@@ -24,8 +24,8 @@ from clusckpt_spec.formats.cluster import (
 from clusckpt_spec.formats.events import AnyEvent, OnlineClusterResource, TraceOnly
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
 from clusckpt_spec.formats.vectors import Start
-from tests.drive import ADD, DELETE
-from tests.testkit.vectors.samples import header, lines
+from tests.support.drive import ADD, DELETE
+from tests.support.testkit.vectors.samples import header, lines
 
 ROOT, SUBKEY, CONTAINER, NODES = "Software\\A", "Software\\A\\B", "1\\\\K", ("N1", "N2")
 VALUES = (1, 2, "x", "", {"type": "REG_BINARY", "hex": "00"})

@@ -12,11 +12,11 @@ from pathlib import Path
 import pytest
 
 from clusckpt.testkit.vectors.bundled import committed, folder
-from tests import programs
+from tests.support import programs
 
 RUNNERS = Path(str(folder())).parent / "runners"
-HERE = Path(__file__).resolve().parent
-SERVED = HERE / "served.py"
+SUPPORT = Path(__file__).resolve().parents[2] / "support" / "testkit" / "vectors"
+SERVED = SUPPORT / "served.py"
 
 Told = dict[str, str]
 """What became of each case."""
@@ -47,7 +47,7 @@ def compiled(tmp_path_factory: pytest.TempPathFactory) -> Path:
         programs.c_compiler(),
         *flags,
         RUNNERS / "runner.c",
-        HERE / "adapter.c",
+        SUPPORT / "adapter.c",
         "-o",
         program,
         "-lcjson",

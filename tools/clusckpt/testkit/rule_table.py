@@ -174,7 +174,7 @@ TESTS_FILE = "rule-tests.json"
 """The marked tests by rule, as `python -m tests.rule_links` writes them."""
 
 MONITORS_FILE = "rule-monitors.json"
-"""The rules of each monitor in tests/monitors, written by the same command."""
+"""The rules of each monitor in tests/support/monitors, written by the same command."""
 
 
 @dataclass(frozen=True, slots=True)

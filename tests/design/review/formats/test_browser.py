@@ -13,8 +13,8 @@ from selenium.webdriver.support.wait import WebDriverWait
 
 from clusckpt.design.review.formats.page import page
 from clusckpt_model.rules import MSCS_PAGE_RULES
-from tests.browsing import chromium, logged
-from tests.design.review.formats.designs import (
+from tests.support.browsing import chromium, logged
+from tests.support.design.review.formats.designs import (
     Reviewed,
     every_section,
     hostile,
@@ -22,7 +22,7 @@ from tests.design.review.formats.designs import (
     reviewed,
     three_findings,
 )
-from tests.pages.traces import HOSTILE
+from tests.support.pages.traces import HOSTILE
 
 Open = Callable[[Reviewed], webdriver.Chrome]
 

@@ -15,8 +15,8 @@ from clusckpt.design.repairs import RepairStrategy, repair_design, repaired_clus
 from clusckpt.design.repairs.repair import BACKUP_FIRST
 from clusckpt.files.cluster_file import dump_cluster, load_cluster
 from clusckpt_spec.formats.cluster import Cluster
-from tests.designs import clusters
-from tests.programs import program
+from tests.support.designs import clusters
+from tests.support.programs import program
 
 BLOCK = r"""# As we run it
 format: clusckpt-cluster/1

@@ -9,9 +9,14 @@ import networkx as nx
 import pytest
 
 from clusckpt.design.review.formats.graphs import dot, graphml
-from tests.design.review.formats.designs import Reviewed, hostile, sql_server, three_findings
-from tests.pages.traces import HOSTILE
-from tests.programs import program
+from tests.support.design.review.formats.designs import (
+    Reviewed,
+    hostile,
+    sql_server,
+    three_findings,
+)
+from tests.support.pages.traces import HOSTILE
+from tests.support.programs import program
 
 SVG_TEXT = "{http://www.w3.org/2000/svg}text"
 

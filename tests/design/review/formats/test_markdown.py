@@ -6,8 +6,8 @@ from markdown_it import MarkdownIt
 
 from clusckpt.design.review.formats.markdown import code, markdown
 from clusckpt_spec.formats.review import Acceptance
-from tests.design.review.formats.designs import hostile, resource, reviewed, sql_server
-from tests.pages.traces import HOSTILE
+from tests.support.design.review.formats.designs import hostile, resource, reviewed, sql_server
+from tests.support.pages.traces import HOSTILE
 
 WHOLE = r"""# Checkpoint review of `SQL Server with key management`
 

@@ -21,8 +21,8 @@ from clusckpt_spec.formats.review import (
     UndecidedPair,
     Unread,
 )
-from tests.browsing import HtmlReader
-from tests.design.review.formats.designs import (
+from tests.support.browsing import HtmlReader
+from tests.support.design.review.formats.designs import (
     LONG,
     Reviewed,
     hostile,
@@ -31,7 +31,7 @@ from tests.design.review.formats.designs import (
     sql_server,
     three_findings,
 )
-from tests.pages.traces import HOSTILE
+from tests.support.pages.traces import HOSTILE
 
 
 def html(of: Reviewed, document: ReviewDocument | None = None) -> str:

@@ -9,10 +9,16 @@ from tree_sitter import Node
 
 from clusckpt.design.review import document_of, read_design, review_design
 from clusckpt.design.review.formats.powershell import powershell
-from tests.commands import run
-from tests.design.review.formats.designs import Reviewed, hostile, resource, reviewed, sql_server
-from tests.pages.traces import HOSTILE
-from tests.powershell.check import PARSER, faults, nodes_in, text_of
+from tests.support.commands import run
+from tests.support.design.review.formats.designs import (
+    Reviewed,
+    hostile,
+    resource,
+    reviewed,
+    sql_server,
+)
+from tests.support.pages.traces import HOSTILE
+from tests.support.powershell.check import PARSER, faults, nodes_in, text_of
 
 PRODUCTION = Path(__file__).parents[3] / "data" / "repairs" / "production.yaml"
 """Four nodes and fourteen resources, with apostrophes, dollars and brackets in their names."""

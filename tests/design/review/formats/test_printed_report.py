@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.browsing import HtmlReader, chromium
-from tests.commands import run
-from tests.programs import program
+from tests.support.browsing import HtmlReader, chromium
+from tests.support.commands import run
+from tests.support.programs import program
 
 DESIGN = Path(__file__).parents[3] / "data/designs/thirty.yaml"
 

@@ -14,7 +14,7 @@ from clusckpt.design.advice import ALL_ADVICE
 from clusckpt.design.review.formats.sarif import sarif
 from clusckpt.design.review.origins import find_origins
 from clusckpt_spec.formats.review import Acceptance, NotKnown, UndecidedPair, Unread
-from tests.design.review.formats.designs import (
+from tests.support.design.review.formats.designs import (
     LONG,
     Reviewed,
     hostile,
@@ -23,7 +23,7 @@ from tests.design.review.formats.designs import (
     sql_server,
     three_findings,
 )
-from tests.pages.traces import HOSTILE
+from tests.support.pages.traces import HOSTILE
 
 SCHEMA = Path(__file__).parents[3] / "data" / "sarif" / "sarif-schema-2.1.0.json"
 

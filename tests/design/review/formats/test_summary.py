@@ -4,7 +4,12 @@ import msgspec
 
 from clusckpt.design.review.formats.summary import Summary, summary_of
 from clusckpt_spec.formats.review import Acceptance, Overwritten, Restore, Seen, Unread
-from tests.design.review.formats.designs import resource, reviewed, sql_server, three_findings
+from tests.support.design.review.formats.designs import (
+    resource,
+    reviewed,
+    sql_server,
+    three_findings,
+)
 
 
 def test_single_finding_is_shown_with_resources_and_key() -> None:

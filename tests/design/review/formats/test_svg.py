@@ -6,7 +6,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from clusckpt.design.review.formats.svg import Picture, picture_of, svg
-from tests.design.review.formats.designs import (
+from tests.support.design.review.formats.designs import (
     LONG,
     Reviewed,
     hostile,
@@ -14,7 +14,7 @@ from tests.design.review.formats.designs import (
     reviewed,
     three_findings,
 )
-from tests.pages.traces import HOSTILE
+from tests.support.pages.traces import HOSTILE
 
 NAMES = [f"R{place:02}" for place in range(50)]
 

@@ -1,8 +1,0 @@
-"""Regenerate the hives and `.reg` files in `tests/data/exports`: `python -m tests.hives`."""
-
-from tests.hives.key_management import FOLDER, key_management_files
-
-for name, content in key_management_files().items():
-    path = FOLDER / name
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_bytes(content)

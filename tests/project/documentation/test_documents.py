@@ -1,0 +1,176 @@
+"""The documentation's links, paths, commands, options and defaults match the code."""
+
+import re
+from collections.abc import Callable
+from functools import cache
+from inspect import signature
+from pathlib import Path
+from typing import Any
+
+import pytest
+from typer.main import get_command
+
+import clusckpt
+from clusckpt.checking.options import CheckOptions
+from clusckpt.cli.app import SUMMARIES, app
+from clusckpt.design.plans import verify
+
+# pytester forgets the modules that an in-process run is the first to import.
+from clusckpt.pytest_plugin import DEFAULT_READING, oracle, summary  # noqa: F401
+from clusckpt.stateful import CheckpointMachine
+from clusckpt_proofs.queries import check_invariant
+from clusckpt_spec.prose.markdown import anchor
+from clusckpt_spec.prose.pages import headings
+from clusckpt_spec.readings import reading
+from tests.support.documents import page
+
+pytest_plugins = ["pytester"]
+
+REPOSITORY = Path(__file__).resolve().parents[3]
+COMMANDS = REPOSITORY / "docs" / "reference" / "commands.md"
+FOLDERS = ("docs", "spec/clusckpt_spec", "model", "tools", "proofs", "tests")
+DOCUMENTS = sorted(
+    path.relative_to(REPOSITORY).as_posix()
+    for path in (
+        *REPOSITORY.glob("*.md"),
+        *(found for folder in FOLDERS for found in (REPOSITORY / folder).rglob("*.md")),
+    )
+)
+LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)")
+NAMED = re.compile(r"`((?:spec|model|proofs|tests|\.ci)/[\w./-]+)`")
+CODE = re.compile(r"^ *```.*?^ *```$|`[^`]+`", re.MULTILINE | re.DOTALL)
+COMMAND = re.compile(r"(?<!from )clusckpt ([a-z]+)((?: [^`\n#|;]*)?)")
+COMMON_OPTIONS = {
+    "review": ("--format", "--reading", "--stand-ins"),
+    "check": ("--format", "--reading", "--stand-ins"),
+    "export": ("--stand-ins",),
+    **dict.fromkeys(("conform", "prove"), ("--format", "--reading")),
+    **dict.fromkeys(("explain", "gallery", "rules"), ("--format",)),
+}
+"""The options of each command that the reference describes once, under "Common behaviour"."""
+
+
+@pytest.mark.parametrize("name", DOCUMENTS)
+def test_commands_and_options_exist(name: str) -> None:
+    text = "\n".join(CODE.findall((REPOSITORY / name).read_text(encoding="utf-8")))
+    unknown = [
+        f"{command} {option}"
+        for command, rest in COMMAND.findall(text)
+        for option in ("", *re.findall(r"(?<= )--[a-z][a-z-]+", rest.partition(" -- ")[0]))
+        if command not in SUMMARIES or (option and option not in options(command))
+    ]
+
+    assert unknown == []
+
+
+@cache
+def options(command: str) -> set[str]:
+    """Return the options of a command."""
+    found = get_command(app).get_command(None, command)
+    return {"--help", *(option for parameter in found.params for option in parameter.opts)}
+
+
+@pytest.mark.parametrize("command", SUMMARIES)
+def test_the_reference_lists_every_option(command: str) -> None:
+    """The section of a command has one row for each of its options, and no other."""
+    section = COMMANDS.read_text(encoding="utf-8").split(f"\n## `{command}`\n")[1].split("\n## ")[0]
+    listed = re.findall(r"^\| `(--[a-z-]+)", section, re.MULTILINE)
+
+    assert sorted({*listed, *COMMON_OPTIONS.get(command, ()), "--output", "--help"}) == sorted(
+        option for option in options(command) if option.startswith("--")
+    )
+
+
+@pytest.mark.parametrize("name", DOCUMENTS)
+def test_links_and_paths_exist(name: str) -> None:
+    document = REPOSITORY / name
+    text = re.sub(
+        r"^```.*?^```$", "", document.read_text(encoding="utf-8"), flags=re.MULTILINE | re.DOTALL
+    )
+    wrong = [path for path in NAMED.findall(text) if not (REPOSITORY / path).exists()]
+    for place, heading in LINK.findall(text):
+        target = document.parent / place if place else document
+        if not target.exists():
+            wrong.append(place)
+        elif heading and heading not in map(anchor, headings(target.read_text(encoding="utf-8"))):
+            wrong.append(f"{place}#{heading}")
+
+    assert wrong == []
+
+
+def test_event_object_example_detects_unsaved_change(pytester: pytest.Pytester) -> None:
+    """The example passes, and fails with a full report if the tool does not save a change."""
+    example = (REPOSITORY / "docs/examples/test_tool.py").read_text(encoding="utf-8")
+    forgetful = re.sub(r"\S.*# without this line the test fails", "pass", example)
+    pytester.makepyfile(test_tool=example, test_forgetful=forgetful)
+    result = pytester.runpytest_inprocess()
+
+    result.assert_outcomes(passed=1, failed=1)
+    result.stdout.fnmatch_lines(
+        [
+            "*RuleBroken: CKPT-CAPTURE-ONLINE is violated under windows-observed, or else *:",
+            "* 4. Group G is moved to N2 (MoveClusterGroup)",
+            "*   got      Software?Acme on N2: Port = 1",
+            "*   allowed  Software?Acme on N2: Port = 2",
+            "*   because  CKPT-CAPTURE-ONLINE Capture on change while online: “Whenever *",
+            "*MsCS*learn.microsoft.com*",
+            "*   or else  CKPT-RESTORE-BEFORE-ONLINE; to distinguish the two, record the stored *",
+            "*Captured trace for clusckpt check call*",
+            '{"call":"MoveClusterGroup",*',
+            "2 traces checked: 1 conforms, 1 violates",
+            "4 rules exercised: CKPT-CAPTURE-ONLINE, CKPT-MOVE-GROUP, CKPT-ONLINE-STATES, CKPT-RE*",
+        ]
+    )
+
+
+@pytest.mark.parametrize(
+    ("port", "outcome"), [('settings["N1"]}}', "passed"), ('{"Port": 1}}}', "failed")]
+)
+def test_fixture_example_passes_and_detects_a_stale_port(pytester, port, outcome):
+    (example,) = re.findall(r"```python\n(.*?)```", page("how-to/use-the-oracle.md"), re.DOTALL)
+    pytester.makepyfile(example.replace('settings["N1"]}}', port))
+
+    pytester.runpytest_inprocess().assert_outcomes(**{outcome: 1})
+
+
+def test_the_trusted_parts_have_the_stated_sizes():
+    """The sizes in ARCHITECTURE.md are rounded, so they may be off by a tenth."""
+    text = (REPOSITORY / "ARCHITECTURE.md").read_text(encoding="utf-8")
+    stated = re.findall(r"\| `(\S+)` \| ([\d,]+) \|", text)
+
+    assert len(stated) == 3
+    for name, size in stated:
+        files = (REPOSITORY / name).rglob("*.py") if "." not in name else [REPOSITORY / name]
+        lines = sum(path.read_bytes().count(b"\n") for path in files)
+        assert lines == pytest.approx(int(size.replace(",", "")), rel=0.1), name
+
+
+def default(function: Callable[..., object], parameter: str) -> Any:
+    """Return the default value of a parameter."""
+    return signature(function).parameters[parameter].default
+
+
+def test_the_table_of_default_readings_matches_the_code() -> None:
+    """Each entry point with a declared default has that default in its row."""
+    rows = re.findall(
+        r"^\| (`.+?) \| (`.+?) \| .+ \|$", page("reference/readings.md"), re.MULTILINE
+    )
+    documented = {
+        entry: re.findall(r"`(.+?)`", readings)
+        for entries, readings in rows
+        for entry in re.findall(r"`(.+?)`", entries)
+    }
+    declared = {
+        "check": CheckOptions().deciding,
+        "checkpoint_oracle": [reading(DEFAULT_READING)],
+        "CheckpointMachine": [CheckpointMachine.reading],
+        "clusckpt.conform": default(clusckpt.conform, "readings"),
+        "clusckpt.review": [default(clusckpt.review, "reading")],
+        "explain": [default(verify, "rules").reading],
+        "clusckpt.step": [default(clusckpt.step, "rules").reading],
+        "check_invariant": [default(check_invariant, "reading")],
+    }
+
+    assert {entry: documented[entry] for entry in declared} == {
+        entry: [chosen.name for chosen in readings] for entry, readings in declared.items()
+    }

@@ -1,0 +1,93 @@
+"""`docs/reference/library.md` lists every public name, and no other."""
+
+import ast
+import re
+from importlib import import_module
+from pathlib import Path
+from pkgutil import iter_modules
+from types import ModuleType
+
+import pytest
+
+import clusckpt_spec.formats
+
+pytest_plugins = ["pytester"]
+
+REPOSITORY = Path(__file__).resolve().parents[3]
+PAGE = (REPOSITORY / "docs" / "reference" / "library.md").read_text(encoding="utf-8")
+HEADING = re.compile(r"^##+ `([\w.]+)`$", re.MULTILINE)
+TABLE = re.compile(r"^\| (?:Names|Module) \|.*\n.*\n((?:\|.*\n)+)", re.MULTILINE)
+MODULES = [
+    "clusckpt",
+    "clusckpt.examples",
+    "clusckpt.files.errors",
+    "clusckpt.pytest_plugin",
+    "clusckpt.stateful",
+    "clusckpt_proofs.queries",
+    "clusckpt_spec.readings",
+]
+
+
+def public_names(module: ModuleType) -> list[str]:
+    """Return `__all__`, or else every name that the module defines without an underscore."""
+    if hasattr(module, "__all__"):
+        return sorted(module.__all__)
+    names = []
+    for node in ast.parse(Path(str(module.__file__)).read_text(encoding="utf-8")).body:
+        match node:
+            case ast.ClassDef(name=name) | ast.FunctionDef(name=name):
+                names.append(name)
+            case ast.Assign(targets=[ast.Name(id=name)]) | ast.AnnAssign(target=ast.Name(id=name)):
+                names.append(name)
+    return sorted(name for name in names if not name.startswith("_"))
+
+
+def rows(module):
+    """Return the names in each cell of the table in a module's section."""
+    parts = HEADING.split(PAGE)
+    (table,) = TABLE.findall(parts[parts.index(module) + 1])
+    return [
+        [re.findall(r"`(\w+)`", cell) for cell in line.split("|")[1:3]]
+        for line in table.splitlines()
+    ]
+
+
+@pytest.mark.parametrize("module", MODULES)
+def test_every_public_name_is_listed(module):
+    listed = [name for names, _ in rows(module) for name in names]
+
+    assert sorted(listed) == public_names(import_module(module))
+
+
+def test_every_format_module_is_listed_with_names_that_it_defines():
+    listed = {module: names for (module,), names in rows("clusckpt_spec.formats")}
+
+    assert set(listed) == {module.name for module in iter_modules(clusckpt_spec.formats.__path__)}
+    for module, names in listed.items():
+        assert set(names) <= set(public_names(import_module(f"clusckpt_spec.formats.{module}")))
+
+
+def test_no_other_module_is_listed():
+    assert sorted(HEADING.findall(PAGE)) == sorted([*MODULES, "clusckpt_spec.formats"])
+
+
+def test_every_fixture_marker_and_option_is_listed(pytester: pytest.Pytester) -> None:
+    output = "\n".join(
+        pytester.runpytest_inprocess(flag).stdout.str()
+        for flag in ("--fixtures", "--markers", "--help")
+    )
+    names = set(re.findall(r"(?:--)?\b(?:checkpoint|clusckpt)[-_][a-z][\w-]+", output))
+
+    assert names == {
+        "--clusckpt-assume-failures",
+        "--clusckpt-fail-undecided",
+        "--clusckpt-strict",
+        "clusckpt_strict",
+        "clusckpt_assume_failures",
+        "clusckpt_fail_undecided",
+        "checkpoint_cluster",
+        "checkpoint_oracle",
+        "clusckpt_reading",
+        "--clusckpt-reading",
+    }
+    assert [name for name in names if name not in PAGE] == []

@@ -1,0 +1,82 @@
+"""Helpers for testing HTML reports: a structural parser and a headless browser."""
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from html.parser import HTMLParser
+
+from selenium import webdriver
+
+from tests.support.programs import program
+
+VOID = {"meta", "br", "rect", "path", "circle", "input"}
+
+
+class HtmlReader(HTMLParser):
+    """An HTML parser that records elements and text, and checks that tags are properly nested."""
+
+    def __init__(self, text: str) -> None:
+        """Parse an HTML document."""
+        super().__init__()
+        self.elements: list[tuple[str, dict[str, str | None]]] = []
+        self.text: list[str] = []
+        self.open: list[str] = []
+        self.feed(text)
+        self.close()
+
+    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
+        """Record an element, and mark it as open unless it is a void element."""
+        self.elements.append((tag, dict(attrs)))
+        if tag not in VOID:
+            self.open.append(tag)
+
+    def handle_startendtag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
+        """Record a self-closing element."""
+        self.elements.append((tag, dict(attrs)))
+
+    def handle_endtag(self, tag: str) -> None:
+        """Close the element that is open."""
+        assert self.open.pop() == tag
+
+    def handle_data(self, data: str) -> None:
+        """Record text."""
+        if data.strip():
+            self.text.append(data.strip())
+
+    def all(self, tag: str) -> list[dict[str, str | None]]:
+        """Return the attributes of every element with this tag."""
+        return [attributes for name, attributes in self.elements if name == tag]
+
+    def with_class(self, name: str) -> list[dict[str, str | None]]:
+        """Return the attributes of every element with this class."""
+        return [one for _, one in self.elements if name in (one.get("class") or "").split()]
+
+
+BROWSERS = ("chromium", "chromium-browser", "google-chrome")
+
+
+@contextmanager
+def chromium() -> Iterator[webdriver.Chrome]:
+    """Yield a headless browser that can access only local files."""
+    options = webdriver.ChromeOptions()
+    options.binary_location = program(*BROWSERS)
+    for argument in (
+        "--headless=new",
+        "--no-sandbox",  # the sandbox does not work as root, as in a container
+        "--disable-dev-shm-usage",
+        "--disable-background-networking",
+        "--host-resolver-rules=MAP * ~NOTFOUND",
+        "--window-size=1280,900",
+    ):
+        options.add_argument(argument)
+    service = webdriver.ChromeService(executable_path=program("chromedriver"))
+    driver = webdriver.Chrome(options=options, service=service)
+    try:
+        yield driver
+    finally:
+        driver.quit()
+
+
+def logged(driver: webdriver.Chrome) -> list[str]:
+    """Return the messages in the browser's console."""
+    log: Callable[[str], list[dict[str, str]]] = driver.get_log
+    return [entry["message"] for entry in log("browser")]

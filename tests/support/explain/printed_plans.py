@@ -1,0 +1,34 @@
+"""Incidents of every kind, and the commands that `explain` prints for them."""
+
+import json
+from pathlib import Path
+
+from typer.testing import CliRunner
+
+from clusckpt.cli.app import app
+
+DATA = Path(__file__).parents[2] / "data" / "explain"
+VIEW, PROVIDER = DATA / "32-bit-view.yaml", DATA / "checkpoint-on-provider.yaml"
+KEY, WOW = "Software\\Acme", "Software\\Wow6432Node\\Acme"
+CASES = [
+    (VIEW, KEY, "", WOW),
+    (VIEW, WOW, "", WOW),
+    (PROVIDER, KEY, "", KEY),
+    (PROVIDER, KEY, "SQL", KEY),
+    (PROVIDER, f"{KEY}\\Sub", "SQL", f"{KEY}\\Sub"),
+]
+
+
+def printed(*arguments):
+    """Return the JSON result."""
+    result = CliRunner().invoke(app, ["explain", *map(str, arguments), "--format", "json"])
+    return json.loads(result.stdout)
+
+
+def commands(design, key, service, starts):
+    """Return the commands for an offline edit of Port."""
+    answer = printed(
+        *("--setting", "Port", "--should-be", "2", "--online", "no", "--then", "start"),
+        *("--file", design, "--key", f"HKLM\\{key}", "--service", service, "--starts", starts),
+    )
+    return [line for step in answer["now"] for line in step["commands"] if "<" not in line]

@@ -1,0 +1,165 @@
+"""Install clusckpt in each supported way, outside the repository, and run typical commands.
+
+The matrix covers a wheel, an sdist and a git URL (of the last commit); every installed Python; the
+lowest and newest dependency versions; and with and without extras. By default every pair of choices
+is covered, and `--all` runs every combination. Needs network access.
+"""
+
+import argparse
+import os
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from itertools import cycle, product
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from rich.console import Console
+from rich.markup import escape
+from rich.table import Table
+
+REPOSITORY = Path(__file__).resolve().parents[2]
+DATA = REPOSITORY / "tools" / "clusckpt" / "data"
+PYTHONS = ("python3.11", "python3.12", "python3.13", "python3.14")
+WAYS = ("wheel", "sdist", "git URL")
+EXTRAS = "[fleet,proofs,pytest]"
+BESIDE = (("lowest", ""), ("newest", EXTRAS), ("lowest", EXTRAS), ("newest", ""))
+SCRIPTS = "Scripts" if sys.platform == "win32" else "bin"
+
+JOBS = (
+    (0, "clusckpt --version"),
+    (0, "clusckpt demo --quick"),
+    (1, "clusckpt review page-example.yaml"),
+    (1, "clusckpt review page-example.yaml --format html --output page.html"),
+    (0, "clusckpt check kb912397-setting-comes-back.jsonl"),
+    (0, "python -m pytest test_unrelated.py"),
+    (0, "python -m pytest test_fixtures.py"),
+)
+"""The commands to run, each with its expected exit status."""
+
+JOBS_WITH_EXTRAS = (
+    (1, "clusckpt review --fleet . --glob=*.yaml --parquet --output results"),
+    (0, "python -m clusckpt.design.fleet.scheduler"),
+)
+"""The commands that need extras: a fleet review, and an import of the Dask scheduler module."""
+
+FILES = (
+    DATA / "clusters" / "page-example.yaml",
+    DATA / "incidents" / "kb912397-setting-comes-back.jsonl",
+)
+TESTS = {
+    "test_unrelated.py": "def test_it(): pass",
+    "test_fixtures.py": """
+def test_it(checkpoint_cluster, checkpoint_oracle):
+    checkpoint_oracle.begin(checkpoint_cluster)
+    checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
+""",
+}
+"""Sample user tests, which the pytest commands run."""
+
+
+@dataclass(frozen=True, slots=True)
+class Installation:
+    """One point in the matrix: Python, package source, dependency versions and extras."""
+
+    python: str
+    way: str
+    versions: str
+    extras: str
+
+    def requirement(self, built: Path) -> str:
+        """Return the requirement to pass to pip, in the form that the README gives."""
+        urls = {
+            "wheel": next(built.glob("*.whl")).as_uri(),
+            "sdist": next(built.glob("*.tar.gz")).as_uri(),
+            # Older releases of pip want a host.
+            "git URL": REPOSITORY.as_uri().replace("file://", "git+file://localhost"),
+        }
+        return f"clusckpt{self.extras} @ {urls[self.way]}"
+
+
+def build(folder: Path) -> None:
+    """Make a wheel and an sdist of this tree."""
+    hatch = [sys.executable, "-m", "hatchling", "build", "--directory", str(folder)]
+    run(hatch, REPOSITORY)
+
+
+def run(command: Sequence[str], folder: Path) -> "subprocess.CompletedProcess[str]":
+    """Run a command in a folder, without this repository on the Python path."""
+    environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
+    return subprocess.run(  # noqa: S603 - our own commands
+        command, cwd=folder, env=environment, capture_output=True, text=True, check=False
+    )
+
+
+def failures(installation: Installation, built: Path, folder: Path) -> Iterator[str]:
+    """Install clusckpt in an empty folder, run the commands, and yield a message per failure."""
+    scripts = folder / "environment" / SCRIPTS
+    run([installation.python, "-m", "venv", "--without-pip", "environment"], folder)
+    pip = [
+        installation.python,
+        "-m",
+        "pip",
+        "--python",
+        str(scripts / "python"),
+        "install",
+        "--quiet",
+    ]
+    bounds = ["--constraint", str(REPOSITORY / ".ci" / "lowest.lock")]
+    lowest = bounds if installation.versions == "lowest" else []
+    installed = run([*pip, *lowest, installation.requirement(built), "pytest"], folder)
+    if installed.returncode:
+        yield f"pip: {installed.stderr.strip().splitlines()[-1]}"
+        return
+    for path in FILES:
+        shutil.copy(path, folder)
+    for name, text in TESTS.items():
+        (folder / name).write_text(text, encoding="utf-8")
+    for status, command in (*JOBS, *(JOBS_WITH_EXTRAS if installation.extras else ())):
+        program, *arguments = command.split()
+        done = run([str(scripts / program), *arguments], folder)
+        if done.returncode != status:
+            last = (done.stderr or done.stdout).strip().splitlines()[-1:]
+            yield f"{command}: status {done.returncode} ({' '.join(last)})"
+
+
+def is_python(python: str) -> bool:
+    """Return whether a command runs Python. Some shims exist only to report that it is missing."""
+    return bool(shutil.which(python)) and run([python, "-c", ""], REPOSITORY).returncode == 0
+
+
+def planned(pythons: Sequence[str], *, every: bool) -> list[Installation]:
+    """Return the installations to test: all of them, or enough to cover every pair of choices."""
+    places = list(product(pythons, WAYS))
+    if every:
+        return [Installation(*place, *beside) for place in places for beside in BESIDE]
+    return [Installation(*place, *beside) for place, beside in zip(places, cycle(BESIDE))]
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Test the installations and print a table. Return 1 if any fails."""
+    parser = argparse.ArgumentParser("python -m tests.installations", description=__doc__)
+    parser.add_argument("--python", nargs="+", help="interpreters to use; default: all installed")
+    parser.add_argument("--all", action="store_true", help="try every combination")
+    chosen = parser.parse_args(arguments)
+    plan = planned(chosen.python or list(filter(is_python, PYTHONS)), every=chosen.all)
+    table = Table("Python", "from", "versions", "extras", "jobs")
+    failed = False
+    with TemporaryDirectory() as built:
+        build(Path(built))
+        for installation in plan:
+            with TemporaryDirectory() as folder:
+                found = list(failures(installation, Path(built), Path(folder)))
+            failed |= bool(found)
+            result = "\n".join(found) or "all work"
+            row = installation.python, installation.way, installation.versions, installation.extras
+            table.add_row(*map(escape, (*row, result)))
+            sys.stderr.write(f"{' '.join(row)}: {result}\n")
+    Console().print(table)
+    return int(failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
