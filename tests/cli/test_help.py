@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 
 from clusckpt.cli.app import SUMMARIES, TASKS
-from clusckpt.cli.output import PlainConsole, write_verbatim
+from clusckpt.cli.output import write_verbatim
+from clusckpt.pages.console import PlainConsole
 from tests.support.commands import run
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))

@@ -1,33 +1,31 @@
-r"""The public API: the reference model, trace oracle, design review and conformance kit.
+"""Check designs, implementations and traces against the rules of cluster checkpointing.
 
-Start with `step`, which returns every allowed outcome of an event in a state. The names in
-`__all__` are documented in docs/reference/library.md. They are imported lazily, because pytest
-imports this package in every run to load its plugin.
+`review` finds resources that can overwrite each other's registry keys:
 
->>> from clusckpt import MSCS_PAGE_RULES, initial_state, replay, step
->>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, RegistryCheckpoint
->>> from clusckpt_spec.formats.cluster import Resource
->>> from clusckpt_spec.formats.events import OnlineClusterResource, RegSetValueEx
->>> from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, TraceLine
->>> root = RegistryCheckpoint("Software\\Acme")
->>> resource = Resource("SQL", group="G", registry_checkpoints=(root,))
->>> cluster = Cluster(CLUSTER_FORMAT, ("N1", "N2"), (Group("G", owner="N1"),), (resource,))
->>> header = Header(TRACE_FORMAT, cluster, registry={"N1": {"Software\\Acme": {"Port": 1}}})
+    report = clusckpt.review("cluster.yaml")
 
-The outcomes of one event, under the reading that follows Microsoft's "Checkpointing" page:
+`conform` tests an implementation, which is a class or the command line of an adapter:
 
->>> outcomes = step(initial_state(header), OnlineClusterResource("SQL"), MSCS_PAGE_RULES)
->>> sorted(outcome.status.name for outcome in outcomes)
+    report = clusckpt.conform(["python", "adapter.py"])
+
+`check` decides whether the rules allow a recorded trace, as a regression oracle:
+
+    report = clusckpt.check("trace.jsonl", strict=True)
+
+Each report has `passed` and the exit `status` of its command, and prints as the text report:
+
+    assert report.passed, str(report)
+
+`step` is the reference model behind all three. It returns every allowed outcome of an event:
+
+>>> from clusckpt import step
+>>> from clusckpt.examples import two_nodes
+>>> from clusckpt_spec.formats.events import OnlineClusterResource
+>>> sorted(outcome.status.name for outcome in step(two_nodes(), OnlineClusterResource("A")))
 ['ERROR_IO_PENDING', 'ERROR_SUCCESS']
 
-The verdict on a trace in which a restart did not overwrite an offline change:
-
->>> change = RegSetValueEx("N1", "Software\\Acme", "Port", 2)
->>> seen = Observation(registry={"N1": {"Software\\Acme": {"Port": 2}}})
->>> online = TraceLine(3, OnlineClusterResource("SQL"), "ERROR_SUCCESS", seen)
->>> report = replay(header, [TraceLine(2, change), online], MSCS_PAGE_RULES)
->>> report.kind.value, report.violation.line, str(report.violation.rule)
-('violates', 3, 'CKPT-OFFLINE-OVERWRITTEN')
+`clusckpt.stateful` has the Hypothesis state machine, and `clusckpt_proofs.check_invariant` proves
+your own properties with Z3. Use `help` on each name for its arguments.
 """
 
 from importlib import import_module as _import_module
@@ -93,7 +91,7 @@ _keep_old_names()
 
 
 def __getattr__(name: str) -> object:
-    """Import a public name on first use."""
+    """Import a public name on first use: pytest imports this package in every run."""
     if name not in __all__:
         message = f"module {__name__!r} has no attribute {name!r}"
         raise AttributeError(message)

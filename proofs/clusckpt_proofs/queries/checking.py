@@ -30,7 +30,7 @@ from clusckpt_proofs.queries.printing import formula_text, printable
 from clusckpt_proofs.queries.query import Property, Query, as_query
 from clusckpt_proofs.queries.replay import describe, trace_of, violates
 from clusckpt_proofs.queries.search import default_scopes, for_formula, schedule
-from clusckpt_proofs.queries.suspicions import doubts
+from clusckpt_proofs.queries.suspicions import formula_warnings
 from clusckpt_proofs.queries.without import excluded_actions, specification_without
 from clusckpt_proofs.stratification import sort_cycle
 from clusckpt_proofs.unbounded import after_action
@@ -87,8 +87,13 @@ class QueryResult:
         """The exit status: 0 if the query's claim is true, 1 if it is false, 3 if undecided."""
         return {"proved": 0, "reachable": 0, "violated": 1, "unreachable": 1}.get(self.verdict, 3)
 
-    def __bool__(self) -> bool:
+    @property
+    def passed(self) -> bool:
+        """Whether the status is 0. This is also the truth value of the result."""
         return self.status == 0
+
+    def __bool__(self) -> bool:
+        return self.passed
 
     def __str__(self) -> str:
         warnings = (f"warning: {warning}" for warning in self.warnings)
@@ -179,7 +184,7 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
     return replace(
         result,
         assumptions=assumptions,
-        warnings=(*doubts(formula, evaluation), *result.warnings),
+        warnings=(*formula_warnings(formula, evaluation), *result.warnings),
         formula=formula_text(formula, asks_reachable=first.asks_reachable),
     )
 

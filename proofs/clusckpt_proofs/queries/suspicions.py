@@ -19,7 +19,7 @@ _TIMES: Final = {
 """The words in the name of a state that suggest an earlier or a later one."""
 
 
-def doubts(formula: Term, evaluation: Evaluation) -> Iterator[str]:
+def formula_warnings(formula: Term, evaluation: Evaluation) -> Iterator[str]:
     """Yield a warning for each sign."""
     if len(evaluation.arguments.states) > 1:
         yield from _swapped_states(evaluation.function)

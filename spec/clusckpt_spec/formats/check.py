@@ -1,9 +1,11 @@
 """`clusckpt-check/1`: the report of `clusckpt check`, with a verdict for each trace."""
 
-from typing import Any, Final, Literal
+from typing import Any, ClassVar, Final, Literal
 
 import msgspec
 from msgspec import UNSET, UnsetType
+
+from clusckpt_spec.formats.result import Result
 
 CHECK_FORMAT: Final = "clusckpt-check/1"
 
@@ -221,7 +223,7 @@ class UnreadableTrace(_Part, frozen=True):
     summary: str = ""
 
 
-class CheckReport(_Part, frozen=True):
+class CheckReport(_Part, Result, frozen=True):
     """The complete report. Every input is listed in either `traces` or `unreadable`.
 
     `together` is set for several traces under several readings.
@@ -231,6 +233,8 @@ class CheckReport(_Part, frozen=True):
     traces: tuple[TraceReport, ...]
     together: TogetherReport | None = None
     unreadable: tuple[UnreadableTrace, ...] = ()
+
+    _renderer: ClassVar[str] = "clusckpt.checking.text:as_text"
 
     @property
     def status(self) -> int:

@@ -4,11 +4,12 @@ Every other form of a review (text, Markdown, SARIF, HTML and diagrams) is gener
 document, so they all agree.
 """
 
-from typing import Final, Literal
+from typing import ClassVar, Final, Literal
 
 import msgspec
 
 from clusckpt_spec.formats.cluster import View
+from clusckpt_spec.formats.result import Result
 
 REVIEW_FORMAT: Final = "clusckpt-review/1"
 
@@ -341,7 +342,7 @@ class Since(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaul
     earlier: tuple[Earlier, ...] = ()
 
 
-class ReviewDocument(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+class ReviewDocument(Result, frozen=True):
     """The complete review.
 
     `status` is the exit status. `free` lists the resources proved to have no key collision, and
@@ -373,3 +374,5 @@ class ReviewDocument(msgspec.Struct, frozen=True, forbid_unknown_fields=True, om
     since: Since | None = None
     failovers: tuple[Failover, ...] = ()
     errors: tuple[str, ...] = ()
+
+    _renderer: ClassVar[str] = "clusckpt.design.review.text:as_text"

@@ -29,8 +29,8 @@ Instances that share a key: A, B
     when A or B comes online on N1 or N2 while the other is online there, for example
     after a move or failover of GA or GB
   Repair (fewest changes, checked by reviewing the changed design):
-  resource  before        after
-  B         Software\X\Y  Software\X (B)\Y
+  resource  before          after
+  B         "Software\X\Y"  "Software\X (B)\Y"
     Impact
       First back up the cluster database: the only good data may be in a stored copy or
       a container.

@@ -11,10 +11,11 @@ from msgspec.structs import replace
 import clusckpt
 from clusckpt.testkit.conformance import Budget, Plan, quick, shrinking
 from clusckpt.testkit.conformance import run as run_random
+from clusckpt.testkit.conformance.junit import junit
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES
 from clusckpt.testkit.conformance.report import dump_report, report
-from clusckpt.testkit.conformance.text import junit, text
+from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint

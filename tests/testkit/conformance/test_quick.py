@@ -10,10 +10,11 @@ from msgspec.structs import replace
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.testkit.conformance import Budget, Plan, quick
+from clusckpt.testkit.conformance.junit import junit
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES
 from clusckpt.testkit.conformance.report import report
-from clusckpt.testkit.conformance.text import junit, text
+from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.ambiguities import AmbiguityID

@@ -25,13 +25,14 @@ from clusckpt.testkit.conformance import (
     run,
 )
 from clusckpt.testkit.conformance.artifacts import write_artifacts
+from clusckpt.testkit.conformance.junit import junit
 from clusckpt.testkit.conformance.report import (
     Difference,
     compare_reports,
     difference_lines,
     dump_report,
 )
-from clusckpt.testkit.conformance.text import junit, text
+from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.adapter import Implementation
 from clusckpt_spec.formats.conformance import FaultRecord, RuleResult

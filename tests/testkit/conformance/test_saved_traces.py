@@ -16,12 +16,13 @@ from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.underspecified import OPEN_CHOICES
 from clusckpt.testkit.conformance import Plan, quick
 from clusckpt.testkit.conformance.artifacts import write_artifacts
+from clusckpt.testkit.conformance.junit import junit
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES
 from clusckpt.testkit.conformance.report import dump_report, report
 from clusckpt.testkit.conformance.result import Finding, result_of, session_for
 from clusckpt.testkit.conformance.saved_traces import saved_trace, session_header
-from clusckpt.testkit.conformance.text import junit, text
+from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.ambiguities import AmbiguityID

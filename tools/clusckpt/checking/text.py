@@ -19,6 +19,7 @@ from clusckpt.checking.descriptions import (
 )
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.files.messages import shell_command
+from clusckpt.pages.console import printed
 from clusckpt.pages.descriptions import describe_other_rule, or_other_rule
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
@@ -37,6 +38,11 @@ _DATA_RULES: Final = (
     RuleID.KB_SAVE_AT_OFFLINE,
     RuleID.RESTORE_BEFORE_ONLINE,
 )
+
+
+def as_text(report: CheckReport) -> str:
+    """Return the report as `str` shows it."""
+    return printed(lambda console: show_report(console, report))
 
 
 def show_report(console: Console, report: CheckReport, *, diagnose: bool = False) -> None:

@@ -30,6 +30,7 @@ from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind
 from clusckpt.testkit import MAX_SHRINKS
 from clusckpt.testkit.conformance.artifacts import write_artifacts, write_slices
+from clusckpt.testkit.conformance.junit import junit
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
 from clusckpt.testkit.conformance.report import (
@@ -43,7 +44,7 @@ from clusckpt.testkit.conformance.result import Plan, Result
 from clusckpt.testkit.conformance.run import run
 from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS, Sandbox
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
-from clusckpt.testkit.conformance.text import junit, text
+from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.console import ConsoleSystem
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem

@@ -6,6 +6,8 @@ from contextlib import contextmanager, redirect_stdout
 from io import StringIO
 from typing import Any, Final
 
+from clusckpt.pages.console import without_padding
+
 METAVARS: Final = {
     "path": "FILE",
     "file": "FILE",
@@ -37,16 +39,6 @@ def _default_metavar(param: Any, ctx: Any) -> str:  # noqa: ANN401 - typer's own
     else:  # Older versions of Typer use Click's types.
         name = "|".join(getattr(param.type, "choices", ())) or param.type.name
     return name if "|" in name else METAVARS.get(name.lower().removesuffix(" range"), "NAME")
-
-
-def without_padding(text: str) -> str:
-    r"""Remove the spaces at the end of each complete line.
-
-    >>> without_padding("a  \n  b \nc ")
-    'a\n  b\nc '
-    """
-    *lines, rest = text.split("\n")
-    return "\n".join([*(line.rstrip(" ") for line in lines), rest])
 
 
 class _Buffer(StringIO):

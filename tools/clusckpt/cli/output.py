@@ -3,38 +3,20 @@
 import json
 import re
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from io import StringIO, TextIOWrapper
 from pathlib import Path
 from typing import Any
 
 from rich.console import Console
-from rich.segment import Segment
-from rich.text import Text
 from typer import BadParameter
 
-from clusckpt.cli.help import without_padding
 from clusckpt.files.atomic_write import atomic_writer
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import printable
 from clusckpt.files.secondary_output import errors_so_far, secondary_output
-
-PLAIN_WIDTH = 100
-"""The width of tables when the output is not a terminal."""
-
-
-class PlainConsole(Console):
-    """A console that escapes control characters, so that input cannot manipulate the terminal."""
-
-    def render_str(self, text: str, **options: Any) -> Text:  # noqa: ANN401 - as rich has them
-        """Convert a string to Rich text, escaping unprintable characters."""
-        return super().render_str(printable(text), **options)
-
-    def _render_buffer(self, buffer: Iterable[Segment]) -> str:
-        # Rich pads tables and wrapped text. `write_verbatim` does not come through here.
-        rendered = super()._render_buffer(buffer)
-        return rendered if self.is_terminal else without_padding(rendered)
+from clusckpt.pages.console import PLAIN_WIDTH, PlainConsole
 
 
 @contextmanager

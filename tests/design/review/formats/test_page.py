@@ -36,7 +36,7 @@ from tests.support.pages.traces import HOSTILE
 
 def html(of: Reviewed, document: ReviewDocument | None = None) -> str:
     """Return the HTML report of a review, optionally with another document."""
-    return page(document or of.document, of.cluster, MSCS_PAGE_RULES)
+    return page(of.document if document is None else document, of.cluster, MSCS_PAGE_RULES)
 
 
 @cache

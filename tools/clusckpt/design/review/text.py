@@ -48,6 +48,7 @@ from clusckpt.design.review.text_layout import (
     visible_items,
 )
 from clusckpt.files.messages import counted
+from clusckpt.pages.console import printed
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import (
     Advice,
@@ -116,6 +117,11 @@ STYLES: dict[Severity, str] = {
     "two-failures": "bold yellow",
     "owner-change": "bold cyan",
 }
+
+
+def as_text(review: ReviewDocument) -> str:
+    """Return the review as `str` shows it."""
+    return printed(lambda console: show_review(console, review))
 
 
 def show_review(console: Console, review: ReviewDocument, cluster: Cluster | None = None) -> None:
@@ -289,7 +295,7 @@ def _repair(repair: Repair) -> Iterator[RenderableType]:
     for change in visible_items(repair.names, MAX_NAMES):
         view = _in_view(change.view)
         changes.add_row(
-            *map(plain, (change.resource, f"{change.before}{view}", f"{change.after}{view}"))
+            *map(plain, (change.resource, f'"{change.before}"{view}', f'"{change.after}"{view}'))
         )
     for owners in visible_items(repair.owners, MAX_NAMES):
         lists = (f"possible owners {', '.join(names)}" for names in (owners.before, owners.after))

@@ -1,74 +1,337 @@
-"""Format a conformance report as JUnit XML. The plain text is defined with the report's format."""
+"""Format a conformance report as text."""
 
-from xml.etree import ElementTree as ET
+import textwrap
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import groupby
 
-from clusckpt.pages.junit import replace_invalid_xml
-from clusckpt_spec.formats.conformance import CaseRecord, ConformanceReport, RuleResult
+from clusckpt.files.messages import counted
+from clusckpt_spec.formats.conformance import (
+    NOT_SELECTED,
+    ConformanceReport,
+    DecidedRecord,
+    FindingRecord,
+)
+from clusckpt_spec.register import RuleID
 
-text = ConformanceReport.lines
+_RARELY_TRIED = 5
+"""Coverage items with fewer programs than this are listed as rarely tried."""
+
+_ESSENTIAL_RULES = {"capture": RuleID.CAPTURE_ONLINE, "restore": RuleID.RESTORE_BEFORE_ONLINE}
+"""A pass that did not test one of these means little, so it gets a warning."""
 
 
-def junit(document: ConformanceReport) -> str:
-    """Return JUnit XML with one test case per rule, or per case of a fixed suite."""
-    rules = () if document.suite else document.rules
-    suite = ET.Element(
-        "testsuite",
-        name=replace_invalid_xml(f"clusckpt conform {document.implementation.name}".strip()),
-        time=str(document.seconds),
+def as_text(document: ConformanceReport) -> str:
+    """Return the report as `str` shows it."""
+    return "\n".join(text(document))
+
+
+def text(document: ConformanceReport, *, coverage: bool = False) -> tuple[str, ...]:
+    """Return the lines of the report. `coverage` adds what was tested."""
+    lines = (
+        _headline(document),
+        *_findings(document),
+        *_faults(document),
+        "",
+        *_details(document),
+        *_extent(document),
+        *_cases(document),
+        *_other_readings(document),
+        *((*_coverage(document), *_pairs(document), *_rules(document)) if coverage else ()),
+        "",
+        *_not_tested_lines(document),
+        *_warning_lines(document),
+        f'{_summary(document)} ("clusckpt rules" lists all {len(document.rules)})'
+        + ("" if coverage else "; --coverage lists what was tested"),
     )
+    return tuple(map(_escaped, lines))
+
+
+def caveats(document: ConformanceReport) -> tuple[str, ...]:
+    """Return the lines that qualify the verdict: what was not tested, and any errors."""
+    resumed = [_resumed(document)] if document.resumed else []
+    return (*resumed, *_not_tested_lines(document), *_warning_lines(document))
+
+
+def _escaped(line: str) -> str:
+    """Escape unprintable characters: names and messages come from the implementation."""
+    return "".join(char if char.isprintable() else f"\\u{ord(char):04x}" for char in line)
+
+
+def _resumed(document: ConformanceReport) -> str:
+    times = [case.earlier for case in document.cases if case.earlier]
+    if not times:
+        return "resumed: some results come from an earlier, unfinished run"
+    count = f"{len(times)} of {counted(document.programs, 'result')}"
+    return f"resumed: an earlier, unfinished run gave {count}, the first at {min(times)}"
+
+
+def _headline(document: ConformanceReport) -> str:
+    version = document.implementation.version
+    name = document.implementation.name + (version and f", version {version}")
+    return f"{document.verdict}: {name}" + ("" if document.findings else f" ({_scope(document)})")
+
+
+_MAX_NOT_TESTED = 5
+_MAIN_FEATURES = ("a key shared by two resources", "nested roots", "dependencies")
+
+
+def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
+    """Unless there is a violation, yield the first rules and features that were not tested."""
+    if document.findings:
+        return
+    rules = [rule.rule for rule in document.rules if rule.verdict == "not exercised"]
+    untried = [item for item in document.tried if not item.programs]
+    untried.sort(key=lambda item: (item.kind not in _MAIN_FEATURES, item.group != "life cycles"))
+    for title, names in (("rules", rules), ("features", [item.kind for item in untried])):
+        if names:
+            yield from _wrapped_list(f"{title} not tested", _first(names, _MAX_NOT_TESTED))
+    if message := document.refusals.get("reset"):
+        yield f"some clusters were refused: {message}"
+
+
+def _first(names: Sequence[str], limit: int, hint: str = "") -> list[str]:
+    more = len(names) - limit
+    return [*names[:limit], f"and {more} more{hint}"] if more > 1 else [*names]
+
+
+def _warning_lines(document: ConformanceReport) -> Iterator[str]:
+    """Yield a warning for each essential rule that was not tested, and the errors."""
+    untested = {
+        rule.rule: rule.reason for rule in document.rules if rule.verdict == "not exercised"
+    }
+    for name, rule in _ESSENTIAL_RULES.items():
+        if rule in untested and not document.findings:
+            yield f"warning: {name} was never tested ({rule}): {untested[rule]}"
+    yield from (f"error: {error}" for error in document.errors)
+
+
+def _summary(document: ConformanceReport) -> str:
+    broken = ", ".join(dict.fromkeys(finding.rule for finding in document.findings))
+    size = counted(document.programs, "case" if document.suite else "program")
+    if skipped := sum(case.verdict == "skipped" for case in document.cases):
+        size += f" ({skipped} skipped)"
+    return (
+        f"{document.verdict} {broken}".rstrip()
+        + " (resumed)" * document.resumed
+        + f": {size} in {document.seconds:.1f} s, {_rules_tested(document)}"
+    )
+
+
+def _rules_tested(document: ConformanceReport) -> str:
+    tested = sum(rule.verdict != "not exercised" for rule in document.rules)
+    return f"{tested} of {len(document.rules)} rules tested"
+
+
+def _details(document: ConformanceReport) -> Iterator[str]:
     if document.resumed:
-        ET.SubElement(ET.SubElement(suite, "properties"), "property", name="resumed", value="true")
-    for rule in rules:
-        _add_rule_case(suite, rule, document)
-    for record in document.cases:
-        _add_suite_case(suite, record, document.suite)
-    for required in document.required_not_tested:
-        case = ET.SubElement(suite, "testcase", classname="clusckpt", name=f"--require {required}")
-        ET.SubElement(case, "error", message="the rule was not tested")
-    if document.faults:
-        case = ET.SubElement(
-            suite, "testcase", classname="clusckpt", name="the implementation answers"
+        yield f"  {_resumed(document)}"
+    if document.required_not_tested:
+        yield f"  required, but not tested: {', '.join(document.required_not_tested)}"
+    if document.without_status and not document.findings:
+        yield f"  the adapter returned no status for {', '.join(document.without_status)}"
+    if document.consistent:
+        verb = "is" if len(document.consistent) == 1 else "are each"
+        yield f"  {', '.join(document.consistent)} {verb} consistent with all observations"
+        for choice in document.own_choices:
+            yield f"  implementation choice (left open by the documents): {choice}"
+    elif document.findings:
+        asked = ", ".join(entry.reading for entry in document.readings)
+        yield f"  no reading is consistent with all observations; checked: {asked}"
+
+
+def _extent(document: ConformanceReport) -> Iterator[str]:
+    if document.undecided:
+        in_part = f"{document.undecided} of {document.executions} executions"
+        yield f"  {in_part} were only partly checked: too many possible states"
+    if document.interrupted:
+        yield "  interrupted before the budget was used up; results are partial"
+    yield (
+        f"  {counted(document.programs, 'program')}, {counted(document.executions, 'execution')} "
+        f"in {document.seconds:.1f} s; budget {document.budget}, seed {document.seed}"
+    )
+    if document.programs_not_run:
+        yield f"  refused or interrupted: {counted(document.programs_not_run, 'more program')}"
+    if document.kit:
+        yield f"  tested by clusckpt {document.kit} on {document.date}"
+    if document.check:
+        yield f"  check the saved traces: {document.check}"
+
+
+def _scope(document: ConformanceReport) -> str:
+    parts = [_rules_tested(document)]
+    if document.without_status:
+        parts.append(f"no status checked for {counted(len(document.without_status), 'call')}")
+    if document.always_refused:
+        parts.append(
+            f"always refused: {', '.join(name.split()[-1] for name in document.always_refused)}"
         )
-        lines = [
-            f"{fault.kind}: {fault.method}: {fault.detail} ({fault.times})"
-            for fault in document.faults
-        ]
-        ET.SubElement(
-            case, "error", message=replace_invalid_xml(lines[0])
-        ).text = replace_invalid_xml("\n".join(lines))
-    if notes := document.caveats():
-        ET.SubElement(suite, "system-out").text = replace_invalid_xml("\n".join(notes))
-    for count, tag in (
-        ("tests", "testcase"),
-        ("failures", "failure"),
-        ("errors", "error"),
-        ("skipped", "skipped"),
-    ):
-        suite.set(count, str(len(suite.findall(f".//{tag}"))))
-    ET.indent(suite)
-    return ET.tostring(suite, encoding="unicode", xml_declaration=True) + "\n"
+    return "; ".join(parts)
 
 
-def _add_suite_case(suite: ET.Element, record: CaseRecord, name: str) -> None:
-    case = ET.SubElement(suite, "testcase", classname=f"clusckpt.{name}", name=record.name)
-    detail = replace_invalid_xml(record.detail)
-    if record.earlier:
-        properties = ET.SubElement(case, "properties")
-        ET.SubElement(properties, "property", name="earlier", value=record.earlier)
-    if tag := {"violates": "failure", "undecided": "error", "skipped": "skipped"}.get(
-        record.verdict
-    ):
-        ET.SubElement(case, tag, message=detail.partition("\n")[0]).text = detail
-    elif detail:
-        ET.SubElement(case, "system-out").text = detail
+def _cases(document: ConformanceReport) -> Iterator[str]:
+    if not document.suite:
+        return
+    yield from ("", f"suite {document.suite}")
+    for case in document.cases:
+        if case.detail != NOT_SELECTED:
+            reason = case.detail.partition("\n")[0]
+            earlier = case.earlier and f" (ran at {case.earlier})"
+            yield f"  {case.verdict:10} {case.name}{earlier}" + (reason and f": {reason}")
+    if count := sum(case.detail == NOT_SELECTED for case in document.cases):
+        yield f"  {'skipped':10} {counted(count, 'case')}: {NOT_SELECTED}"
+    yield ""
+    for entry in document.decided:
+        if entry.refuted:
+            yield f"decided {entry.ambiguity}: {entry.question}"
+            choices = (
+                f"possible: {', '.join(entry.possible)}; ruled out: {', '.join(entry.refuted)}"
+            )
+            yield f"  {choices}{_difference_from_windows(entry)}"
+    yield from _wrapped_list(
+        "not decided", (entry.ambiguity for entry in document.decided if not entry.refuted)
+    )
 
 
-def _add_rule_case(suite: ET.Element, rule: RuleResult, document: ConformanceReport) -> None:
-    case = ET.SubElement(suite, "testcase", classname="clusckpt", name=rule.rule)
-    if rule.verdict == "not exercised":
-        ET.SubElement(case, "skipped", message=replace_invalid_xml(rule.reason))
-    if rule.verdict == "violates":
-        findings = (*document.findings, *document.refutations)
-        record = next(record for record in findings if record.rule == rule.rule)
-        failure = ET.SubElement(case, "failure", message=replace_invalid_xml(record.got))
-        failure.text = replace_invalid_xml("\n".join(filter(None, (*record.story, record.check))))
+def _difference_from_windows(entry: DecidedRecord) -> str:
+    if entry.tolerated:
+        return "; no document decides this, so it is allowed"
+    return "; this contradicts windows-observed" if entry.specified in entry.refuted else ""
+
+
+_MAX_PAIRS = 12
+
+
+def _pairs(document: ConformanceReport) -> Iterator[str]:
+    missing = [" + ".join(pair) for pair in document.pairs_not_covered]
+    if total := document.pairs_covered + len(missing):
+        yield from ("", f"covered {document.pairs_covered} of {total} pairs of features")
+    if missing and not document.findings:
+        yield from _wrapped_list(
+            "pairs not covered", _first(missing, _MAX_PAIRS, " (see --format json)")
+        )
+    if document.features_not_supported:
+        yield from _wrapped_list(
+            "features that the adapter does not support", document.features_not_supported
+        )
+
+
+def _findings(document: ConformanceReport) -> Iterator[str]:
+    findings = document.findings
+    # One bug usually fails many cases of a suite, and the list of cases names them all.
+    shown = (
+        sorted(findings, key=lambda finding: len(finding.trace))[:1] if document.suite else findings
+    )
+    for finding in shown:
+        whole = len(document.readings) > len(finding.readings)
+        what = "the closest reading does not allow" if whole else "no reading allows"
+        yield ""
+        named = ", or else ".join(filter(None, (finding.rule, finding.or_else)))
+        program = f"the case {finding.case}" if finding.case else "this program"
+        yield f"violates {named}: {what} the result of {program} ({_calls(finding)})"
+        yield from finding.story
+        if finding.instead_of:
+            rules = ", ".join(finding.instead_of)
+            yield (
+                f"   With what the adapter can observe, this is how a violation of {rules} appears."
+            )
+        if not finding.steady:
+            yield "   Not reproducible: the implementation behaved differently on a rerun."
+        if finding.partly_shrunk:
+            yield f"   Shrinking was stopped early. To go on, {_how_to_shrink(finding)}."
+        if finding.check:
+            yield f"   check    {finding.check}"
+        else:
+            yield "   trace    --artifacts FOLDER saves the full trace; the JSON report has it too"
+    if more := len(findings) - len(shown):
+        yield ""
+        yield f"{counted(more, 'more case')} failed; to see one, run it alone with --case NAME"
+
+
+def _how_to_shrink(finding: FindingRecord) -> str:
+    if finding.case:
+        return f"use --case {finding.case} --shrink with a higher --max-shrinks"
+    return "raise --max-shrinks, or use --database FOLDER: each run continues from the last one"
+
+
+def _calls(finding: FindingRecord) -> str:
+    return counted(len(finding.trace) - 1, "call")
+
+
+def _faults(document: ConformanceReport) -> Iterator[str]:
+    for fault in document.faults:
+        yield ""
+        yield f"fault: {fault.kind} at {fault.method} (count: {fault.times}): {fault.detail}"
+        yield f"  hint: {fault.advice}"
+
+
+def _coverage(document: ConformanceReport) -> Iterator[str]:
+    """Yield the coverage of data, keys and life cycles, with the reason for each gap."""
+    if not document.tried:
+        return
+    yield ""
+    for group, kinds in groupby(document.tried, key=lambda item: item.group):
+        yield from _wrapped_list(f"tried {group}", [item.kind for item in kinds if item.programs])
+    reasons: dict[str, list[str]] = {}
+    for item in document.tried:
+        if not item.programs:
+            reasons.setdefault(item.reason, []).append(item.kind)
+    for reason, names in reasons.items():
+        yield from _wrapped_list(f"not tried ({reason})", names)
+    seldom = [item.kind for item in document.tried if 0 < item.programs < _RARELY_TRIED]
+    if seldom and not document.suite and document.verdict == "conforms":
+        yield from _wrapped_list("rarely tried (increase --budget for more coverage)", seldom)
+
+
+def _rules(document: ConformanceReport) -> Iterator[str]:
+    tested = [rule for rule in document.rules if rule.verdict != "not exercised"]
+    yield ""
+    yield f"exercised {len(tested)} of {len(document.rules)} rules"
+    for rule in tested:
+        yield f"  {rule.rule:28} {rule.executions:5} execution{'s' * (rule.executions != 1)}"
+    reasons: dict[str, list[str]] = {}
+    for rule in document.rules:
+        if rule.verdict == "not exercised":
+            reasons.setdefault(rule.reason, []).append(rule.rule)
+    for reason, rules in reasons.items():
+        yield f"  not exercised: {reason}"
+        yield from _wrapped_list("", rules)
+    yield from _wrapped_list("calls", _call_counts(document.calls))
+    if document.unsupported:
+        yield from _wrapped_list(
+            "skipped as unsupported or refused", _call_counts(document.unsupported)
+        )
+    yield from (f"    {name}: {message}" for name, message in document.refusals.items())
+
+
+def _other_readings(document: ConformanceReport) -> Iterator[str]:
+    """Yield the results that ruled out a reading without deciding the verdict."""
+    if not document.refutations:
+        return
+    yield ""
+    if document.verdict == "violates":
+        yield "Other results of the run ruled out these readings:"
+    else:
+        yield "Note: the implementation differs from these other readings. This is not a violation."
+    for finding in document.refutations:
+        yield f"  {finding.readings[0]}, after {_calls(finding)} ({finding.rule}):"
+        yield f"    got      {textwrap.shorten(finding.got, 200)}"
+        yield f"    allowed  {textwrap.shorten(' or '.join(finding.allowed), 200)}"
+        if finding.check:
+            yield f"    check    {finding.check}"
+
+
+def _call_counts(calls: Mapping[str, int]) -> list[str]:
+    return [f"{name} {count}" for name, count in calls.items()]
+
+
+def _wrapped_list(title: str, items: Iterable[str]) -> Iterator[str]:
+    """Yield a title and its comma-separated items, wrapped to the line width."""
+    listed = ", ".join(items) or "none"
+    yield from textwrap.wrap(
+        f"{title}: {listed}" if title else listed,
+        width=100,
+        initial_indent="" if title else "    ",
+        subsequent_indent="    ",
+        break_long_words=False,
+        break_on_hyphens=False,
+    )
