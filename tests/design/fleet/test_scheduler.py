@@ -1,5 +1,6 @@
 """A fleet on a real Dask cluster of two workers, one of which is killed half-way."""
 
+import logging
 import os
 import signal
 import socket
@@ -126,6 +127,21 @@ def test_unreachable_scheduler_is_reported(monkeypatch: pytest.MonkeyPatch) -> N
         f"{address}: got no Dask scheduler with workers "
         f"(Timed out trying to connect to {address} after 0.1 s); {ADVICE}"
     )
+
+
+@pytest.mark.parametrize("error", [PermissionError, ValueError])
+def test_an_error_in_the_input_is_not_blamed_on_the_scheduler(address, error):
+    """The level of Dask's logger is restored too."""
+
+    def clusters():
+        raise error
+        yield
+
+    level = logging.getLogger("distributed.client").level
+    with pytest.raises(error):
+        next(review_on_scheduler(clusters(), Task(), address, 600))
+
+    assert logging.getLogger("distributed.client").level == level < logging.CRITICAL
 
 
 def test_scheduler_without_workers_times_out(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -9,7 +9,7 @@ import logging
 from collections.abc import Generator, Iterator
 from concurrent.futures import FIRST_COMPLETED, CancelledError, ThreadPoolExecutor, wait
 from concurrent.futures import Future as Waiting
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from itertools import islice
 
@@ -51,14 +51,17 @@ def review_on_scheduler(
         review = partial(_review, client, address, task, timeout_s)
         sent: set[Waiting[ClusterResult]] = set()
         while True:
-            wanted = max(1, CLUSTERS_PER_THREAD * sum(client.nthreads().values()))
+            with _reporting(address, OSError, CancelledError):
+                wanted = max(1, CLUSTERS_PER_THREAD * sum(client.nthreads().values()))
             batch = islice(clusters, max(0, wanted - len(sent)))
             sent |= {threads.submit(review, resource) for resource in batch}
             if not sent:
                 return
             done, sent = wait(sent, return_when=FIRST_COMPLETED)
             for future in done:
-                yield future.result()
+                with _reporting(address, OSError, CancelledError):
+                    result = future.result()
+                yield result
 
 
 @contextmanager
@@ -66,17 +69,29 @@ def _connected(address: str) -> Iterator[Client]:
     """Connect to a scheduler and wait for a worker.
 
     Raises:
-        UnusableInput: the scheduler is unreachable, has no workers, or disconnects.
+        UnusableInput: the scheduler is unreachable or has no workers.
     """
-    # Errors are raised below; Dask's logged tracebacks would not help the user.
-    logging.getLogger("distributed.client").setLevel(logging.CRITICAL)
-    # Large tasks are intentional: data scattered to a worker is lost if that worker dies.
-    sending = dask.config.set({"distributed.admin.large-graph-warning-threshold": "1GB"})
-    try:
-        with sending, Client(address, timeout=CONNECTED_AFTER_S) as client:
+    with ExitStack() as stack:
+        # Errors are raised; Dask's logged tracebacks would not help the user.
+        logger = logging.getLogger("distributed.client")
+        stack.callback(logger.setLevel, logger.level)
+        logger.setLevel(logging.CRITICAL)
+        # Large tasks are intentional: data scattered to a worker is lost if that worker dies.
+        stack.enter_context(
+            dask.config.set({"distributed.admin.large-graph-warning-threshold": "1GB"})
+        )
+        with _reporting(address, OSError, ValueError, CancelledError):
+            client = stack.enter_context(Client(address, timeout=CONNECTED_AFTER_S))
             client.wait_for_workers(1, timeout=CONNECTED_AFTER_S)
-            yield client
-    except (OSError, ValueError, CancelledError) as error:
+        yield client
+
+
+@contextmanager
+def _reporting(address: str, *errors: type[Exception]) -> Iterator[None]:
+    """Report the errors of a call to Dask as a missing scheduler. Wrap no other code in this."""
+    try:
+        yield
+    except errors as error:
         came = f"no Dask scheduler with workers ({' '.join(str(error).split())})"
         allowed = "the address of a running scheduler, such as tcp://127.0.0.1:8786"
         advice = (
