@@ -175,7 +175,9 @@ _PROPERTIES = frozenset({"name", "id", "state", "ownernode", "ownergroup", "reso
 """What `ForEach-Object` may read by name. Any other name may be that of a method."""
 _IMPORTS = frozenset({"import-module", "ipmo", "using", "add-type"})
 _IMPORT = re.compile(
-    r"""namespace .*|-assemblyname [^-]*+|(?:module |-name )?(?P<modules>[\w'",. -]+?)(?: -.*)?"""
+    r"""namespace[ ].* | -assemblyname[ ][^-]*+    # these load no code of the user
+    | (?:module[ ]|-name[ ])?(?P<modules>[\w'",. -]+?)(?:[ ]-.*)?""",
+    re.VERBOSE,
 )
 
 # Writes to the registry, which holds the cluster database.
@@ -187,16 +189,24 @@ _DATABASE = re.compile(r"(?:hklm|hkey_local_machine):?\\+(?:0\.)?cluster(?![\w.-
 _LITERAL_PATH = re.compile(r"(?:\b[a-z]:|hk\w++:?)\\\w")
 
 _HARMLESS_METHOD = re.compile(
-    r"(?:get|to|trim|is|pad|sub|index|lastindex|compare)\w*|contains\w*|(?:starts|ends)with|split"
-    r"|replace|equals|where|refresh|update|close|dispose|waitforstatus|open(?:sub|\w*base)key"
-    r"|add(?:second|minute|hour|day)s"
+    r"""(?:get|to|trim|is|pad|sub|index|lastindex|compare)\w*      # getters, and methods of strings
+    | contains\w* | (?:starts|ends)with | split | replace | equals | where
+    | refresh | update | close | dispose | waitforstatus           # of services and handles
+    | open(?:sub|\w*base)key                                       # of registry keys
+    | add(?:second|minute|hour|day)s                               # of dates
+    """,
+    re.VERBOSE,
 )
 _STARTING_METHOD = re.compile(r"bringonline|movetonewnode\w*|failresource|drain")
 """Methods of the MSCluster WMI classes."""
 
 # Text that is not parsed: prose, transcripts, and lines with a syntax error.
 _SENTENCE = re.compile(
-    r"(?!(?i:rem|echo|net|reg|cluster)\b)[A-Z][A-Za-z']*+(?![-.]\w).*?(?:[.:!?,]\Z|(?:\s[a-z']++){2})"
+    r"""(?!(?i:rem|echo|net|reg|cluster)\b)      # no command,
+    [A-Z][A-Za-z']*+(?![-.]\w)                   # but a capitalized word,
+    .*?(?:[.:!?,]\Z|(?:\s[a-z']++){2})           # then final punctuation or two plain words
+    """,
+    re.VERBOSE,
 )
 _ARGUMENT = re.compile(r"[$%]|\s[-/]\w|\.(?:ps1|bat|cmd|exe)\b")
 _STRING = re.compile(r"""'[^']*+'|"(?:[^"$]|\$(?!\())*+"|\s#.*""")

@@ -22,8 +22,11 @@ from clusckpt.importers.reader import SCRIPT_SUFFIXES, FileContents, Language
 _MAX_CHARACTERS: Final = 1024 * 1024
 """The length of the start of a file that is inspected."""
 _NOT_CODE = re.compile(
-    r"<#(?s:.*?)(?:#>|\Z)|^[ \t]*+#(?!requires -).*|@['\"]$(?s:.*?)(?:^['\"]@|\Z)",
-    re.MULTILINE | re.IGNORECASE,
+    r"""<\#(?s:.*?)(?:\#>|\Z)             # a block comment
+    | ^[ \t]*+\#(?!requires[ ]-).*        # a line comment
+    | @['"]$(?s:.*?)(?:^['"]@|\Z)         # a here-string
+    """,
+    re.MULTILINE | re.IGNORECASE | re.VERBOSE,
 )
 _VERBS = (
     "add|clear|convert(?:from|to)?|copy|disable|enable|enter|expand|export|foreach|format|get|grant"
@@ -32,34 +35,59 @@ _VERBS = (
     "|uninstall|unregister|update|wait|where|write"
 )
 _POWERSHELL = re.compile(
-    rf"(?:.*[|{{(=;] *+|[\w.]++\\|)(?:{_VERBS})-(?-i:[A-Z]|[a-z]*+(?= ++[-$'\"(]|$)|cluster)\w*+"
-    r"(?![\w-]*+[.:,=])|(?:\[[\w.\[\]]+\] *+)?\$[\w:{}]++(?:[.\[]\S*+)? *+(?:[-+]?=.*[^;]$|=$|\|)"
-    r"|\$\S+\.\w++\(|#requires -|param *+\(|\[cmdletbinding\(|\[[\w.]++\]::"
-    r"|using (?:namespace|module) [\w.]++$"
-    r"|(?-i:[A-Z][a-z]++-[A-Z]\w++) ++[-$]\w|(?:function|configuration) \w++ *+\{?$|ipmo "
-    r"|(?:if|foreach|while|switch) *+\(+ *+(?:-not )?\$\w.*(?: -[a-z]{2}| in )|function \w++-\w"
-    r"|[&.] ++['\"$.(]|['\"]?[\w.:$]*+\\.*\.ps1\b",
-    re.IGNORECASE,
+    rf"""(?:.*[|{{(=;][ ]*+|[\w.]++\\|)   # a cmdlet with a common verb, where a command can start
+      (?:{_VERBS})-(?-i:[A-Z]|[a-z]*+(?=[ ]++[-$'"(]|$)|cluster)\w*+(?![\w-]*+[.:,=])
+    | (?:\[[\w.\[\]]+\][ ]*+)?\$[\w:{{}}]++(?:[.\[]\S*+)?[ ]*+  # a variable
+      (?:[-+]?=.*[^;]$|=$|\|)                                   # that is assigned or piped
+    | \$\S+\.\w++\(                                             # a method call
+    | \#requires[ ]- | param[ ]*+\( | \[cmdletbinding\(
+    | \[[\w.]++\]::                                             # a static member
+    | using[ ](?:namespace|module)[ ][\w.]++$
+    | (?-i:[A-Z][a-z]++-[A-Z]\w++)[ ]++[-$]\w                   # any Verb-Noun with an argument
+    | (?:function|configuration)[ ]\w++[ ]*+\{{?$
+    | ipmo[ ]
+    | (?:if|foreach|while|switch)[ ]*+\(+[ ]*+(?:-not[ ])?\$\w.*(?:[ ]-[a-z]{{2}}|[ ]in[ ])
+    | function[ ]\w++-\w
+    | [&.][ ]++['"$.(]                                          # the call and dot operators
+    | ['"]?[\w.:$]*+\\.*\.ps1\b                                 # the path of a script
+    """,
+    re.IGNORECASE | re.VERBOSE,
 )
 _BATCH = re.compile(
-    r"@?(?:echo o(?:ff|n)$|pause$|(?:set|end)local\b|set (?:/[ap] )?\"?\w++=|goto :?\w++$|exit /b"
-    r"|if (?:/i )?(?:not )?(?:exist |errorlevel |defined |\"?%)|for (?:/\w .*)?%%"
-    r"|call (?::|.*\.(?:bat|cmd)\b))|@?(?-i:rem|REM)\b|::|@echo\b",
-    re.IGNORECASE,
+    r"""@?(?: echo[ ]o(?:ff|n)$ | pause$ | (?:set|end)local\b
+            | set[ ](?:/[ap][ ])?"?\w++=
+            | goto[ ]:?\w++$ | exit[ ]/b
+            | if[ ](?:/i[ ])?(?:not[ ])?(?:exist[ ]|errorlevel[ ]|defined[ ]|"?%)
+            | for[ ](?:/\w[ ].*)?%%
+            | call[ ](?::|.*\.(?:bat|cmd)\b) )
+    | @?(?-i:rem|REM)\b | ::              # a comment
+    | @echo\b
+    """,
+    re.IGNORECASE | re.VERBOSE,
 )
 _PROGRAM = re.compile(
-    r"@?(?:\"[^\"]*\.(?:exe|bat|cmd)\"|\S*\.(?:exe|bat|cmd))(?: .*[-/]\w|$)"
-    r"|@?(?:\S*\\)?(?:cluster(?:\.exe)? (?:.* )?/\w|(?:reg|sc|net)(?:\.exe)? "
-    r"(?:add|delete|import|copy|export|query|create|config|start|stop|use|share) "
-    r"|(?:powershell|pwsh|msiexec|wmic|x?copy|robocopy)(?:\.exe)? .*[-/\\])",
-    re.IGNORECASE,
+    r"""@?(?:"[^"]*\.(?:exe|bat|cmd)"|\S*\.(?:exe|bat|cmd))  # any program,
+      (?:[ ].*[-/]\w|$)                                      # alone or with an option
+    | @?(?:\S*\\)?                                           # a program of Windows
+      (?: cluster(?:\.exe)?[ ](?:.*[ ])?/\w
+        | (?:reg|sc|net)(?:\.exe)?[ ]
+          (?:add|delete|import|copy|export|query|create|config|start|stop|use|share)[ ]
+        | (?:powershell|pwsh|msiexec|wmic|x?copy|robocopy)(?:\.exe)?[ ].*[-/\\] )
+    """,
+    re.IGNORECASE | re.VERBOSE,
 )
 """A command line that is valid in both languages."""
 _FRAGMENT = re.compile(
-    r"""[-$@\x1a{}()\[\]|'"]|:\w|.*(?:[{(|`^,=]$|\$\w|%\w++%| [-/][a-z]|\w ?= ?['"\d@])"""
-    r"""|[\w-]++ ++['"].*['"]$|(?:if|elseif|while) *+\("""
-    r"|(?:echo|exit|return|throw|try|else|break|pause|cls|cd|mkdir|md|del|title)\b",
-    re.IGNORECASE,
+    r"""[-$@\x1a{}()\[\]|'"] | :\w        # starts with punctuation, or is a label
+    | .*(?: [{(|`^,=]$                    # continues on the next line
+          | \$\w | %\w++%                 # has a variable,
+          | [ ][-/][a-z]                  # an option
+          | \w[ ]?=[ ]?['"\d@] )          # or an assignment
+    | [\w-]++[ ]++['"].*['"]$             # a command with a quoted argument
+    | (?:if|elseif|while)[ ]*+\(
+    | (?:echo|exit|return|throw|try|else|break|pause|cls|cd|mkdir|md|del|title)\b
+    """,
+    re.IGNORECASE | re.VERBOSE,
 )
 """A line that is ordinary in a script, but does not identify one."""
 _QUOTES_CODE = re.compile(

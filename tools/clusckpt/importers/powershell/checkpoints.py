@@ -145,7 +145,7 @@ class CheckpointLists:
         """Start with no lists."""
         self._listed: dict[Folded, CheckpointList] = {}
         self._complete_listings: list[tuple[int, ParsedCommand, ShownObjects]] = []
-        self._doubts: list[tuple[int, Folded, Kinds]] = []
+        self._unclear_edits: list[tuple[int, Folded, Kinds]] = []
         self._current: dict[Folded, list[Checkpoint]] = {}
         self._time = 0
         self._adding = False
@@ -172,7 +172,7 @@ class CheckpointLists:
     def mark_lost(self, name: str, kinds: Kinds) -> None:
         """Record an unreadable checkpoint. If it may be new, earlier lists become incomplete."""
         if self._adding:
-            self._doubts.append((self._time, fold(name), kinds))
+            self._unclear_edits.append((self._time, fold(name), kinds))
 
     def mark_complete(self, command: ParsedCommand, shown: ShownObjects) -> None:
         """Record that a command's output is a complete list, except for its unreadable rows.
@@ -196,7 +196,7 @@ class CheckpointLists:
         every, known = NO_KINDS, [*resources]
         for time, command, shown in self._complete_listings:
             lost = dict(shown.lost)
-            for _, name, kinds in (doubt for doubt in self._doubts if doubt[0] > time):
+            for _, name, kinds in (doubt for doubt in self._unclear_edits if doubt[0] > time):
                 lost[name or None] = lost.get(name or None, NO_KINDS) | kinds
             kinds = command.checkpoints - lost.get(None, NO_KINDS)
             for resource in _covered_resources(

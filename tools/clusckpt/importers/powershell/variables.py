@@ -40,7 +40,8 @@ _MUTATES = re.compile(
 )
 _MUTATING_TYPES = frozenset(
     {"cast_expression", "invokation_expression"}
-    | {f"{when}_{how}crement_expression" for when in ("pre", "post") for how in ("in", "de")}
+    | {"pre_increment_expression", "pre_decrement_expression"}
+    | {"post_increment_expression", "post_decrement_expression"}
 )
 _SETS_ANY_VARIABLE = re.compile(
     r"\.\s|(?:(?:set|new|clear|remove)-variable|sv|nv|set|invoke-expression|iex|tee-object)\s"

@@ -25,18 +25,25 @@ if TYPE_CHECKING:
     from tree_sitter import Node
 
 _PLAIN_OBJECT = re.compile(
-    r"""[\s(]*+(?:(?:'[^']*+'|"[^"]*+"|[0-9]++|@\(\))\)?$|@\{|\[(?:ordered|pscustomobject|xml|hashtable)\]"""
-    r"|(?:new-object (?:-typename )?|\[)(?:system\.)?"
-    r"(?:collections|security|io|text|xml|data|net|diagnostics\.stopwatch|psobject)\b"
-    r"|get-(?:acl|service|date|content)\b[^|]*+$)",
-    re.IGNORECASE,
+    r"""[\s(]*+
+    (?: (?:'[^']*+'|"[^"]*+"|[0-9]++|@\(\))\)?$                  # a literal
+      | @\{ | \[(?:ordered|pscustomobject|xml|hashtable)\]       # a table
+      | (?:new-object[ ](?:-typename[ ])?|\[)(?:system\.)?       # an object of .NET
+        (?:collections|security|io|text|xml|data|net|diagnostics\.stopwatch|psobject)\b
+      | get-(?:acl|service|date|content)\b[^|]*+$ )              # the result of these cmdlets
+    """,
+    re.IGNORECASE | re.VERBOSE,
 )
+"""An expression whose value is no object of a cluster."""
 _PLAIN_TYPE = re.compile(
-    r"\[(?:system\.)?(?:(?:collections|security|io|text|xml|net|threading)\..*|string|math|regex"
-    r"|guid|int\d*|datetime|timespan|convert|environment|console|array|uri|version|ipaddress"
-    r"|(?:management\.automation\.)?pscredential|diagnostics\.stopwatch)\]",
-    re.IGNORECASE,
+    r"""\[(?:system\.)?
+    (?: (?:collections|security|io|text|xml|net|threading)\..*   # any type in these namespaces
+      | string|math|regex|guid|int\d*|datetime|timespan|convert|environment|console|array|uri
+      | version|ipaddress|(?:management\.automation\.)?pscredential|diagnostics\.stopwatch
+    )\]""",
+    re.IGNORECASE | re.VERBOSE,
 )
+"""A type whose static members do not reach a cluster."""
 _PLAIN_VARIABLE = re.compile(r"\$(?:pscmdlet|psboundparameters|error|host)\b", re.IGNORECASE)
 _MEMBER = re.compile(r"[\w)\]}]\??\.\s*+[\w$'\"(]")
 _ASSIGNS = {"left_assignment_expression", "post_increment_expression", "post_decrement_expression"}
