@@ -4,6 +4,7 @@ import gc
 import os
 from contextlib import suppress
 
+import pytest
 from hypothesis import HealthCheck, settings
 
 from clusckpt.files.secondary_output import RAISE_VARIABLE
@@ -41,6 +42,12 @@ collect_ignore = [
     "data/other_project",  # tests/project/releases/test_other_project.py runs its tests
     "support/hives/hivex_program.py",  # it runs under Debian's own Python, which has hivex
 ]
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_logreport(report):
+    """Keep our plugin's summary out of the output. It would describe the gaps of test doubles."""
+    report.user_properties.clear()
 
 
 def pytest_runtest_setup(item):

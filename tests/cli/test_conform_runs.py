@@ -30,9 +30,9 @@ FIRST, SECOND, THIRD = NAMES = (
     "instances-share-a-key",
 )
 FAILS_ON_REQUEST = CORRECT.replace(
-    '    if method == "initialize":',
-    f'    if "{SECOND}" in params.get("resource", "") and __import__("os").getenv("BROKEN"):\n'
-    '        sys.exit(5)\n    if method == "initialize":',
+    'if method == "initialize":',
+    f'if "{SECOND}" in params.get("resource", "") and __import__("os").getenv("BROKEN"):\n'
+    '            sys.exit(5)\n        if method == "initialize":',
 )
 PROGRESS = Path("clusckpt-quick", "progress.json")
 ADAPTER = ("--", sys.executable, "adapter.py")

@@ -74,7 +74,7 @@ def test_fleet_review_reports_bad_inputs_and_resumes(odd: Path, tmp_path: Path) 
     for told in (*rows, json.loads(again.stdout)):
         Draft202012Validator(committed_schema("fleet-1.schema.json")).validate(told)
     assert first.exit_code == again.exit_code == 1
-    assert "10 clusters: 1 fail, 7 are open (6 could not be read), 2 hold" in page
+    assert "10 clusters: 1 failed, 7 undecided (6 could not be read), 2 passed" in page
     assert "can lose data after one node fails" in first.stdout
     assert {row["cluster"]: row["status"] for row in rows} == {"a": 1, **open_ones, "z": 0}
     assert both == [*WRITTEN, FILE_NAME, "summary.html"]

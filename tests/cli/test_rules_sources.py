@@ -44,7 +44,7 @@ def test_addresses_are_printed(arguments: tuple[str, ...]) -> None:
 @pytest.mark.parametrize(
     ("identifier", "caveat"),
     [
-        ("A3", "/mscs/checkpointing (built from a pattern)\n"),
+        ("A6", "-add-registry-checkpoint (address not verified)\n"),
         ("A15", "/MsCS (nearest known address) - The address is that of the folder."),
         ("A27", "/Q278464.TXT - Do not follow its procedure"),
     ],

@@ -11,7 +11,7 @@ from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
 from clusckpt_spec.readings import MSCS_PAGE
-from tests.support.cli.secondary_outputs import (
+from tests.support.cli.secondary_outputs import (  # noqa: F401 - the last two are fixtures
     ARTIFACTS,
     CHECK,
     CONFORM,
@@ -20,6 +20,8 @@ from tests.support.cli.secondary_outputs import (
     QUICK,
     REVIEW,
     STORED,
+    _small_runs_in_an_empty_folder,
+    as_for_a_user,
 )
 from tests.support.commands import run
 

@@ -182,7 +182,7 @@ def test_steps_of_the_service_can_be_logged() -> None:
         (Observation(containers={"N1": {"1\\\\C": "k"}}), "container 1\\\\C on N1: 'k'"),
         (Observation(stored={"A": {KEY: None}}), "stored copy of Software\\Acme of A: no copy"),
         (Observation(stored={"A": {"X": {}}}), "stored copy of X of A: a copy"),
-        (_registry("N1", None), "Software\\Acme on N1: v = no such value"),
+        (_registry("N1", None), "Software\\Acme on N1: v = (not set)"),
     ],
 )
 def test_wrong_observation_of_any_kind_is_reported(seen: Observation, what: str) -> None:

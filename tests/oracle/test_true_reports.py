@@ -253,7 +253,7 @@ def test_got_shows_the_value_that_a_merge_left_over(leave, tmp_path):
     found = violation_of(tmp_path, [write(9, "x", "N2"), *CHANGES, last])
 
     assert "x = 9" in found.got
-    assert f"{KEY} on N2: {found.got.partition('N2: ')[2].replace('9', 'no such value')}" in (
+    assert f"{KEY} on N2: {found.got.partition('N2: ')[2].replace('9', '(not set)')}" in (
         found.allowed
     )
     names = {tuple(word for word in text.split() if word in "vwx") for text in found.allowed}
@@ -282,7 +282,7 @@ def test_got_omits_the_values_that_some_allowed_copy_has(tmp_path):
 
     assert (found.got, found.allowed) == (
         f"{KEY} on N2: x = 9",
-        (f"{KEY} on N2: x = no such value",),
+        (f"{KEY} on N2: x = (not set)",),
     )
 
 

@@ -208,7 +208,7 @@ def describe_observed(seen: ObservedKey) -> str:
     """Format an observed key for a message.
 
     >>> describe_observed({"Port": 80, "Path": None}), describe_observed(None)
-    ('Port = 80, Path = no such value', 'no such key')
+    ('Port = 80, Path = (not set)', 'no such key')
     """
     return "no such key" if seen is None else _describe_values(seen) or "the key exists"
 
@@ -217,7 +217,7 @@ def describe_key(key: RegistryKey | None, seen: ObservedKey) -> str:
     """Format the key's own versions of the observed values, for comparison in a message.
 
     >>> describe_key(key_from_written({"Port": 81}), {"Port": 80, "Path": None})
-    'Port = 81, Path = no such value'
+    'Port = 81, Path = (not set)'
     """
     if key is None:
         return "no such key"
@@ -229,6 +229,6 @@ def describe_key(key: RegistryKey | None, seen: ObservedKey) -> str:
 
 def _describe_values(values: Mapping[str, WrittenValue | Value | None]) -> str:
     return ", ".join(
-        f"{name or '(Default)'} = {'no such value' if value is None else describe_value(value)}"
+        f"{name or '(Default)'} = {'(not set)' if value is None else describe_value(value)}"
         for name, value in values.items()
     )

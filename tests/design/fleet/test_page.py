@@ -52,7 +52,7 @@ def test_report_is_complete_without_javascript(tmp_path: Path) -> None:
     assert places[1:] == sorted(places[1:])
     assert KEY in page.text
     assert "Stop-ClusterResource -Name 'B'" in page.text
-    assert "5 clusters: 3 fail, 1 are open (1 could not be read), 1 hold" in page.text
+    assert "5 clusters: 3 failed, 1 undecided (1 could not be read), 1 passed" in page.text
 
 
 def test_text_from_input_files_is_escaped(tmp_path: Path) -> None:
@@ -68,7 +68,7 @@ def test_passing_fleet_has_no_empty_sections() -> None:
     summary = FleetSummary(FLEET_FORMAT, "all", 0, 3, fail=0, open=0, hold=3, unusable=0)
     page = HtmlReader(fleet_page(summary))
 
-    assert page.text.count("3 clusters: 3 hold") == 1
+    assert page.text.count("3 clusters: 3 passed") == 1
     assert page.all("section") == page.all("table") == []
 
 

@@ -24,7 +24,7 @@ from clusckpt_spec.formats.fleet import (
 from tests.support.design.fleet.cases import KEY, cluster, colliding, sound
 
 TEXT = r"""
-Fleet all: 6 clusters: 3 fail, 2 are open (1 could not be read), 1 hold
+Fleet all: 6 clusters: 3 failed, 2 undecided (1 could not be read), 1 passed
 
 Findings
   result                              clusters  findings

@@ -25,6 +25,8 @@ from clusckpt_spec.register import RuleID
 from tests.support.oracle.factored.comparison import random_rules
 from tests.support.oracle.factored.traces import random_events, random_header
 
+pytestmark = pytest.mark.thorough
+
 TYPES = get_args(events.AnyEvent)
 RUNS, STEPS = 600, 40
 

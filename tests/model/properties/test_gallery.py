@@ -14,6 +14,8 @@ from clusckpt_spec.register.record import PREMISES
 from tests.support.machines import RuleBroken, bounded, check_model
 from tests.support.monitors.run import shrink_run, start_run
 
+pytestmark = pytest.mark.thorough
+
 
 def one_key(reading: Reading) -> FiniteScope:
     """A resource on one node, and a key with a value."""

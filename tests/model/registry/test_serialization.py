@@ -122,10 +122,10 @@ def test_message_describes_observed_and_actual_key() -> None:
     assert describe_observed(None) == describe_key(None, seen) == "no such key"
     assert describe_observed({}) == describe_key(key, {}) == describe_key(key, None)
     assert describe_observed(seen) == (
-        "(Default) = 'text', n = 7, raw = REG_BINARY 00ff, gone = no such value"
+        "(Default) = 'text', n = 7, raw = REG_BINARY 00ff, gone = (not set)"
     )
     assert describe_key(key, seen) == (
-        "(Default) = 'text', n = 8, raw = REG_BINARY 00fe, gone = no such value"
+        "(Default) = 'text', n = 8, raw = REG_BINARY 00fe, gone = (not set)"
     )
 
 

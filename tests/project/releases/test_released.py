@@ -24,7 +24,7 @@ from jsonschema import Draft202012Validator
 from clusckpt import MSCS_PAGE_RULES, initial_state, replay, rulebook, step
 from clusckpt.examples import two_nodes
 from clusckpt.files.errors import UnusableInput
-from clusckpt.oracle import Judgement, Silence
+from clusckpt.oracle import Judgement, Silence, with_open_choices, with_silences
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt.pytest_plugin.oracle import CheckpointOracle, RuleBroken
 from clusckpt_spec.formats.events import OnlineClusterResource, RegSetValueEx
@@ -35,6 +35,7 @@ from tests.support.releases.released import (
     RELEASES,
     by_fingerprint,
     documents,
+    folder,  # noqa: F401 - a fixture
     has_all,
     run,
     started,
@@ -220,7 +221,7 @@ def test_schemas_allow_what_was_written(name: str) -> None:
     assert [error.message for one in found for error in validator.iter_errors(one)] == []
 
 
-def test_a_design_comes_to_the_same(folder: Path) -> None:
+def test_a_design_comes_to_the_same(folder: Path) -> None:  # noqa: F811
     """The same findings have the same fingerprints, in a review and in a fleet."""
     (then,) = documents(folder / "review.json")
     before = documents(folder / "fleet" / "findings.jsonl")
@@ -351,7 +352,11 @@ def test_judgement_accepts_both_keywords():
     assert expected.silences == choices
 
 
-def test_explain_keeps_its_json_fields(folder):
+def test_the_first_name_of_with_open_choices_stays():
+    assert with_silences is with_open_choices
+
+
+def test_explain_keeps_its_json_fields(folder):  # noqa: F811
     """Every field keeps its type, and those that scripts match keep their values."""
     run("clusckpt explain --setting Port --online no --then start --format json --output now.json")
     (now,), (then,) = documents(folder / "now.json"), documents(folder / "0.2.0" / "explain.json")
@@ -361,7 +366,7 @@ def test_explain_keeps_its_json_fields(folder):
     assert now["now"][0].keys() >= then["now"][0].keys()
 
 
-def test_stored_pseudonyms_are_reused(folder):
+def test_stored_pseudonyms_are_reused(folder):  # noqa: F811
     """A stored `--stand-ins` file gives every name the pseudonym that it had."""
     run(
         "clusckpt export cluster.yaml --to cluster --stand-ins 0.2.0/stand-ins.json --output n.json"

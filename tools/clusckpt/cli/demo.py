@@ -49,7 +49,10 @@ def demo(
             _print(console, "", f"Unexpected: it is not true that {' or that '.join(missed)}.")
         else:
             _print(console, "", f"All as expected: {', '.join(steps)}.")
-        _print(console, "Next: clusckpt review YOUR-DESIGN.yaml, or follow docs/tutorial.md.")
+        _print(
+            console,
+            "Next: clusckpt review YOUR-DESIGN.yaml, or clusckpt --help for the other commands.",
+        )
     raise typer.Exit(1 if missed else 0)
 
 
@@ -74,7 +77,9 @@ def _review(console: Console) -> bool:
                 console, f"   {witness.replacing} has overwritten the data of {witness.replaced}."
             )
         for name in finding.repair.names if finding.repair else ():
-            _print(console, f"   Repair: give {name.resource} its own key, {name.after}.")
+            _print(
+                console, f'   Repair: give {name.resource} a key of its own, named "{name.after}".'
+            )
     return document.status == 1
 
 

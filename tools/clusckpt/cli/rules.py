@@ -30,7 +30,7 @@ REVIEW_ADVICE: Final[tuple[AdviceText, ...]] = (*ALL_ADVICE, *EVIDENCE_ADVICE)
 
 _STATUS_REMARKS: Final = {
     AddressStatus.SEEN: "",
-    AddressStatus.PATTERN: " (built from a pattern)",
+    AddressStatus.PATTERN: " (address not verified)",
     AddressStatus.NEAREST: " (nearest known address)",
 }
 

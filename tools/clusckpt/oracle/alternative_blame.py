@@ -53,7 +53,7 @@ def blame_for_key_status(candidates: Iterable[Candidate], event: events.KeyEvent
 def restore_behind_copy(
     before: Iterable[Candidate], after: Candidate, wrong: Sequence[Mismatch], line: TraceLine
 ) -> OtherRule | None:
-    """Return the restore as a second suspect for a wrong copy on the line of a move or failover.
+    """Return the restore as a second cause of a wrong copy on the line of a move or failover.
 
     A wrong restore on the new owner that is captured at once looks the same as a wrong capture on
     the old one. Only a correct tree on the new owner rules it out.

@@ -10,7 +10,7 @@ from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.judgement import WINDOWS_READINGS, Judgement, for_products, judge
 from clusckpt_model.rules import Rulebook, rulebook
-from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.readings import Reading
 
@@ -54,9 +54,12 @@ def judge_as_saved(
 
 
 def tolerance_notes(header: Header, reading: str) -> list[str]:
-    """Return a note that says how the header relaxes a reading, if it does."""
+    """Return notes that say how the header relaxes a reading, if it does."""
     if header.conform is None:
         return []
-    own_choices = ", ".join(header.conform.own_choices.get(reading, ()))
-    note = "saved by clusckpt conform, so behaviour that no document forbids is allowed"
-    return [note + (own_choices and f"; implementation choices: {own_choices}")]
+    notes = ["saved by clusckpt conform, so behaviour that no document forbids is allowed"]
+    for own_choice in header.conform.own_choices.get(reading, ()):
+        name, choice = own_choice.split()
+        question = AMBIGUITIES[AmbiguityID(name)].question
+        notes.append(f'{name} is open: {question} The implementation\'s choice is "{choice}"')
+    return notes

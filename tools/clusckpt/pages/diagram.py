@@ -233,6 +233,10 @@ class DiagramStep:
     duration: str = ""
     overlaps: tuple[int, int] = (0, 0)
 
+    def is_expected(self, move: DrawnMove) -> bool:
+        """Return whether neither the target of a move nor its stored copy violates the rules."""
+        return self.wrong.keys().isdisjoint((move.place, Place("copy", root=move.root)))
+
 
 @dataclass(frozen=True, slots=True)
 class Diagram:

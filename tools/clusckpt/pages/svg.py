@@ -71,7 +71,7 @@ class Bar:
 class Arrow:
     """A capture or restore. It runs from `x1` to `x2` at height `y`, then down to `end`.
 
-    `is_allowed` is false if it leads to observed contents that violate the rules.
+    `is_allowed` is false if it starts or ends at observed contents that violate the rules.
     """
 
     kind: str
@@ -205,7 +205,7 @@ def _row(
         step,
         blocks=tuple(_blocks(cells, step, above, columns, (top, numbers))),
         bars=tuple(_bars(cells, step, columns)),
-        arrows=tuple(_arrows(crossing, step.wrong if step else {}, columns, y, top)),
+        arrows=tuple(_arrows(crossing, step, columns, y, top)),
         marks=tuple(_marks(cells, columns)),
     )
 
@@ -267,7 +267,11 @@ def _marks(cells: Cells, columns: Sequence[Lane]) -> Iterator[Mark]:
 
 
 def _arrows(
-    moved: Sequence[DrawnMove], wrong: Cells, columns: Sequence[Lane], y: float, top: float
+    moved: Sequence[DrawnMove],
+    step: DiagramStep | None,
+    columns: Sequence[Lane],
+    y: float,
+    top: float,
 ) -> Iterator[Arrow]:
     middles = {column.place: column.x for column in _columns(columns)}
     for index, move in enumerate(moved):
@@ -277,7 +281,9 @@ def _arrows(
             ends = (node, quorum) if move.kind is MoveKind.CAPTURE else (quorum, node)
             height = y + 20 + ARROW * index
             label = f"{move.kind.value} {move.label}"
-            yield Arrow(move.kind.value, *ends, height, top, label, move.place not in wrong)
+            yield Arrow(
+                move.kind.value, *ends, height, top, label, step is None or step.is_expected(move)
+            )
 
 
 def _columns(columns: Sequence[Lane]) -> Iterator[Column]:

@@ -14,6 +14,7 @@ from clusckpt.design.fleet.rows import GRADES
 from clusckpt.design.review.descriptions import SEVERITY_TEXT
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
 from clusckpt.design.review.text_layout import indented, plain, section, table
+from clusckpt.files.messages import counted
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.fleet import (
     FLEET_FORMAT,
@@ -197,17 +198,17 @@ def status_line(summary: FleetSummary) -> str:
 
     >>> summary = FleetSummary("clusckpt-fleet/1", "all", 3, 5, fail=0, open=2, hold=3, unusable=1)
     >>> status_line(summary)
-    '5 clusters: 2 are open (1 could not be read), 3 hold'
+    '5 clusters: 2 undecided (1 could not be read), 3 passed'
     """
     unusable = f" ({summary.unusable} could not be read)" if summary.unusable else ""
     counts = (
-        (summary.fail, "fail"),
-        (summary.open, f"are open{unusable}"),
-        (summary.hold, "hold"),
+        (summary.fail, "failed"),
+        (summary.open, f"undecided{unusable}"),
+        (summary.hold, "passed"),
     )
     totals = ", ".join(f"{number} {text}" for number, text in counts if number)
     alerts = (f"; in {number}, {alert}" for alert, number in sorted(summary.alerts.items()))
-    return f"{summary.clusters} clusters: {totals}{''.join(alerts)}"
+    return f"{counted(summary.clusters, 'cluster')}: {totals}{''.join(alerts)}"
 
 
 def open_reasons(row: ClusterRow) -> Iterator[str]:

@@ -46,7 +46,7 @@ class ReviewInput:
 
     `registries` are the registry contents per node, and `node_of_file` maps export files to nodes.
     `restores` compare stored copies with exports. `unused` lists the files that nothing used.
-    `doubts` are the collisions that appear if a doubtful key is corrected. `hand_written` is
+    `if_corrected` are the collisions that appear if a doubtful key is corrected. `hand_written` is
     true if no tool exported the resources.
 
     `movable` names the resources for which it matters where they run, if an unreadable part may
@@ -64,7 +64,7 @@ class ReviewInput:
     node_of_file: Mapping[str, str] = field(default_factory=dict)
     restores: tuple[Restore, ...] = ()
     unused: tuple[Unreadable, ...] = ()
-    doubts: tuple[PossibleCollision, ...] = ()
+    if_corrected: tuple[PossibleCollision, ...] = ()
     hand_written: bool = False
     movable: frozenset[str] = frozenset()
     uncounted: tuple[Uncounted, ...] = ()
@@ -180,7 +180,10 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         ),
         unused=tuple(_unused(saved.uncompared, keys, exports, cluster.nodes)),
         # The reading is chosen later, when the keys may already be pseudonyms.
-        doubts=(*possible_collisions(cluster), *possible_collisions(cluster, replicates=True)),
+        if_corrected=(
+            *possible_collisions(cluster),
+            *possible_collisions(cluster, replicates=True),
+        ),
         hand_written={_is_hand_written(facts) for facts in files.values() if facts.resources}
         == {True},
         movable=movable,
@@ -208,8 +211,10 @@ def _movable(files: Mapping[str, Facts]) -> frozenset[str]:
         free = find_conflicts(anywhere).free
     except TooManyOverlaps:
         return every
-    doubts = possible_collisions(anywhere)
-    return every.difference(free).union(*((*doubt.resources, *doubt.others) for doubt in doubts))
+    if_corrected = possible_collisions(anywhere)
+    return every.difference(free).union(
+        *((*doubt.resources, *doubt.others) for doubt in if_corrected)
+    )
 
 
 def _without_removals(facts: Facts) -> Facts:

@@ -117,7 +117,7 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
         missing = f"the checkpoints of all other resources that may run on the same node{hint}"
         yield NotKnown(others, missing, command)
     unaffected = {*analysis.free, *analysis.not_known}
-    for doubt in (doubt for doubt in given.doubts if doubt.replicated == analysis.replicates):
+    for doubt in (doubt for doubt in given.if_corrected if doubt.replicated == analysis.replicates):
         missing = (
             f"the intended key of {listed(doubt.resources)}: if {quoted(doubt.key)} means "
             f"{quoted(doubt.correction)}, it can collide with a key of {listed(doubt.others)}"

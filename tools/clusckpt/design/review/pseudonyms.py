@@ -34,7 +34,7 @@ def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
         unreadable=tuple(dict.fromkeys(hide.unreadable(p) for p in given.unreadable if p.decides)),
         registries=tuple(map(hide.registry, given.registries)),
         restores=tuple(map(hide.restore, given.restores)),
-        doubts=tuple(map(hide.doubt, given.doubts)),
+        if_corrected=tuple(map(hide.doubt, given.if_corrected)),
         hand_written=given.hand_written,
         uncounted=tuple(map(hide.uncounted, given.uncounted)),
         node_of_file={

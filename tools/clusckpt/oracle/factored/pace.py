@@ -87,17 +87,17 @@ class Unfinished:
 
 
 @dataclass(slots=True)
-class Pace:
-    """What the trace says about the current line. The follower updates it.
+class LineTiming:
+    """What the trace shows of the cluster's progress at a line. The follower updates it.
 
     Attributes:
         before, after: what is unfinished before and after the line.
         is_quick: whether large shared cells are sampled, which is enough to show most passes.
         logged: the events that this line logs, each of which excuses one failed restore. With None,
             any restore may fail. The cell of a logged failure is coupled, so no other cell has one.
-        parked_before, parked: before and after the line, the resources that a request took offline,
-            although the model may start them again for a dependent's persistent state. The value
-            is false if a failover may have done so.
+        kept_offline_before, kept_offline: before and after the line, the resources that a request
+            took offline, although the model may start them again for a dependent's persistent
+            state. The value is false if a failover may have done so.
         slow, is_spontaneous: to find out why a trace is not ordinary, these resources may take
             any time, and there may be restarts and moves that nothing shows.
         is_settled: whether the trace guarantees that every move ends within its line.
@@ -108,8 +108,8 @@ class Pace:
     after: Unfinished = Unfinished()
     is_quick: bool = False
     logged: Sequence[LoggedEvent] | None = None
-    parked_before: Mapping[Folded, bool] = field(default_factory=dict)
-    parked: Mapping[Folded, bool] = field(default_factory=dict)
+    kept_offline_before: Mapping[Folded, bool] = field(default_factory=dict)
+    kept_offline: Mapping[Folded, bool] = field(default_factory=dict)
     slow: frozenset[Folded] = frozenset()
     is_spontaneous: bool = False
     is_settled: bool = False
@@ -154,7 +154,7 @@ class Pace:
 
 def advanced(
     component: Component,
-    pace: Pace,
+    pace: LineTiming,
     line: TraceLine,
     moment: Moment,
     used: Collection[Cell] | None = None,
@@ -204,7 +204,7 @@ def advanced(
     return component.with_products([product for similar in kept.values() for product in similar])
 
 
-def _require_small(component: Component, product: Product, pace: Pace) -> None:
+def _require_small(component: Component, product: Product, pace: LineTiming) -> None:
     can_sample = pace.is_quick and component.precision < Precision.SAMPLED
     if can_sample and shared_weight(product) > _QUICK_SHARED_WEIGHT:
         raise TooManyCandidates
@@ -225,12 +225,19 @@ class _Judge:
     """Decides which steps are taken from one state, at one moment of a line."""
 
     def __init__(
-        self, component: Component, start: Product, pace: Pace, seen: Observation, moment: Moment
+        self,
+        component: Component,
+        start: Product,
+        pace: LineTiming,
+        seen: Observation,
+        moment: Moment,
     ) -> None:
         self._component, self._pace, self._moment = component, pace, moment
         self._start = state = start.control.state
         self._unfinished = pace.before if moment is Moment.BEFORE_EVENT else pace.after
-        self._parked = pace.parked_before if moment is Moment.BEFORE_EVENT else pace.parked
+        self._kept_offline = (
+            pace.kept_offline_before if moment is Moment.BEFORE_EVENT else pace.kept_offline
+        )
         self._states = {fold(name): label for name, label in seen.states.items()}
         self._owners = {fold(group): fold(node) for group, node in seen.owners.items()}
         self._groups = {fold(group): label for group, label in seen.groups.items()}
@@ -443,11 +450,11 @@ class _Judge:
         if shown == state_label(resource.state):
             return _Urgency.FORBIDDEN
         is_failed = resource.state is ResourceState.FAILED
-        if is_failed or (resource.state is ResourceState.OFFLINE and name in self._parked):
+        if is_failed or (resource.state is ResourceState.OFFLINE and name in self._kept_offline):
             if is_failed and self._shown_owner(group) not in {None, owner}:
                 return _Urgency.FORBIDDEN  # it fails over first
             if shown not in _STARTED and owner == self._start.groups[group].owner:
-                may_start = self._pace.is_spontaneous or not (is_failed or self._parked[name])
+                may_start = self._pace.is_spontaneous or not (is_failed or self._kept_offline[name])
                 return _Urgency.OPTIONAL if may_start else _Urgency.FORBIDDEN
         may_wait = (
             group in self._behind

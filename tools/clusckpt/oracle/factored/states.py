@@ -22,7 +22,7 @@ from clusckpt.oracle.factored.component import (
 )
 from clusckpt.oracle.factored.diagnosis import Diagnosis, with_control
 from clusckpt.oracle.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFine, initial_layout
-from clusckpt.oracle.factored.pace import Moment, Pace, advanced
+from clusckpt.oracle.factored.pace import LineTiming, Moment, advanced
 from clusckpt.oracle.factored.projection import backup_contents, checkpoint_lists, join
 from clusckpt.oracle.factored.provenance import LINE_START, NO_HISTORY
 from clusckpt.oracle.factored.regrouping import initial_components, merged, with_data
@@ -79,7 +79,7 @@ class FactoredStates:
     needs_snapshots: bool = False
     max_controls: int = MAX_PRODUCTS
     keeps_unfinished: bool = True
-    pace: Pace | None = None
+    pace: LineTiming | None = None
     is_trial: bool = False
 
     def with_components(self, changed: Mapping[int, Component]) -> "FactoredStates":
@@ -241,7 +241,7 @@ class LineApplier:
         self._failing: list[int] = []
         self._states = states
         self._before = self._begun(states)
-        self.suspects: set[Cell] = set()
+        self.mismatched: set[Cell] = set()
 
     def _begun(self, states: FactoredStates) -> FactoredStates:
         def begun(component: Component) -> Component:
@@ -257,7 +257,7 @@ class LineApplier:
         )
         return before
 
-    def _advanced(self, component: Component, pace: Pace, moment: Moment) -> Component:
+    def _advanced(self, component: Component, pace: LineTiming, moment: Moment) -> Component:
         used = self._used_cells(moment) if pace.slow_movers else None
         return advanced(component, pace, self._line, moment, used)
 
@@ -294,7 +294,7 @@ class LineApplier:
         # Blame has to tell this line's changes from older ones, so run it again with a marker.
         marked = self._states.mapped(
             self._route.components,
-            lambda component: component.map_cells(partial(_mark_line_start, self.suspects)),
+            lambda component: component.map_cells(partial(_mark_line_start, self.mismatched)),
         )
         self._before, self._trusts_sample = self._begun(marked), trusts_sample
         return self._rejected(earlier)
@@ -479,7 +479,7 @@ class LineApplier:
                     cell: product.cells[cell].matching(seen) for cell, seen in parts.items() if cell
                 }
                 if wrong := [cell for cell, matching in cells.items() if not matching.rows]:
-                    self.suspects.update(wrong)
+                    self.mismatched.update(wrong)
                 else:
                     kept.append(product.updated(cells))
             changed[number] = component.with_products(kept)

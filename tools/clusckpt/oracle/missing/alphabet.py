@@ -24,18 +24,18 @@ def control_events(header: Header, lines: Sequence[TraceLine]) -> list[AnyEvent]
     return list(dict.fromkeys(_control_events(header, groups, resources, lines)))
 
 
-def likely_events(header: Header, suspects: Sequence[TraceLine]) -> list[Events]:
+def likely_events(header: Header, unexplained: Sequence[TraceLine]) -> list[Events]:
     """Return the missing events, or short sequences of them, that concern some lines."""
-    names = {name for line in suspects for name in _groups_of(header, line)}
+    names = {name for line in unexplained for name in _groups_of(header, line)}
     groups = [group.name for group in header.cluster.groups if fold(group.name) in names]
     groups = groups or [group.name for group in header.cluster.groups]
     resources = [item for item in header.cluster.resources if fold(item.group) in map(fold, groups)]
     found: list[Events] = []
     if "registry" in header.missing:
-        for line in suspects:
+        for line in unexplained:
             for node in header.cluster.nodes:
                 found += _writes(node, line)
-    found += zip(_control_events(header, groups, resources, suspects), strict=True)
+    found += zip(_control_events(header, groups, resources, unexplained), strict=True)
     return [sequence for sequence in dict.fromkeys(found) if sequence]
 
 

@@ -49,7 +49,9 @@ class IncompleteLog:
         return None if states is None else (states, run)
 
     def impossible_observation(
-        self, suspects: Sequence[TraceLine], violation_of: Callable[[TraceLine], Violation | None]
+        self,
+        unexplained: Sequence[TraceLine],
+        violation_of: Callable[[TraceLine], Violation | None],
     ) -> Violation | None:
         """Return the violation for the first event or observation that nothing missing explains.
 
@@ -57,7 +59,7 @@ class IncompleteLog:
         """
         spend(500 + 3 * len(self.lines))
         facts = TraceFacts(self._header, self.lines, self._rules)
-        for line in suspects:
+        for line in unexplained:
             if facts.is_never_enabled(line.event):
                 return _of_line(violation_of(TraceLine(line.number, line.event)), line)
             if (part := facts.impossible_part(line)) is not None:

@@ -147,7 +147,7 @@ class _Search:
     def causes(self) -> Iterator[_Cause]:
         """Yield the causes that help. Those that the trace itself suggests come first."""
         yield from filter(self._helps, self._suggested())
-        names = self._suspects()
+        names = self._candidates()
         for name in names:
             yield from self._slow({name: names[name]})
         yield from filter(self._helps, [self._unseen_restart()])
@@ -203,7 +203,7 @@ class _Search:
             unseen_restarts=True,
         )
 
-    def _suspects(self) -> dict[Folded, str]:
+    def _candidates(self) -> dict[Folded, str]:
         """Return the names of the resources, first those that the violation mentions."""
         got, resources = fold(self._violation.got), self._run.header.cluster.resources
         ranked = sorted(

@@ -12,7 +12,7 @@ from clusckpt.oracle.capture_delay import may_show_capture
 from clusckpt.oracle.factored.follower import FactoredProgress, ProductFollower
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.outline import Outline
-from clusckpt.oracle.factored.pace import PENDING, Pace, Unfinished
+from clusckpt.oracle.factored.pace import PENDING, LineTiming, Unfinished
 from clusckpt.oracle.factored.states import FactoredStates
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.line import call_failed, is_settled
@@ -60,7 +60,7 @@ class OrdinaryProgress(FactoredProgress):
     `index` counts the lines, and `shown` is the work that later lines show to be unfinished.
     """
 
-    pace: Pace = field(default_factory=Pace)
+    pace: LineTiming = field(default_factory=LineTiming)
     deadlines: Deadlines | None = None
     index: int = 0
     shown: Unfinished = field(default_factory=Unfinished)
@@ -109,7 +109,7 @@ class OrdinaryFollower(ProductFollower):
         self._unfinished, self._slow = unfinished or {}, exceptions.slow
         self._may_guess = may_guess
         start = self._now.shown = self._unfinished.get(-1, Unfinished())
-        self._now.pace = Pace(
+        self._now.pace = LineTiming(
             start, start, is_quick=unfinished is None, is_spontaneous=exceptions.unseen_restarts
         )
         self._now.states = replace(self._now.states, pace=self._now.pace)
@@ -122,7 +122,7 @@ class OrdinaryFollower(ProductFollower):
         """Remember the states at a place of a search. A copy with a later deadline is new too."""
         now = self._now
         is_new = super().visit(
-            visited, (place, frozenset(now.pace.parked.items()), now.pace.slow_movers)
+            visited, (place, frozenset(now.pace.kept_offline.items()), now.pace.slow_movers)
         )
         latest: dict[object, float] = visited.setdefault((Deadlines, place), {})
         for stored, time in now.deadlines.outdating_times().items() if now.deadlines else ():
@@ -160,9 +160,9 @@ class OrdinaryFollower(ProductFollower):
         if now.pace.is_settled and line.observed and _PENDING & {*line.observed.states.values()}:
             # The full search decides this: it knows whether the resource could have finished.
             self._now.decisive = f"line {line.number} shows a pending resource in a settled trace"
-        self._now.pace.parked_before = self._now.pace.parked
+        self._now.pace.kept_offline_before = self._now.pace.kept_offline
         if not line.event.traits.is_write and not call_failed(line):
-            self._update_parked(line.event)
+            self._update_kept_offline(line.event)
         if self.has_ended or (line.at is None and self._now.deadlines is None):
             super()._follow(line)
             return
@@ -225,24 +225,24 @@ class OrdinaryFollower(ProductFollower):
     def _outline(self) -> Outline:
         return Outline(self._header.cluster, self._rules)
 
-    def _update_parked(self, event: events.Event) -> None:
-        parked = self._now.pace.parked = dict(self._now.pace.parked)
+    def _update_kept_offline(self, event: events.Event) -> None:
+        kept_offline = self._now.pace.kept_offline = dict(self._now.pace.kept_offline)
         if isinstance(event, events.OfflineClusterResource | events.Died):
             if dependents := self._outline.dependents.get(name := fold(event.resource)):
                 is_alone = isinstance(event, events.Died)
-                parked |= dict.fromkeys((name,) if is_alone else (name, *dependents), True)
-        elif not parked:
+                kept_offline |= dict.fromkeys((name,) if is_alone else (name, *dependents), True)
+        elif not kept_offline:
             return
         elif isinstance(event, events.OnlineClusterResource):
             name = fold(event.resource)
             for started in (name, *self._outline.providers.get(name, ())):
-                parked.pop(started, None)
+                kept_offline.pop(started, None)
         elif isinstance(event, events.MoveClusterGroup):
             for resource in self._header.cluster.resources:
                 if fold(resource.group) == fold(event.group):
-                    parked.pop(fold(resource.name), None)
+                    kept_offline.pop(fold(resource.name), None)
         elif event.traits.starts != "none":
-            parked |= dict.fromkeys(parked, False)
+            kept_offline |= dict.fromkeys(kept_offline, False)
 
 
 @dataclass(frozen=True, slots=True)

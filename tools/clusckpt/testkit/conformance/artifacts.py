@@ -175,7 +175,7 @@ def named_findings(result: Result) -> list[tuple[str, Finding]]:
 
 def _trace_text(result: Result, finding: Finding, _name: str) -> str:
     trace = saved_trace(finding, result)
-    title = f"violates {finding.rule} under {', '.join(finding.readings)}"
+    title = f"Counterexample from clusckpt conform, under {', '.join(finding.readings)}"
     header = msgspec.structs.replace(trace.header, title=title)
     return dump_trace(msgspec.structs.replace(trace, header=header))
 

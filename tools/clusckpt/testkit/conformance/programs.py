@@ -98,7 +98,7 @@ def _pieces(
     playable: tuple[Scenario, ...],
 ) -> list[AnyEvent]:
     """Draw a scenario or, half as often, a single call."""
-    if playable and draw(st.sampled_from([False, True, True])):
+    if bool(playable) and draw(st.sampled_from([False, True, True])):
         return draw(_scenario_calls(draw(st.sampled_from(playable)), names, kinds))
     possible = [
         event for event in single_calls(draw(scenario_params(names))) if type(event) in kinds

@@ -314,15 +314,15 @@ def _edits_of_a_known_tree(case: Case) -> None:
     kinds = [*product(_EDITS, ("alone", "both twins", "one twin", "used again"))]
     resource, group = case.resource(roots := case.keys(len(kinds)))
     before, changes, again = list[AnyEvent](), list[AnyEvent](), list[str]()
-    for index, (root, (edit, company)) in enumerate(zip(roots, kinds, strict=True)):
+    for index, (root, (edit, second_edit)) in enumerate(zip(roots, kinds, strict=True)):
         variety = (0, 255, 100, 0)[index % 4]
         choices = Choices(*bytes(STEP_BYTES))._replace(key=125, value=variety, detail=variety)
         editor = Editor(Tree({}), root, choices, serial=index, only_value=None, one_value=False)
         first, change = ([*chain(*bursts)] for bursts in split_edit(edit(editor)))
         first, twin = first or [*chain(*editor.prepare())], editor.twin()
-        before += [*first, *map(twin, first if "twin" in company else ())]
-        changes += [*change, *map(twin, change if company == "both twins" else ())]
-        again += [getattr(change[-1], "key", root)] if company == "used again" else []
+        before += [*first, *map(twin, first if "twin" in second_edit else ())]
+        changes += [*change, *map(twin, change if second_edit == "both twins" else ())]
+        again += [getattr(change[-1], "key", root)] if second_edit == "used again" else []
     case.do(OnlineClusterResource(resource), *_on("N1", before), MoveClusterGroup(group, "N2"))
     case.do(*_on("N2", changes))
     for _ in range(2):

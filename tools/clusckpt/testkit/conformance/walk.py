@@ -5,7 +5,7 @@
 1. A *situation*: usually the resource is online, and sometimes it is offline, failed, or without
    its checkpoint.
 2. An *edit* of the registry, usually below a root on the owner (see `walk_edits`). It often has
-   *company*: a second edit, or the same one on a similar name or in another root. Many restores
+   a *second edit*: another one, or the same one on a similar name or in another root. Many restores
    apply a difference, so the group often moves just before the edit, and then moves back.
 3. An *exit*, which makes the cluster restore the tree. An orderly move saves the tree first and so
    hides a missed capture. Most exits therefore wait, and then crash the owner or fail the resource.
@@ -99,7 +99,7 @@ class Walk:
             return [item for item in kept for _ in range(weights[item])]
 
         self._situations, self._edits = enabled(_SITUATIONS), enabled(EDITS)
-        self._exits, self._companies = enabled(_EXITS), enabled(_COMPANIES)
+        self._exits, self._second_edits = enabled(_EXITS), enabled(_SECOND_EDITS)
         cluster, registry = self._cluster, run.program.start.registry
         self._tree = Tree(
             {
@@ -226,25 +226,26 @@ class Walk:
         return split_edit(pick(self._edits, choices.edit)(editor))
 
     def _prepared(self) -> Generator[Sequence[AnyEvent], None, list[_Burst]]:
-        """Prepare an edit and its company on the owner, and return the change itself.
+        """Prepare an edit and any second one on the owner, and return the change itself.
 
         In place of a node, a call names the resource on whose owner it is made, if not this one.
         """
-        company, own = pick(self._companies, self._choices.company), (self._resource, self._root)
+        second_edit = pick(self._second_edits, self._choices.second_edit)
+        own = (self._resource, self._root)
         if self._keeps_roots_equal:
-            company = "equal roots"
-        other = (company.endswith("roots") and self._partner()) or own
+            second_edit = "equal roots"
+        other = (second_edit.endswith("roots") and self._partner()) or own
         editor = self._editor(self._root, self._choices)
         before, change = split_edit(pick(self._edits, self._choices.edit)(editor))
         more: _Edit = [], []
         if other != own:
             yield from self._focused(other, Walk._ready)
-        if company == "used again":
+        if second_edit == "used again":
             yield from self._made([*before, *change, WAIT])
             before, change = self._other_edit(self._root, one_value=True)
-        elif company in {"pair", "two roots"}:
+        elif second_edit in {"pair", "two roots"}:
             more = self._other_edit(other[1])
-        elif company != "alone":
+        elif second_edit != "alone":
             is_twin = other == own
             copy = editor.twin() if is_twin else partial(moved, source=self._root, target=other[1])
             before = before or [*editor.prepare()]
@@ -485,7 +486,7 @@ _SITUATIONS: Final[Mapping[_Part, int]] = {
     Walk.with_new_root: 1,
     Walk.without_other_root: 2,
 }
-_COMPANIES: Final = {
+_SECOND_EDITS: Final = {
     "alone": 7,
     "pair": 2,
     "used again": 2,
@@ -504,7 +505,7 @@ _EXITS: Final[Mapping[_Part, int]] = {
 }
 _ALWAYS_ON: Final = (Walk.while_online, Editor.write, Walk.move, "alone")
 
-SWARM_BYTES: Final = 3 + len(_SITUATIONS) + len(EDITS) + len(_EXITS) + len(_COMPANIES)
+SWARM_BYTES: Final = 3 + len(_SITUATIONS) + len(EDITS) + len(_EXITS) + len(_SECOND_EDITS)
 
 
 def _has_deletion(bursts: Iterable[_Burst]) -> bool:

@@ -54,7 +54,7 @@ class Choices(NamedTuple):
     node: int
     focus: int
     drawn: int
-    company: int
+    second_edit: int
     handover: int
     seed_high: int
     seed_low: int

@@ -1,5 +1,6 @@
 """A plain Python object as a system under test (see docs/how-to/test-with-hypothesis.md)."""
 
+from collections import Counter
 from collections.abc import Callable, Mapping
 from typing import Any, Final, NoReturn, Protocol
 
@@ -236,8 +237,14 @@ class ObjectSystem:
         if not isinstance(values, Mapping):
             message = f"read_key returned {values!r}; expected a dict of values or None"
             raise TypeError(message)
-        present = set(map(fold, values))
-        return {name: None for name in names if fold(name) not in present} | dict(values)
+        # Spell a name as it was written, unless the object wrongly has it in two spellings.
+        present = Counter(map(fold, values))
+        spelling = {fold(name): name for name in names if present[fold(name)] == 1}
+        missing = {name: None for name in names if not present[fold(name)]}
+        found: dict[str, WrittenValue] = {
+            spelling.get(fold(name)) or name: value for name, value in values.items()
+        }
+        return missing | found
 
     def close(self) -> None:
         """Close the object, if it has a `close` method."""

@@ -1,0 +1,26 @@
+"""A step in which the stored copy is wrong is drawn without contradicting itself."""
+
+import json
+import re
+
+from tests.support.commands import run
+from tests.support.documents import page
+
+KEY = "Software\\Acme"
+
+
+def test_the_restore_of_a_wrong_copy_is_not_called_expected(tmp_path):
+    header, online, write, _, move = map(
+        json.loads, page("examples/lost-change.jsonl").splitlines()
+    )
+    header["conform"] = {"own_choices": {"windows-observed": ["A27 fatal"]}}
+    move["observed"] = {
+        "registry": {"N2": {KEY: {"Port": 1}}},
+        "stored": {"Payroll": {KEY: {KEY: {"Port": 1}}}},
+    }
+    trace = tmp_path / "trace.jsonl"
+    trace.write_text("\n".join(map(json.dumps, (header, online, write, move))), encoding="utf-8")
+    report = run("check", trace, "--strict", "--format", "html").stdout
+
+    assert re.findall(r"<dt>data</dt><dd>([\w ]+):", report) == ["expected restore A", "restore A"]
+    assert "A27 is open: " in report
