@@ -52,6 +52,9 @@ class Cluster:
     def offline(self, resource):
         self.running.discard(resource)
 
+    def wait(self):
+        """No capture is ever delayed."""
+
     def move(self, group, node):
         if node != self.owners[group]:
             moving = {name for name in self.running if self.resources[name]["group"] == group}
@@ -63,11 +66,11 @@ class Cluster:
 
 # The adapter starts here.
 CALLS = {
-    "RegSetValueEx": (Cluster.set_value, {"node", "key", "name", "value"}),
-    "OnlineClusterResource": (Cluster.online, {"resource"}),
-    "OfflineClusterResource": (Cluster.offline, {"resource"}),
-    "MoveClusterGroup": (Cluster.move, {"group", "node"}),
-    "CaptureDelayPasses": (lambda _: None, set()),  # no capture is ever delayed
+    "RegSetValueEx": ("set_value", {"node", "key", "name", "value"}),
+    "OnlineClusterResource": ("online", {"resource"}),
+    "OfflineClusterResource": ("offline", {"resource"}),
+    "MoveClusterGroup": ("move", {"group", "node"}),
+    "CaptureDelayPasses": ("wait", set()),
 }
 
 
@@ -95,18 +98,23 @@ def observe(cluster, params):
     return seen
 
 
-for request in map(json.loads, sys.stdin):  # the input ends after `shutdown`
-    method, params, reply = request["method"], request["params"], {"result": None}
-    if method == "initialize":
-        about = {"protocol": "clusckpt-adapter/1", "implementation": {"name": "Example"}}
-        reply["result"] = about | {"calls": list(CALLS), "observes": ["registry", "stored"]}
-    elif method == "reset" and all(map(is_supported, params["cluster"]["resources"])):
-        cluster = Cluster(params["cluster"], params.get("registry", {}))
-    elif method == "observe":
-        reply["result"] = observe(cluster, params)
-    elif method in CALLS and params.keys() == CALLS[method][1]:
-        CALLS[method][0](cluster, **params)
-        reply["result"] = {}
-    elif method != "shutdown":
-        reply = {"error": {"code": -32602, "message": "not supported"}}
-    print(json.dumps({"jsonrpc": "2.0", "id": request["id"], **reply}), flush=True)
+def serve(implementation):
+    for request in map(json.loads, sys.stdin):  # the input ends after `shutdown`
+        method, params, reply = request["method"], request["params"], {"result": None}
+        if method == "initialize":
+            about = {"protocol": "clusckpt-adapter/1", "implementation": {"name": "Example"}}
+            reply["result"] = about | {"calls": list(CALLS), "observes": ["registry", "stored"]}
+        elif method == "reset" and all(map(is_supported, params["cluster"]["resources"])):
+            cluster = implementation(params["cluster"], params.get("registry", {}))
+        elif method == "observe":
+            reply["result"] = observe(cluster, params)
+        elif method in CALLS and params.keys() == CALLS[method][1]:
+            getattr(cluster, CALLS[method][0])(**params)
+            reply["result"] = {}
+        elif method != "shutdown":
+            reply = {"error": {"code": -32602, "message": "not supported"}}
+        print(json.dumps({"jsonrpc": "2.0", "id": request["id"], **reply}), flush=True)
+
+
+if __name__ == "__main__":
+    serve(Cluster)

@@ -1,4 +1,4 @@
-"""`python -m tests.screenshot [FILE]` regenerates the README's picture of the HTML review.
+"""`python -m tests.screenshot [FILE]` regenerates the README's picture of a lost write.
 
 It needs Chromium, chromedriver and pngquant. A palette makes the file less than half as large.
 """
@@ -14,24 +14,30 @@ from tests.support.commands import run
 from tests.support.programs import program
 
 REPOSITORY = Path(__file__).parents[2]
-DESIGN = REPOSITORY / "docs/examples/cluster.yaml"
-PICTURE = REPOSITORY / "docs/images/review.png"
-WIDTH = 1280
+TRACE = REPOSITORY / "docs/examples/pacemaker/traces/one-write.jsonl"
+PICTURE = REPOSITORY / "docs/images/lost-write.png"
+WIDTH = 900
 
-LEGEND_END = "return document.querySelector('.legend').getBoundingClientRect().bottom"
+TIMELINE = """
+document.querySelector(".panel").remove();
+const box = (selector) => document.querySelector(selector).getBoundingClientRect();
+const [diagram, legend] = [box(".diagram"), box(".legend")];
+const top = diagram.top - 6;
+return {x: diagram.left - 6, y: top, width: diagram.width + 12, height: legend.bottom + 6 - top};
+"""
+"""A script that hides the details of the selected step, and returns the area to capture."""
 
 
 def screenshot() -> bytes:
-    """Return a PNG of the example's review, from its top to the legend of the timeline."""
+    """Return a PNG of the timeline and its legend in the report on the trace."""
     with TemporaryDirectory() as folder, chromium() as browser:
-        page = Path(folder, "review.html")
-        page.write_text(run("review", DESIGN, "--format", "html").stdout, encoding="utf-8")
+        page = Path(folder, "report.html")
+        page.write_text(run("check", TRACE, "--format", "html").stdout, encoding="utf-8")
         window = {"width": WIDTH, "height": 2 * WIDTH, "deviceScaleFactor": 1, "mobile": False}
         browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", window)
         browser.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
         browser.get(page.as_uri())
-        height = round(browser.execute_script(LEGEND_END)) + 6
-        clip = {"x": 0, "y": 0, "width": WIDTH, "height": height, "scale": 1}
+        clip = browser.execute_script(TIMELINE) | {"scale": 1.5}
         picture = browser.execute_cdp_cmd("Page.captureScreenshot", {"clip": clip})
     command, png = (
         [program("pngquant"), "--nofs", "--strip", "-"],

@@ -1,4 +1,4 @@
-"""Disturb the cluster while the application writes, and join the application's logs to a trace."""
+"""Record traces: disturb the cluster while the application or an operator changes settings."""
 
 import json
 import time
@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from cluster import add, add_settings
 from lab import NODES, wait_until
+from registry import read_values
 
 KEY = "Software\\Lab\\App"
 REGISTRY = {"N1": {KEY: {"Port": 1433}}}
@@ -55,13 +56,14 @@ class Scenario(NamedTuple):
     variant: str
     steps: list
     is_ordered: bool = True
+    has_application: bool = True
 
     @property
     def is_correct(self):
         return self.variant == "correct" and self.is_ordered
 
 
-# Three of the faults depend on timing, so their scenarios give them several chances.
+# Three of the faults depend on timing, so the application gives them several chances.
 SCENARIOS = {
     "moves": Scenario("correct", [move, standby, move]),
     "failures": Scenario("correct", [kill_application, crash_and_rejoin, move]),
@@ -69,13 +71,45 @@ SCENARIOS = {
     "no-order": Scenario("correct", [move] * 4, is_ordered=False),
     "no-save-at-stop": Scenario("no-save-at-stop", [move] * 4),
     "quick-check": Scenario("quick-check", [move] * 6),
+    "one-write": Scenario("no-save-at-stop", [], has_application=False),
 }
 
 
 def record(cluster, name):
     """Run a scenario and return its trace."""
     scenario = SCENARIOS[name]
+    # The nodes share one clock, so the header needs no skew.
+    header = {"format": "clusckpt-trace/1", "title": name, "cluster": DESIGN, "registry": REGISTRY}
+    run = run_application if scenario.has_application else write_once_and_move
     configuration = cluster.prepare(DESIGN, REGISTRY, scenario.variant)
+    return json.dumps(header) + "\n" + run(cluster, configuration, scenario)
+
+
+def write_once_and_move(cluster, configuration, _scenario):
+    """Act as an operator who changes one setting, and return the lines of the trace."""
+    lines = []
+
+    def log(call, **fields):
+        lines.append(json.dumps({"call": call, **fields}) + "\n")
+
+    def observe():
+        node = cluster.locations()["App"]
+        values = read_values(cluster.agents[node].registry.path(KEY))
+        return {"states": {"App": "Online"}, "registry": {node: {KEY: values}}, "exact": True}
+
+    cluster.configure(configuration)
+    cluster.set_role("Started", ["App"])
+    log("OnlineClusterResource", resource="App", observed=observe())
+    cluster.agents["N1"].registry.set_value(KEY, "Port", 1434)
+    log("RegSetValueEx", node="N1", key=KEY, name="Port", value=1434)
+    cluster.move("G", "N2")
+    log("MoveClusterGroup", group="G", node="N2", observed=observe())
+    cluster.set_role("Stopped", ["App"])
+    return "".join(lines)
+
+
+def run_application(cluster, configuration, scenario):
+    """Take the steps while the application writes, and return its logs."""
     after = ["App"] if scenario.is_ordered else []
     process = configuration.add_member(PROCESS, "G", "Application", after)
     add_settings(process, "instance_attributes", {"resource": "App", "key": KEY})
@@ -91,7 +125,4 @@ def record(cluster, name):
         time.sleep(1)  # let the application write
         step(cluster)
     cluster.set_role("Stopped", ["App", PROCESS])
-
-    # The nodes share one clock, so the header needs no skew.
-    header = {"format": "clusckpt-trace/1", "title": name, "cluster": DESIGN, "registry": REGISTRY}
-    return json.dumps(header) + "\n" + "".join(log.read_text() for log in logs)
+    return "".join(log.read_text() for log in logs)
