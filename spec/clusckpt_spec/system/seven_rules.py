@@ -149,7 +149,7 @@ def instances_overwrite_each_other(s: State, t: State, r: Term, q: Term, p: Term
 
 @step_property(r="resource", x="resource")
 def checkpoint_code_is_not_passed(_s: CallState, t: CallState, r: Term, x: Term) -> Term:
-    """No step passes a checkpoint code from `r` on to the DLL of `x`; it can always return.
+    """If `r` sends a checkpoint code to `x`, the DLL of `x` never gets it, and the call can return.
 
     This rule alone is about a separate system, whose state is the calls in progress.
     """

@@ -10,9 +10,11 @@ from tests.support.documents import DOCS, page
 ADAPTER = page("examples/adapter.py")
 
 
-def test_the_page_shows_the_whole_file():
-    assert f"```python\n{ADAPTER}```" in page("how-to/verify-an-implementation.md")
-    assert len(ADAPTER.splitlines()) <= 115
+def test_the_page_quotes_the_file():
+    text = page("how-to/verify-an-implementation.md")
+
+    assert text.partition("```python fragment\n")[2].partition("```")[0].strip() in ADAPTER
+    assert "def serve(" in text
 
 
 def test_the_adapter_passes_a_run_that_tests_capture_and_restore():

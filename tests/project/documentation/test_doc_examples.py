@@ -30,6 +30,7 @@ PAGES = [
     *sorted(REPOSITORY.glob("*.md")),
     *sorted(DOCS.rglob("*.md")),
     REPOSITORY / "spec/README.md",
+    REPOSITORY / "model/README.md",
     REPOSITORY / "proofs/README.md",
 ]
 FENCE = re.compile(r"^ *(`{3,}|~{3,})(.*)\n((?s:.*?))^ *\1 *$", re.MULTILINE)
@@ -98,8 +99,7 @@ BLOCKS = [
 PYTHON = [block for block in BLOCKS if block.info == "python"]
 SESSIONS = [block for block in PYTHON if block.text.startswith(">>>")]
 QUERIES = [b for b in PYTHON if b not in SESSIONS and "clusckpt_proofs.queries" in b.text]
-ADAPTER = (DOCS / "examples/adapter.py").read_text("utf-8")  # test_adapter.py runs it
-MODULES = [b for b in PYTHON if b not in SESSIONS + QUERIES and b.text != ADAPTER]
+MODULES = [b for b in PYTHON if b not in SESSIONS + QUERIES]
 
 
 def test_no_block_is_mislabelled():

@@ -37,7 +37,7 @@ DOCUMENTS = sorted(
     )
 )
 LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)")
-NAMED = re.compile(r"`((?:spec|model|proofs|tests|\.ci)/[\w./-]+)`")
+NAMED = re.compile(r"`((?:spec|model|tools|proofs|tests|\.ci)/[\w./-]+)`")
 CODE = re.compile(r"^ *```.*?^ *```$|`[^`]+`", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"(?<!from )clusckpt ([a-z]+)((?: [^`\n#|;]*)?)")
 COMMON_OPTIONS = {

@@ -5,7 +5,6 @@ import shlex
 import subprocess
 import sys
 from copy import deepcopy
-from itertools import product
 from pathlib import Path
 
 import pytest
@@ -16,6 +15,8 @@ from clusckpt.stateful.coverage import UNREPORTED
 from tests.support.commands import run
 from tests.support.documents import DOCS, page
 
+pytest_plugins = ["pytester"]
+
 REPOSITORY = DOCS.parent
 README = (REPOSITORY / "README.md").read_text(encoding="utf-8")
 
@@ -25,9 +26,11 @@ def blocks(language):
     return re.findall(rf"^```{language}\n(.*?)^```", README, re.DOTALL | re.MULTILINE)
 
 
-def test_the_first_screen_has_the_two_commands():
+def test_the_two_commands_follow_the_picture():
     """Both are scripts of the repository."""
-    scripts = re.findall(r"^bash (\S+)", "\n".join(README.splitlines()[:20]), re.MULTILINE)
+    scripts = re.findall(
+        r"^bash (\S+)", README.partition("![")[2].partition("\n## ")[0], re.MULTILINE
+    )
 
     assert scripts == [".ci/demo", ".ci/test"]
     assert all((REPOSITORY / script).is_file() for script in scripts)
@@ -41,27 +44,25 @@ def test_the_rule_and_the_theorem_are_quoted_from_the_specification():
     assert quoted[1] in specification.partition(quoted[0])[2].partition("###")[0]
 
 
-@pytest.mark.rule("CKPT-INSTANCES")
-def test_the_graph_has_the_edges_of_the_example_design():
-    (drawing,) = blocks("mermaid")
-    labels = dict(re.findall(r'(\w+)\["(.*?)"\]', drawing))
-    drawn = {
-        (labels.get(source, source), relation, labels.get(target, target))
-        for sources, relation, targets in re.findall(r"  (.+) -- (.+) --> ([\w &]+)", drawing)
-        for source, target in product(sources.split(" & "), targets.split(" & "))
-    }
-    graph = clusckpt.collision_graph(DOCS / "examples/cluster.yaml")
-    name = graph.nodes(data="name")
-
-    assert drawn == {
-        (name[a], relation, name[b]) for a, b, relation in graph.edges(data="relation")
-    }
+def test_the_design_is_the_example_file():
+    assert blocks("yaml") == [page("examples/cluster.yaml")]
 
 
-def test_the_state_machine_is_the_example_file():
-    (machine,) = blocks("python fragment")
+@pytest.mark.parametrize(("port", "outcome"), [(1, "failed"), (2, "passed")])
+def test_the_pytest_example_fails_only_for_the_old_value(pytester, port, outcome):
+    (example,) = blocks("python fragment")
+    pytester.makepyfile(example.replace('"Port": 1', f'"Port": {port}'))
 
-    assert page("examples/test_lost_setting.py").endswith(machine)
+    pytester.runpytest_subprocess().assert_outcomes(**{outcome: 1})
+
+
+def test_the_faulty_replicator_fails_with_names_as_they_were_written():
+    """The example stores names in lower case."""
+    arguments = [sys.executable, "-m", "pytest", DOCS / "examples/test_lost_setting.py"]
+    done = subprocess.run(arguments, capture_output=True, encoding="utf-8", check=False)  # noqa: S603
+
+    assert done.returncode == 1
+    assert "allowed  Software\\App on N2: Port = 100" in done.stdout
 
 
 @pytest.mark.parametrize("block", blocks("console"), ids=lambda block: block.split()[2])
@@ -69,13 +70,9 @@ def test_commands_print_what_is_shown(block, monkeypatch):
     """Each command finds a problem, and prints the quoted lines in order."""
     monkeypatch.chdir(REPOSITORY)
     command, *shown = (line.strip() for line in block.splitlines() if line != "…")
-    _, program, *words = [sys.executable if w == "python" else w for w in shlex.split(command)]
-    if program == "pytest":
-        arguments = [sys.executable, "-m", program, *words]
-        done = subprocess.run(arguments, capture_output=True, encoding="utf-8", check=False)  # noqa: S603
-    else:
-        done = run(*words)
-    printed = iter(line.removeprefix("E ").strip() for line in done.stdout.splitlines())
+    _, _, *words = [sys.executable if w == "python" else w for w in shlex.split(command)]
+    done = run(*words)
+    printed = iter(line.strip() for line in done.stdout.splitlines())
 
     assert done.returncode == 1
     assert [line for line in shown if line not in printed] == []

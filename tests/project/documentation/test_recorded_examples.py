@@ -11,13 +11,14 @@ from tests.support.documents import DOCS, page
 EXAMPLES = DOCS / "examples"
 CORRECT = ["pacemaker/traces/moves.jsonl", "pacemaker/traces/failures.jsonl"]
 FAULTY = {
-    "pacemaker/traces/merge.jsonl": "RunsOnN1 = no such value",
+    "pacemaker/traces/merge.jsonl": "RunsOnN1 = (not set)",
     "pacemaker/traces/no-order.jsonl": "Started: Software\\Lab\\App on N2",
     "pacemaker/traces/no-save-at-stop.jsonl": "Heartbeat = ",
+    "pacemaker/traces/one-write.jsonl": "on N2: Port = 1433",
     "pacemaker/traces/quick-check.jsonl": "Heartbeat = ",
     "pacemaker/traces/quick-check-minimal.jsonl": "Heartbeat = ",
     "samba/traces/encoding.jsonl": "Path = REG_EXPAND_SZ",
-    "samba/traces/long-name.jsonl": "no such value",
+    "samba/traces/long-name.jsonl": "(not set)",
     "samba/traces/newline.jsonl": "on N2: no such key",
     "samba/traces/nul.jsonl": "on N2: Mode = 'a'",
     "samba/traces/retype.jsonl": "Path = REG_EXPAND_SZ",
