@@ -138,6 +138,23 @@ def replay(
 
     Raises:
         UnusableInput: if an argument has the wrong type, or a line is not valid in a trace.
+
+    In this trace, a start did not overwrite an offline change:
+
+    >>> from clusckpt import MSCS_PAGE_RULES
+    >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
+    >>> from clusckpt_spec.formats.cluster import RegistryCheckpoint
+    >>> from clusckpt_spec.formats.events import OnlineClusterResource, RegSetValueEx
+    >>> from clusckpt_spec.formats.trace import TRACE_FORMAT, Observation
+    >>> resource = Resource("SQL", "G", registry_checkpoints=(RegistryCheckpoint("App"),))
+    >>> cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), (resource,))
+    >>> header = Header(TRACE_FORMAT, cluster, registry={"N1": {"App": {"Port": 1}}})
+    >>> change = TraceLine(2, RegSetValueEx("N1", "App", "Port", 2))
+    >>> seen = Observation(registry={"N1": {"App": {"Port": 2}}})
+    >>> online = TraceLine(3, OnlineClusterResource("SQL"), "ERROR_SUCCESS", seen)
+    >>> report = replay(header, [change, online], MSCS_PAGE_RULES)
+    >>> report.kind.value, report.violation.line, str(report.violation.rule)
+    ('violates', 3, 'CKPT-OFFLINE-OVERWRITTEN')
     """
     with _as_unusable_argument():
         header = checked_header("replay", header)
