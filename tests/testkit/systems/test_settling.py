@@ -1,6 +1,11 @@
-"""After a call, `ModelSystem` completes pending steps but not timer captures or optional ones."""
+"""`ModelSystem` completes pending steps after a call, and sorts outcomes reproducibly."""
+
+import os
+import subprocess
+import sys
 
 from clusckpt.testkit.systems.model import ModelSystem, canonical_text
+from clusckpt_model.registry import RegistryKey, Value, put_key
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -91,3 +96,46 @@ def test_equal_sets_and_maps_serialize_identically() -> None:
     assert canonical_text(frozenset(names)) == canonical_text(frozenset(shuffled))
     assert canonical_text(dict.fromkeys(names)) == canonical_text(dict.fromkeys(shuffled))
     assert canonical_text(tuple(names)) != canonical_text(tuple(shuffled))
+
+
+def test_equal_trees_serialize_identically() -> None:
+    """Neither the order of a map nor a cached hash affects the text."""
+
+    def tree(names: list[str]) -> RegistryKey:
+        key = RegistryKey()
+        for name in names:
+            key = put_key(key, (name, "Sub"), RegistryKey()).with_value(Value(name, 3, b"1"))
+        return key
+
+    names = [f"name {number}" for number in range(20)]
+    text = canonical_text(tree(names))
+
+    assert str(sorted(names)) in text
+    assert str(hash(tree(names))) not in text
+    assert text == canonical_text(tree(names[::-1])) != canonical_text(tree(names[1:]))
+
+
+def test_outcomes_serialize_identically_in_every_process() -> None:
+    """Otherwise the same seed would select other outcomes in the next run."""
+    program = """
+from clusckpt import step
+from clusckpt.examples import two_nodes
+from clusckpt.testkit.systems.model import canonical_text
+from clusckpt_spec.formats.events import RegSetValueEx
+
+state = two_nodes()
+for number in range(20):
+    write = RegSetValueEx("N1", f"Key {number % 4}", f"Value {number}", number)
+    outcome = min(step(state, write), key=canonical_text)
+    state = outcome.state
+print(canonical_text(outcome))
+"""
+    first, second = (
+        subprocess.check_output(  # noqa: S603 - our own program
+            [sys.executable, "-c", program], env=os.environ | {"PYTHONHASHSEED": seed}, text=True
+        )
+        for seed in "12"
+    )
+
+    assert "Value 19" in first
+    assert first == second

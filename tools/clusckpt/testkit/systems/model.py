@@ -24,7 +24,7 @@ from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_model.buffers import Listing
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import fold
-from clusckpt_model.registry import Value
+from clusckpt_model.registry import RegistryKey, Value
 from clusckpt_model.rules import LogEntry, Rulebook, rulebook
 from clusckpt_model.state import ClusterState
 from clusckpt_model.steps import Outcome, internal_events, step
@@ -61,8 +61,9 @@ def canonical_text(value: object) -> str:
     """
     if isinstance(value, str | int | Value):
         return repr(value)
-    if hasattr(value, "__match_args__"):
-        return _text_of_record(value)
+    # Recent versions of msgspec define the attribute only on the class.
+    if hasattr(type(value), "__match_args__"):
+        return _text_of_tree(value) if isinstance(value, RegistryKey) else _text_of_record(value)
     if isinstance(value, Mapping):
         entries = [f"{canonical_text(key)}:{canonical_text(item)}" for key, item in value.items()]
         return "{" + " ".join(sorted(entries)) + "}"
@@ -76,8 +77,20 @@ def canonical_text(value: object) -> str:
 @lru_cache(maxsize=4096)
 def _text_of_record(record: Any) -> str:  # noqa: ANN401 - of any class with fields
     """Serialize a record. The result is cached because successive states share most records."""
-    inner = [f"{name}={canonical_text(getattr(record, name))}" for name in record.__match_args__]
-    return f"{type(record).__name__}({' '.join(inner)})"
+    kind = type(record)
+    inner = [f"{name}={canonical_text(getattr(record, name))}" for name in kind.__match_args__]
+    return f"{kind.__name__}({' '.join(inner)})"
+
+
+@lru_cache(maxsize=256)
+def _text_of_tree(tree: RegistryKey) -> str:
+    """Serialize a tree breadth first, because it can be deep, and without its cached hashes."""
+    keys, parts = [tree], []
+    for key in keys:
+        below = [key.subkeys[name] for name in sorted(key.subkeys)]
+        parts.append(f"{canonical_text(key.values)}{[name for name, _ in below]}")
+        keys += (subkey for _, subkey in below)
+    return f"RegistryKey({' '.join(parts)})"
 
 
 Behaviour = Callable[[ClusterState, AnyEvent, Rulebook], frozenset[Outcome]]
@@ -248,7 +261,12 @@ class ModelSystem:
         possible = frozenset(outcome for outcome in possible if not outcome.begins_move)
         if len(possible) <= 1:
             return next(iter(possible), None)
-        return self._random.choice(sorted(possible, key=canonical_text))
+        return self._random.choice(sorted(possible, key=_text_of_effect))
+
+
+def _text_of_effect(outcome: Outcome) -> str:
+    """Serialize an outcome without its steps, of which the model reports any one possible order."""
+    return canonical_text((outcome.status, outcome.state, outcome.listing, outcome.logged))
 
 
 def _answer(outcome: Outcome) -> Answer:
