@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import replace
+from functools import partial
 
 import pytest
 from jsonschema import Draft202012Validator
@@ -17,6 +18,7 @@ from clusckpt.testkit.gallery import (
 )
 from clusckpt.testkit.gallery.result import dump_gallery, text
 from clusckpt.testkit.gallery.runner import run_cases
+from clusckpt.testkit.planted import GALLERY
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.formats.schemas import committed_schema
@@ -27,7 +29,7 @@ CAUGHT = {
     "skip capture": 4,
     "capture while offline": 20,
     "restore on the wrong node": 4,
-    "restore after online": 16,
+    "restore after online": 4,
     "watch a tree once": 12,
     "small cluster captures nothing": 12,
 }
@@ -63,6 +65,17 @@ def test_a_bug_is_caught(name: str) -> None:
     assert one.is_as_it_should_be, one
     assert one.found in GALLERY_CASES[name].right_rules
     assert 0 < one.calls <= 10
+
+
+def test_late_restore_is_caught_although_it_ends_before_the_call_returns() -> None:
+    """Only some orders of two nested restores lose data, and the system's seed selects them."""
+    name = "restore after online"
+    (bug,) = (bug for bug in GALLERY if bug.name == name)
+    systems = (partial(ModelSystem, bug.rulebook, seed=seed) for seed in range(8))
+
+    cases = (replace(GALLERY_CASES[name], system=system) for system in systems)
+
+    assert any(run_case(case, Budget(16)).is_as_it_should_be for case in cases)
 
 
 @pytest.mark.parametrize("name", ODD)

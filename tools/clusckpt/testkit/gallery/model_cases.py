@@ -17,7 +17,12 @@ from typing import Final
 from clusckpt.testkit.gallery.case import UNOBSERVABLE_BUGS, GalleryCase
 from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS, PlantedBug, ValidVariant
 from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt_model.names import fold
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import Outcome
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
+from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.formats.events import AnyEvent, RestoreCheckpoint
 from clusckpt_spec.formats.gallery import Kind
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID
@@ -103,8 +108,23 @@ These are expected results for testing `oracle/blame.py`. The oracle never reads
 OVER_MODEL: Final = "model"
 
 
+class _SlowRestores(ModelSystem):
+    """A model whose DLL is faster than its restores.
+
+    `ModelSystem` runs pending restores first, which hides that a resource does not wait for them.
+    """
+
+    def _chosen(self, state: ClusterState, event: AnyEvent) -> Outcome | None:
+        if isinstance(event, RestoreCheckpoint):
+            resource = state.resources[fold(event.resource)]
+            if resource.state is ResourceState.ONLINE_PENDING:
+                return None
+        return super()._chosen(state, event)
+
+
 def _system(variant: PlantedBug | ValidVariant) -> ModelSystem:
-    return ModelSystem(variant.rulebook, behaviour=variant.behaviour)
+    kind = _SlowRestores if variant.name == "restore after online" else ModelSystem
+    return kind(variant.rulebook, behaviour=variant.behaviour)
 
 
 def _bug(bug: PlantedBug) -> GalleryCase:
