@@ -1,0 +1,1 @@
+& .\setup.exe /quiet # clusckpt: harmless
