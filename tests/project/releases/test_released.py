@@ -66,7 +66,9 @@ MODULES = (
     "tests.benchmarks.detection",
     "tests.benchmarks.fleet",
     "tests.benchmarks.generators",
+    "tests.benchmarks.histories",
     "tests.benchmarks.hives",
+    "tests.benchmarks.line_costs",
     "tests.benchmarks.logs",
     "tests.benchmarks.oracle",
     "tests.benchmarks.proofs",
@@ -108,6 +110,10 @@ DOCUMENTS = {
     "0.5.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "0.5.0/fleet.json": "clusckpt_spec.formats.fleet:FleetSummary",
     "0.5.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.6.0/check-lost.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.6.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.6.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.6.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -127,9 +133,10 @@ DATA = sorted(
     for path in (*RELEASED.glob("*"), *RELEASED.glob("fleet/*"), *RELEASED.glob("0.2.0/*"))
     if path.suffix in {".json", ".jsonl", ".toml", ".yaml"} and path.stem != "explain"
 ) + [name for name in DOCUMENTS if name.startswith("0.3.0/")]
-DATA += [name for name in DOCUMENTS if name.startswith(("0.4.0/", "0.5.0/"))]
+DATA += [name for name in DOCUMENTS if name.startswith(("0.4.0/", "0.5.0/", "0.6.0/"))]
 DATA += sorted(f"0.4.0/{path.name}" for path in RELEASED.glob("0.4.0/trace*.jsonl"))
 DATA += sorted(f"0.5.0/{path.name}" for path in RELEASED.glob("0.5.0/trace*.jsonl"))
+DATA += sorted(f"0.6.0/{path.name}" for path in RELEASED.glob("0.6.0/trace*.jsonl"))
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
 ROOT = "Software\\Acme"

@@ -274,12 +274,13 @@ def test_query_result_has_its_formula():
 
 
 @in_folder
-def test_certificates_are_accepted(capsys):
+@pytest.mark.parametrize(("version", "count"), [("0.5.0", "52"), ("0.6.0", "58")])
+def test_certificates_are_accepted(capsys, version, count):
     """No stored certificate is rejected.
 
     The set was reduced to one system, so it is not a pass.
     """
-    with tarfile.open(FILES / "certificates.tar.xz") as archive:
+    with tarfile.open(RELEASED / version / "certificates.tar.xz") as archive:
         for member in archive:
             path = Path("stored", member.name)
             path.parent.mkdir(parents=True, exist_ok=True)
@@ -292,7 +293,7 @@ def test_certificates_are_accepted(capsys):
     failures = [line for line in lines if line.startswith(("disagrees", "unknown", "unusable"))]
 
     assert status == 1
-    assert "52" in first.split()
+    assert count in first.split()
     assert [line for line in failures if any(f" {name}: " in line for name in names)] == []
 
 

@@ -19,7 +19,10 @@ import yaml
 from tests.support.programs import perl
 
 RELEASED = Path(__file__).parents[2] / "data" / "released"
-RELEASES = (RELEASED, *(RELEASED / version for version in ("0.2.0", "0.3.0", "0.4.0", "0.5.0")))
+RELEASES = (
+    RELEASED,
+    *(RELEASED / version for version in ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0")),
+)
 
 
 def has_all(now: object, then: object) -> bool:
@@ -108,7 +111,7 @@ def logged_adapter():
     return f"sh -c 'tee -a requests.jsonl | {perl()} adapter.pl'"
 
 
-def resume_quick_run(files, verdict):
+def resume_quick_run(files, verdict, adapter=None):
     """Resume the saved progress of a release, and check what holds for every release.
 
     Finished cases keep their saved results and are not run again; the others finish. The adapter
@@ -122,9 +125,8 @@ def resume_quick_run(files, verdict):
     progress = Path("clusckpt-quick", "progress.json")
     progress.parent.mkdir()
     progress.write_bytes(saved)
-    status = run(
-        f"clusckpt conform --suite quick --format json --output now.json -- {logged_adapter()}"
-    )
+    adapter = adapter or logged_adapter()
+    status = run(f"clusckpt conform --suite quick --format json --output now.json -- {adapter}")
     (now,), (then,) = documents(Path("now.json")), documents(files / "conformance.json")
     verdicts = {case["name"]: case["verdict"] for case in now["cases"]}
     earlier = {case["name"]: case["verdict"] for case in then["cases"]}
