@@ -77,7 +77,9 @@ def _content(lines: Iterable[tuple[int, str]]) -> Iterator[tuple[int, str]]:
             yield number, text
 
 
-_MAY_BE_EXTENDED: Final = re.compile(r'"(?:done|Started|Stopped|exact|(?i:unknown))"|\\u00[4-7]')
+_MAY_BE_EXTENDED: Final = re.compile(
+    r'"(?:done|Started|Stopped|exact|whole_tree|(?i:unknown))"|\\u00[4-7]'
+)
 """Matches every line for which `is_extended` holds, even if it is written with escapes."""
 
 
