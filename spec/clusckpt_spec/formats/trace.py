@@ -128,6 +128,8 @@ class Observation(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
     is lpcbBytesReturned. `groups` contains group states. `logged` contains event log entries since
     the previous line, and may be incomplete. `backup_files` lists the files of each backup by path.
     With `exact`, each key in `registry` and `stored` has no values other than those listed.
+    `whole_tree` implies `exact`, and that each listed key has no subkeys, at any depth, other than
+    the listed keys and their ancestors. Such an ancestor has no values unless it is listed too.
     """
 
     states: dict[str, str] = {}
@@ -142,6 +144,7 @@ class Observation(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
     logged: tuple[LoggedEvent, ...] | None = None
     backup_files: dict[str, tuple[str, ...]] = {}
     exact: bool = False
+    whole_tree: bool = False
 
 
 class Moment(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

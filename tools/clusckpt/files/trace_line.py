@@ -108,7 +108,7 @@ def is_extended(line: TraceLine) -> bool:
     return (
         orders_by_time(line)
         or line.returned == UNKNOWN
-        or (line.observed is not None and line.observed.exact)
+        or (line.observed is not None and (line.observed.exact or line.observed.whole_tree))
     )
 
 

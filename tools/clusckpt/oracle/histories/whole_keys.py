@@ -1,33 +1,39 @@
 """Replace `exact` in an observation by `null` for each value that the key could have besides.
 
-The model has only the values that the trace names, so the two say the same.
+`whole_tree` also becomes `null` for each other subkey that it could have.
+The model has only the keys and values that the trace names, so the two say the same.
 """
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
+from sys import intern
 
 from msgspec.structs import replace
 
-from clusckpt_model.names import Folded, FoldedPath, fold
-from clusckpt_model.registry import key_path
+from clusckpt_model.names import SEPARATOR, Folded, FoldedPath, fold, parse_path
+from clusckpt_model.registry import canonical, key_path
 from clusckpt_spec.formats.cluster import View
-from clusckpt_spec.formats.events import RegSetValueEx
+from clusckpt_spec.formats.events import RegCreateKeyEx, RegSetValueEx
 from clusckpt_spec.formats.trace import Header, ObservedTree, TraceLine
 
 
 class ValueNames:
-    """The names of the values that each key can have, as far as the trace has been read."""
+    """The names of the values and subkeys that each key can have, in the trace so far."""
 
     def __init__(self, header: Header) -> None:
         """Start with the values of a header."""
         self._platform = header.cluster.platform
         self._names: dict[FoldedPath, dict[Folded, str]] = defaultdict(dict)
+        self._subkeys: dict[FoldedPath, dict[Folded, str]] = defaultdict(dict)
+        self._learnt: set[tuple[str, View]] = set()
         for tree in header.registry.values():
             self._learn_tree(tree)
 
     def learn(self, line: TraceLine) -> None:
-        """Add the value that a line writes, and those that it shows: a write may be missing."""
+        """Add what a line writes, and what it shows: a write may be missing."""
         event = line.event
+        if isinstance(event, RegSetValueEx | RegCreateKeyEx):
+            self._learn_key(event.key, event.view)
         if isinstance(event, RegSetValueEx):
             path = key_path(event.key, event.view, self._platform)
             self._names[path].setdefault(fold(event.name), event.name)
@@ -36,22 +42,47 @@ class ValueNames:
 
     def _learn_tree(self, tree: Mapping[str, Mapping[str, object] | None]) -> None:
         for key, values in tree.items():
+            if values is not None:
+                self._learn_key(key, "native")
             for name, value in (values or {}).items():
                 if value is not None:
                     self._names[key_path(key)].setdefault(fold(name), name)
 
+    def _learn_key(self, key: str, view: View) -> None:
+        """Add a key with its ancestors, which a write creates too."""
+        if (key, view) not in self._learnt:
+            self._learnt.add((key, view))
+            path = key_path(key, view, self._platform)
+            for depth, name in enumerate(canonical(parse_path(key), view, platform=self._platform)):
+                self._subkeys[path[:depth]].setdefault(path[depth], name)
+
     def expanded(self, line: TraceLine) -> TraceLine:
-        """Return a line without `exact`."""
+        """Return a line without `exact` and `whole_tree`."""
         seen = line.observed
-        if seen is None or not seen.exact:
+        if seen is None or not (seen.exact or seen.whole_tree):
             return line
-        registry = {node: self._whole(tree, ["native"]) for node, tree in seen.registry.items()}
+        whole = self._whole_tree if seen.whole_tree else self._whole
+        registry = {node: whole(tree, ["native"]) for node, tree in seen.registry.items()}
         # The keys of a stored copy are spelled in the view in which the root was added.
         stored = {
-            name: {root: copy and self._whole(copy, ["native", "32"]) for root, copy in own.items()}
+            name: {root: copy and whole(copy, ["native", "32"]) for root, copy in own.items()}
             for name, own in seen.stored.items()
         }
-        return replace(line, observed=replace(seen, registry=registry, stored=stored, exact=False))
+        seen = replace(seen, registry=registry, stored=stored, exact=False, whole_tree=False)
+        return replace(line, observed=seen)
+
+    def _whole_tree(self, tree: ObservedTree, views: Sequence[View]) -> ObservedTree:
+        """Add only the topmost absent keys, because their subkeys cannot exist without them."""
+        whole = self._whole(_with_ancestors(tree), views)
+        listed = set(map(key_path, whole))
+        for key in [key for key, values in whole.items() if values is not None]:
+            path, parent, others = key_path(key), parse_path(key), dict[Folded, str]()
+            for view in views:
+                others |= self._subkeys[key_path(key, view, self._platform)]
+            for folded, name in sorted(others.items()):
+                if (*path, folded) not in listed:
+                    whole[intern(SEPARATOR.join((*parent, name)))] = None
+        return whole
 
     def _whole(self, tree: ObservedTree, views: Sequence[View]) -> ObservedTree:
         whole = dict(tree)
@@ -66,9 +97,21 @@ class ValueNames:
         return whole
 
 
+def _with_ancestors(tree: ObservedTree) -> ObservedTree:
+    """Add the keys that lie between two listed keys, without values."""
+    whole, listed = dict(tree), set(map(key_path, tree))
+    for key in [key for key, values in tree.items() if values is not None]:
+        path = key_path(key)
+        for depth in range(1, len(path)):
+            if path[: depth - 1] in listed and path[:depth] not in listed:
+                listed.add(path[:depth])
+                whole[SEPARATOR.join(parse_path(key)[:depth])] = {}
+    return whole
+
+
 def with_whole_keys(header: Header, lines: Sequence[TraceLine]) -> Sequence[TraceLine]:
-    """Return the lines of a trace without `exact`."""
-    if not any(line.observed and line.observed.exact for line in lines):
+    """Return the lines of a trace without `exact` and `whole_tree`."""
+    if not any((seen := line.observed) and (seen.exact or seen.whole_tree) for line in lines):
         return lines
     names = ValueNames(header)
     for line in lines:

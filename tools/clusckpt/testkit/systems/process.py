@@ -113,8 +113,9 @@ def observation_error(observation: Observation, names: ClusterNames) -> str | No
     >>> observation_error(Observation(exact=True), names)
     'exact is only for traces; expected each value that was asked for, or null'
     """
-    if observation.exact:
-        return "exact is only for traces; expected each value that was asked for, or null"
+    if observation.exact or observation.whole_tree:
+        name = "exact" if observation.exact else "whole_tree"
+        return f"{name} is only for traces; expected each value that was asked for, or null"
     return _first_error(observation_faults(observation, names))
 
 
