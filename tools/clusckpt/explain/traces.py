@@ -22,6 +22,7 @@ from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched, follower_for
 from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.histories.steps import Run
+from clusckpt.oracle.refused_writes import without_refused_writes
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt_model.names import (
     Folded,
@@ -103,6 +104,7 @@ def incident_in_trace(
     """
     rules, rest = rulebook_for(header, WINDOWS_OBSERVED), iter(lines)
     first = list(islice(rest, limit + 1))
+    first = list(without_refused_writes(header, first))
     report = None
     if history := history_of(header, first) and history_of(header, [*first, *rest]):
         # The first lines in time can be anywhere in the file.

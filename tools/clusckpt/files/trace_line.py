@@ -31,7 +31,14 @@ from clusckpt.files.trace_checks import (
 )
 from clusckpt_model.registry import content_fits_everywhere, value_of
 from clusckpt_spec.api.status import Status
-from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx, RunEvent, TraceOnly
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    RegDeleteTree,
+    RegDeleteValue,
+    RegSetValueEx,
+    RunEvent,
+    TraceOnly,
+)
 from clusckpt_spec.formats.trace import (
     LEAST_STATUS,
     MOST_STATUS,
@@ -154,6 +161,18 @@ def status_number(returned: int | str) -> int:
 def has_status(line: TraceLine, status: Status) -> bool:
     """Return whether a line has a status, by number or by name. `returned` may be "unknown"."""
     return line.returned in {status.value, status.name}
+
+
+def is_refused_write(line: TraceLine) -> bool:
+    """Return whether a line is a write whose error shows only that it changed nothing.
+
+    A deletion that returns ERROR_FILE_NOT_FOUND is not: it shows that its target did not exist.
+    """
+    if line.returned in SUCCESS_OR_OMITTED or line.returned == UNKNOWN:
+        return False
+    if isinstance(line.event, RegDeleteValue | RegDeleteTree):
+        return not has_status(line, Status.ERROR_FILE_NOT_FOUND)
+    return line.event.traits.is_write
 
 
 def _event_type(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:

@@ -24,6 +24,7 @@ from clusckpt.oracle.factored import replay as unchecked_replay
 from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.passes import counted_report
+from clusckpt.oracle.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import Report
 from clusckpt_model.initial import initial_state as unchecked_state
@@ -168,12 +169,13 @@ def replay(
         if header.capture_delay is None and header.skew is None and not is_history:
             # Read only as far as needed, unless the trace turns out to be a history.
             checked, every = tee(checked)
-            report = _replay(header, rules, takewhile(_is_plain, checked))
+            effective = map(partial(without_refused_write, header), takewhile(_is_plain, checked))
+            report = _replay(header, rules, effective)
             first = [*islice(every, report.explained + 1)]
             if all(map(_is_plain, first)):
                 return report
             checked = chain(first, every)
-        every_line = tuple(checked)
+        every_line = tuple(without_refused_writes(header, tuple(checked)))
         timed = with_stated_delay(header, history_of(header, every_line) or every_line)
         return counted_report(partial(_replay, header, rules), timed)
 

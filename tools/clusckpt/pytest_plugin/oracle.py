@@ -21,6 +21,7 @@ from clusckpt.oracle.budget import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.histories.whole_keys import ValueNames
+from clusckpt.oracle.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.resource_failures import WithImpliedFailures
 from clusckpt.oracle.rule_coverage import rules_of_line, rules_tested
 from clusckpt.oracle.saved_by_conform import rulebook_for
@@ -170,15 +171,15 @@ class CheckpointOracle:
             UnusableInput: if the arguments are not a valid trace line for this cluster.
         """
         __tracebackhide__ = True
-        names, values = self._require_begun()
+        _, names, values = self._require_begun()
         number = len(self._lines) + 2
         fields = line_fields(call, observed, keywords, FileLine(_FIXTURE_NAME, number))
         line = line_of(fields | {"returned": returned}, _FIXTURE_NAME, number, names)
         self._lines.append(line)
         self._decisions = {}
-        self._has_results |= line.returned is not None or line.observed is not None
         values.learn(line)
-        line = values.expanded(line)
+        line = self._plain(line)
+        self._has_results |= line.returned is not None or line.observed is not None
         self._is_history |= is_extended(line)
         if self._is_history:
             return
@@ -189,9 +190,17 @@ class CheckpointOracle:
         if self._is_rejected and self._expected is None:
             self.check()
 
+    def _plain(self, line: TraceLine) -> TraceLine:
+        """Return a line as the followers need it."""
+        header, _, values = self._require_begun()
+        return without_refused_write(header, values.expanded(line))
+
+    def _budgeted_lines(self) -> BudgetedLines:
+        return BudgetedLines(without_refused_writes(self._require_begun()[0], self._lines))
+
     def _retry_with_failures(self) -> None:
         """Check the lines again with the failures that they imply, as `clusckpt check` does."""
-        implied = WithImpliedFailures([*map(self._require_begun()[1].expanded, self._lines)])
+        implied = WithImpliedFailures([*map(self._plain, self._lines)])
         steps = list(implied)
         if self._header is not None and implied.failures:
             self._has_failures, self._tested = True, set()
@@ -221,7 +230,7 @@ class CheckpointOracle:
         """Check the whole trace as `clusckpt check` does."""
         if reading.name not in self._decisions:
             options = replace(self._options, reading=reading if self._are_named else None)
-            self._decisions[reading.name] = decide(header, BudgetedLines(self._lines), options)
+            self._decisions[reading.name] = decide(header, self._budgeted_lines(), options)
         return self._decisions[reading.name]
 
     def check(self) -> None:
@@ -336,7 +345,7 @@ class CheckpointOracle:
         if self._header is None:
             return ()
         options = replace(self._options, other_readings=True)
-        return decide(self._header, BudgetedLines(self._lines), options).judgement.consistent
+        return decide(self._header, self._budgeted_lines(), options).judgement.consistent
 
     def verdicts(self) -> list[Verdict]:
         """Return each trace's verdict, and the rules that it exercised under the first reading."""
@@ -358,13 +367,13 @@ class CheckpointOracle:
         """Return the recorded trace in the trace file format."""
         return "" if self.trace is None else dump_trace(self.trace)
 
-    def _require_begun(self) -> tuple[ClusterNames, ValueNames]:
-        if self._names is None or self._values is None:
+    def _require_begun(self) -> tuple[Header, ClusterNames, ValueNames]:
+        if self._header is None or self._names is None or self._values is None:
             came, allowed = "a call to saw() before begin()", "begin(cluster) first, then saw(...)"
             raise UnusableInput(
                 _FIXTURE_NAME, None, came, allowed, "call begin(checkpoint_cluster)"
             )
-        return self._names, self._values
+        return self._header, self._names, self._values
 
     def _message(self, report: Report) -> str:
         if self.trace is None or report.violation is None:
