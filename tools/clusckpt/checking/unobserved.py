@@ -1,0 +1,158 @@
+"""Find what a conforming trace left untested: subkeys that it did not read, and failed writes.
+
+This is advice, from one scan of the lines without the model. Any event that can start a resource
+counts as a restore, and the nodes are not distinguished.
+"""
+
+from bisect import bisect
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
+
+from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, is_refused_write, orders_by_time
+from clusckpt_model.names import SEPARATOR, Folded, FoldedPath, fold, parse_path
+from clusckpt_model.registry import canonical, key_path
+from clusckpt_spec.api.control_codes import ControlCode, control_code
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import View
+from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, TraceLine
+
+MAX_NAMED_SUBKEYS: Final = 5
+
+_ADDED_VIEWS: Final[dict[ControlCode, View]] = {
+    ControlCode.ADD_REGISTRY_CHECKPOINT: "native",
+    ControlCode.ADD_REGISTRY_CHECKPOINT_64BIT: "native",
+    ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT: "32",
+}
+
+
+class WriteCoverage:
+    """Scans a trace. A streamed file is scanned while it is checked, to avoid parsing it again."""
+
+    def __init__(self, header: Header, lines: Iterable[TraceLine]) -> None:
+        """Read nothing yet. The check should read `lines` from this object."""
+        self._header, self._given = header, lines
+        self._finished: _Scan | None = None
+        self.lines = lines if isinstance(lines, Sequence) or header.skew is not None else self
+
+    def __iter__(self) -> Iterator[TraceLine]:
+        """Yield the lines, and scan them unless an earlier pass reached the end."""
+        return iter(self._given) if self._finished else self._scanned(self._given)
+
+    def _scanned(self, lines: Iterable[TraceLine]) -> Iterator[TraceLine]:
+        scan = _Scan(self._header)
+        for index, line in enumerate(lines, 1):
+            scan.read(index, line)
+            yield line
+        self._finished = scan
+
+    def advice(self) -> list[str]:
+        """Return the sentences for the report."""
+        if self._finished is None:
+            lines = self._given
+            is_timed = self._header.skew is not None or any(map(orders_by_time, lines))
+            if is_timed and all(line.at is not None for line in lines):
+                lines = sorted(lines, key=_time)
+            for _ in self._scanned(lines):
+                pass
+        return [*self._finished.advice()] if self._finished else []
+
+
+def _time(line: TraceLine) -> float:
+    """Order a write after each deletion that it overlaps, because it may have survived that."""
+    is_creation = isinstance(line.event, events.RegSetValueEx | events.RegCreateKeyEx)
+    return (line.done if is_creation else None) or line.at or 0
+
+
+def _latest(indexes: dict[FoldedPath, int], path: FoldedPath) -> int:
+    """Return the greatest index of a key and its ancestors, or 0."""
+    return max(indexes.get(path[:length], 0) for length in range(len(path) + 1))
+
+
+class _Scan:
+    """The indexes of the lines at which each key was created, deleted, restored and observed."""
+
+    def __init__(self, header: Header) -> None:
+        self._platform, resources = header.cluster.platform, header.cluster.resources
+        self._groups = {fold(resource.name): fold(resource.group) for resource in resources}
+        self._roots: dict[FoldedPath, set[Folded]] = defaultdict(set)
+        for resource in resources:
+            for root in resource.registry_checkpoints:
+                self._roots[key_path(root.key, root.view, self._platform)].add(fold(resource.name))
+        self._created: dict[FoldedPath, tuple[int, str]] = {}
+        self._recent: set[tuple[str, View]] = set()  # written since the last deletion
+        self._deleted: dict[FoldedPath, int] = {}
+        self._seen_keys: dict[FoldedPath, int] = {}
+        self._seen_trees: dict[FoldedPath, int] = {}
+        self._restores: dict[tuple[str, str], list[int]] = defaultdict(list)
+        self._started: dict[Folded, int] = {}
+        self._failures = self._first_failure = 0
+
+    def read(self, index: int, line: TraceLine) -> None:
+        event = line.event
+        if line.returned and is_refused_write(line):
+            self._failures += 1
+            self._first_failure = self._first_failure or line.number
+        elif isinstance(event, (events.RegSetValueEx, events.RegCreateKeyEx)):
+            if (event.key, event.view) not in self._recent:
+                self._create(index, event.key, event.view)
+        elif event.traits.starts != "none":
+            resource, group = fold(getattr(event, "resource", "")), getattr(event, "group", "")
+            self._restores[resource, fold(group)].append(index)
+            if isinstance(event, events.Started):
+                self._started[resource] = index
+        elif isinstance(event, events.RegDeleteTree) and line.returned != UNKNOWN:
+            self._deleted[key_path(event.key, event.view, self._platform)] = index
+            self._recent.clear()
+        elif isinstance(event, events.ClusterResourceControl):
+            view = _ADDED_VIEWS.get(control_code(event.code))
+            if view and event.input and line.returned in SUCCESS_OR_OMITTED:
+                self._roots[key_path(event.input, view, self._platform)].add(fold(event.resource))
+        if line.observed:
+            self._observe(index, line.observed)
+
+    def _create(self, index: int, key: str, view: View) -> None:
+        self._recent.add((key, view))
+        path = key_path(key, view, self._platform)
+        if path not in self._created or self._created[path][0] < _latest(self._deleted, path):
+            native = canonical(parse_path(key), view, platform=self._platform)
+            self._created[path] = index, SEPARATOR.join(native)
+
+    def _observe(self, index: int, seen: Observation) -> None:
+        for tree in seen.registry.values():
+            for key, values in tree.items():
+                is_whole = seen.whole_tree or values is None
+                (self._seen_trees if is_whole else self._seen_keys)[key_path(key)] = index
+
+    def _restores_to_observe(self, path: FoldedPath, created: int) -> Iterator[int]:
+        """Yield a subkey's first restore, and the last `Started`, which should have read it too."""
+        for length in range(len(path)):
+            for name in self._roots.get(path[:length], ()):
+                subjects = (name, ""), ("", self._groups.get(name, "")), ("", "")
+                later = [
+                    indexes[bisect(indexes, created)]
+                    for subject in subjects
+                    if (indexes := self._restores[subject]) and indexes[-1] > created
+                ]
+                if later:
+                    yield max(min(later), self._started.get(name, 0))
+
+    def advice(self) -> Iterator[str]:
+        if self._failures:
+            more = f" and {self._failures - 1} more" if self._failures > 1 else ""
+            yield f"the write of line {self._first_failure}{more} failed, and so tested no capture"
+        keys = [
+            key
+            for path, (created, key) in self._created.items()
+            if created > _latest(self._deleted, path)
+            and max(self._seen_keys.get(path, 0), _latest(self._seen_trees, path))
+            < min(self._restores_to_observe(path, created), default=0)
+        ]
+        if keys:
+            unnamed = len(keys) - MAX_NAMED_SUBKEYS
+            more = f" and {unnamed} more" if unnamed > 0 else ""
+            yield (
+                "subkeys that were written but not observed after a restore: "
+                f"{', '.join(keys[:MAX_NAMED_SUBKEYS])}{more}; to detect their loss, read the key "
+                'with all its subkeys and add "whole_tree": true to the observation'
+            )
