@@ -9,21 +9,22 @@ from clusckpt.checking import additions
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.search import BudgetedLines, Decision, decide
+from clusckpt.checking.time_outs import time_out_advice
+from clusckpt.checking.unobserved import WriteCoverage
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.files.trace_line import status_number
-from clusckpt.oracle import JudgementKind, Violation
+from clusckpt.oracle import JudgementKind
 from clusckpt.oracle.budget import OutOfWork, Progress
 from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.initial_values import header_hint
 from clusckpt.oracle.ordinary import causes
+from clusckpt.oracle.refused_writes import without_refused_writes
 from clusckpt.oracle.resource_failures import is_failure
 from clusckpt.oracle.rule_coverage import verdict_basis
 from clusckpt.oracle.saved_by_conform import tolerance_notes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
-from clusckpt_spec.api.status import Status
-from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
+from clusckpt_spec.formats.trace import TraceLine
 
 ADDITION_SHARE: Final = 0.25
 """The budget of each part of the report other than the verdict, relative to the full search."""
@@ -49,10 +50,16 @@ def check_trace(
     Raises:
         UnusableInput: A line of the trace is invalid.
     """
-    lines = BudgetedLines(trace.lines, options.budget, searching)
+    coverage = WriteCoverage(trace.header, trace.lines)
+    lines = BudgetedLines(
+        without_refused_writes(trace.header, coverage.lines), options.budget, searching
+    )
     with failed_outputs() as errors:
         done = decide(trace.header, lines, options)
         checked = _Additions(trace, lines, done, options).added(progress)
+        if done.has_passed and trace.header.conform is None:
+            with secondary_output(f"list the untested writes of {trace.path}", requested=False):
+                checked = replace(checked, advice=(*checked.advice, *coverage.advice()))
     return replace(checked, errors=tuple(errors))
 
 
@@ -121,7 +128,7 @@ class _Additions:
             if additions.loses_recreated_key(trace, checked):
                 advice.append(RECREATED_KEY_ADVICE)
         if report.violation:
-            advice += _unknown_outcome(trace, report.violation)
+            advice += time_out_advice(trace, report.violation)
             with self._part("look for a value that the header lacks"):
                 advice += filter(None, [header_hint(trace.header, trace.lines, report.violation)])
         if self._options.strict and (found := self._done.deciding).ordinary.violation:
@@ -140,14 +147,3 @@ class _Additions:
         options = replace(self._options, assume_failures=True, other_readings=False, evidence=False)
         lenient = decide(header, self._lines, options)
         return violation.line if lenient.progress > self._done.progress else None
-
-
-def _unknown_outcome(trace: TraceFile, violation: Violation) -> list[str]:
-    """Return advice for a status that no source names, such as that of a time-out."""
-    if not violation.is_about_status:
-        return []
-    returned = next(line.returned for line in trace.lines if line.number == violation.line)
-    if not isinstance(returned, int) or status_number(returned) in {*Status}:
-        return []
-    problem = f"if the call of line {violation.line} timed out, it may still have taken effect"
-    return [f'{problem}; log that as "returned": "{UNKNOWN}"']
