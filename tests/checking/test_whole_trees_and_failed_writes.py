@@ -1,0 +1,231 @@
+"""`whole_tree`, the subkeys that a report names as unobserved, and writes that return an error."""
+
+import json
+from contextlib import suppress
+from pathlib import Path
+from random import Random
+
+import pytest
+
+import clusckpt
+from clusckpt.files.trace_file import parse_trace
+from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.support.releases.released import Replicator, run
+
+DATA = Path(__file__).parents[1] / "data" / "concurrent"
+KEY = "Software\\Acme"
+SUB, DEEP = f"{KEY}\\Sub", f"{KEY}\\Sub\\Deep"
+ONLINE = {"call": "OnlineClusterResource", "resource": "R", "observed": {"states": {"R": "Online"}}}
+MOVE = {"call": "MoveClusterGroup", "group": "G", "node": "N2", "returned": 0}
+
+
+def text_of(*lines, view="native", **header):
+    resource = {"name": "R", "group": "G", "registry_checkpoints": [{"key": KEY, "view": view}]}
+    cluster = {
+        "format": "clusckpt-cluster/1",
+        "nodes": ["N1", "N2"],
+        "groups": [{"name": "G", "owner": "N1"}],
+        "resources": [resource],
+    }
+    registry = {"N1": {KEY: {"v": 0}, "Software\\Wow6432Node\\Acme": {"v": 0}}}
+    first = {"format": "clusckpt-trace/1", "cluster": cluster, "registry": registry, **header}
+    return "".join(f"{json.dumps(line)}\n" for line in (first, ONLINE, *lines))
+
+
+def call(kind, key, **fields):
+    return {"call": kind, "node": "N1", "key": key, **fields}
+
+
+def write(key, **fields):
+    return call("RegSetValueEx", key, name="v", value=1) | fields
+
+
+def read(tree, **fields):
+    registry = {"N2": {KEY: {"v": 0}} | tree}
+    return {
+        "call": "Observe",
+        "observed": {
+            "states": {"R": "Online"},
+            "owners": {"G": "N2"},
+            "registry": registry,
+            **fields,
+        },
+    }
+
+
+def unobserved(keys):
+    return (
+        f"subkeys that were written but not observed after a restore: {keys}; to detect their "
+        'loss, read the key with all its subkeys and add "whole_tree": true to the observation'
+    )
+
+
+@pytest.fixture
+def check(tmp_path):
+    """Return the report on a file, and assert that every other route gives the same verdict."""
+
+    def checked(text):
+        path = tmp_path / "trace.jsonl"
+        path.write_text(text, encoding="utf-8")
+        (report,) = clusckpt.check(path, reading="windows-observed").traces
+        trace, oracle = parse_trace(text, "trace"), CheckpointOracle([WINDOWS_OBSERVED])
+        (in_memory,) = clusckpt.check(trace, reading="windows-observed").traces
+        replayed = clusckpt.replay(trace.header, trace.lines, clusckpt.WINDOWS_OBSERVED_RULES)
+        oracle.begin(trace.header)
+        with suppress(RuleBroken):
+            for line in map(json.loads, text.splitlines()[1:]):
+                oracle.saw(line.pop("call"), **line.pop("observed", {}), **line)
+
+        assert report.verdict == in_memory.verdict == replayed.kind == oracle.judgement.kind
+        assert (report.advice, report.errors) == (in_memory.advice, ())
+        return report
+
+    return checked
+
+
+@pytest.mark.parametrize(
+    ("writes", "tree", "verdict"),
+    [
+        ([write(SUB)], {}, "violates"),
+        ([write(SUB)], {SUB: {}}, "violates"),
+        ([write(SUB)], {f"HKLM\\{SUB.upper()}": {"V": 1}}, "conforms"),
+        ([call("RegCreateKeyEx", SUB)], {}, "violates"),
+        ([write(DEEP)], {DEEP: {"v": 1}}, "conforms"),
+        ([write(DEEP), write(SUB)], {DEEP: {"v": 1}}, "violates"),
+        ([write(DEEP), write(f"{DEEP}2")], {DEEP: {"v": 1}}, "violates"),
+        ([write(DEEP), call("RegDeleteTree", DEEP)], {DEEP: None}, "violates"),
+        ([write(DEEP), call("RegDeleteTree", DEEP)], {SUB: {}}, "conforms"),
+        ([write(DEEP), call("RegDeleteTree", SUB)], {DEEP: None}, "conforms"),
+        ([write(SUB, view="32"), write(f"{KEY}2", node="N2")], {}, "conforms"),
+    ],
+)
+def test_whole_tree(check, writes, tree, verdict):
+    assert check(text_of(*writes, MOVE, read(tree, whole_tree=True))).verdict == verdict
+
+
+@pytest.mark.parametrize("view", ["native", "32"])
+@pytest.mark.parametrize(("tree", "verdict"), [({}, "violates"), ({DEEP: {"v": 1}}, "conforms")])
+def test_whole_stored_copy(check, view, tree, verdict):
+    seen = {"stored": {"R": {KEY: {KEY: {"v": 0}} | tree}}, "whole_tree": True}
+    lines = write(DEEP, view=view), {"call": "CaptureDelayPasses", "observed": seen}
+
+    assert check(text_of(*lines, view=view)).verdict == verdict
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_any_lost_subtree_is_detected(check, seed):
+    random = Random(seed)  # noqa: S311 - repeatable
+    keys = ["\\".join([KEY, *random.choices("ab", k=random.randint(1, 4))]) for _ in range(6)]
+    lost, lines = random.choice(keys), [*map(write, keys), MOVE]
+    tree = {key.swapcase(): {"v": 1} for key in keys}
+    pruned = {key: {"v": 1} for key in keys if not key.startswith(lost)}
+
+    assert check(text_of(*lines, read(tree, whole_tree=True))).verdict == "conforms"
+    assert check(text_of(*lines, read(pruned, whole_tree=True))).verdict == "violates"
+
+
+def test_slice_and_pseudonyms_keep_the_violation(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("sys.argv", [])
+    Path("t.jsonl").write_text(text_of(write(DEEP), MOVE, read({}, whole_tree=True)), "utf-8")
+    status = run(
+        "clusckpt check t.jsonl --slice out --stand-ins names.json --format html --output r"
+    )
+    (path,) = Path("out").glob("*.jsonl")
+
+    assert (status, clusckpt.check(path).status) == (1, 1)
+
+
+@pytest.mark.parametrize(
+    ("name", "key"),
+    [("small/lost-subkey", "Software\\A\\Sub"), ("runs/bad-prune", "A\\Enabled2269")],
+)
+def test_lost_subkey_is_named_or_violates(name, key):
+    text = (DATA / f"{name}.jsonl").read_text(encoding="utf-8")
+    exact, whole = (
+        clusckpt.check(
+            parse_trace(text.replace('"exact"', field), name),
+            strict=True,
+            reading="windows-observed",
+        ).traces[0]
+        for field in ('"exact"', '"whole_tree"')
+    )
+
+    assert (exact.verdict, whole.verdict) == ("conforms", "violates")
+    assert key in exact.advice[-1]
+
+
+@pytest.mark.parametrize(
+    ("lines", "keys"),
+    [
+        ([write(SUB), MOVE, read({})], SUB),
+        ([write(SUB), MOVE, read({}, exact=True)], SUB),
+        ([write(SUB, observed={"registry": {"N1": {SUB: {"v": 1}}}}), MOVE], SUB),
+        ([write(SUB), MOVE, read({SUB.upper(): {"v": 1}})], None),
+        ([write(SUB, returned="unknown"), MOVE, read({}, whole_tree=True)], None),
+        ([write(SUB)], None),
+        ([write(KEY), write(f"{KEY}2\\Sub"), write(SUB, view="32"), MOVE], None),
+        ([write(DEEP), call("RegDeleteTree", SUB), MOVE], None),
+        ([write(DEEP), call("RegDeleteTree", SUB, returned="unknown"), MOVE], DEEP),
+        ([write(DEEP), call("RegDeleteTree", SUB), write(DEEP), MOVE], DEEP),
+        (
+            [*(write(f"{SUB}{n}") for n in range(300)), MOVE],
+            ", ".join(f"{SUB}{n}" for n in range(5)) + " and 295 more",
+        ),
+    ],
+)
+def test_unobserved_subkeys(check, lines, keys):
+    report = check(text_of(*lines))
+
+    assert (report.verdict, report.advice) == ("conforms", (unobserved(keys),) if keys else ())
+
+
+@pytest.mark.parametrize("header", [{}, {"capture_delay": 5}, {"missing": ["ownership"]}])
+@pytest.mark.parametrize(
+    ("line", "effect"),
+    [
+        (write(KEY, returned=5), {KEY: {"v": 1}}),
+        (write(KEY, returned="ERROR_FILE_NOT_FOUND"), {KEY: {"v": 1}}),
+        (call("RegCreateKeyEx", SUB, returned=-2147024891), {SUB: {}}),
+        (call("RegDeleteValue", KEY, name="v", returned=5), {KEY: {"v": None}}),
+        (call("RegDeleteTree", KEY, returned=1460, at=1), {KEY: None}),
+    ],
+)
+def test_failed_write_changes_nothing(check, header, line, effect):
+    report = check(text_of(line, MOVE, read({SUB: None}), **header))
+
+    assert (report.verdict, report.assumptions) == ("conforms", ())
+    assert report.advice == ("the write of line 3 failed, and so tested no capture",)
+    assert "CKPT-CAPTURE-ONLINE" not in report.rests_on.rules
+    assert check(text_of(line, MOVE, read(effect), **header)).verdict == "violates"
+
+
+@pytest.mark.parametrize(("value", "verdict"), [(0, "conforms"), (1, "violates")])
+def test_observation_of_a_failed_write_is_checked(check, value, verdict):
+    line = write(KEY, returned=5, observed={"registry": {"N1": {KEY: {"v": value}}}})
+
+    assert check(text_of(line)).verdict == verdict
+
+
+@pytest.mark.parametrize(("name", "verdict"), [("v", "violates"), ("other", "conforms")])
+def test_deletion_that_finds_nothing_asserts_absence(check, name, verdict):
+    assert check(text_of(call("RegDeleteValue", KEY, name=name, returned=2))).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("key", "name", "count"), [(KEY, "v", 1), (KEY, "w", 0), ("Other", "v", 0)]
+)
+def test_time_out_is_suggested_only_for_the_wrong_value(check, key, name, count):
+    report = check(text_of(write(key, name=name, returned=1460), MOVE, read({KEY: {"v": 1}})))
+
+    assert sum("line 3 timed out" in text for text in report.advice) == count
+
+
+def test_writes_of_conform_must_succeed(check):
+    class Denied(Replicator):
+        def set_value(self, *_, **__):
+            return 5
+
+    assert clusckpt.conform(Denied, budget=5, shrink=False).verdict == "violates"
+    assert check(text_of(write(KEY, returned=5), conform={})).verdict == "violates"
