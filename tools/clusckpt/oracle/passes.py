@@ -18,9 +18,11 @@ from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.histories.expansion import History
-from clusckpt.oracle.histories.steps import Run
+from clusckpt.oracle.histories.plan import refutes
+from clusckpt.oracle.histories.runs import Semantics
+from clusckpt.oracle.histories.steps import Run, Step
 from clusckpt.oracle.line import is_settled
-from clusckpt.oracle.ordinary.run import OrdinaryFollower, OrdinaryRun, position_of
+from clusckpt.oracle.ordinary.run import OrdinaryFollower, OrdinaryRun, longest_delay, position_of
 from clusckpt.oracle.ordinary.unfinished import unfinished_work
 from clusckpt.oracle.resource_failures import recounted
 from clusckpt.oracle.verdict import Report, VerdictKind
@@ -115,10 +117,26 @@ def _full(found: Findings) -> None:
     run, ordinary = found.run, found.ordinary
     if ordinary.kind is VerdictKind.CONFORMS or (found.is_strict and ordinary.violation):
         return
+    if binds_every_run(run, ordinary):
+        return
     lines = with_stated_delay(run.header, run.lines)
     report = counted_report(follower_for(run.header, run.rules, keep_going=True).follow_all, lines)
     if report.violation or not found.is_strict:
         found.full, found.follower = report, follower_for
+
+
+def binds_every_run(run: OrdinaryRun, ordinary: Report) -> bool:
+    """Return whether no order and no slow cluster can explain the ordinary run's violation."""
+    header, history = run.header, run.lines
+    if header.missing or not (isinstance(history, History) and ordinary.violation and ordinary.run):
+        return False
+    step = ordinary.run[ordinary.accepted]
+    semantics = Semantics(
+        run.rules, None if header.capture_delay is None else longest_delay(header)
+    )
+    return isinstance(step, Step) and (
+        bool(step.overlap) or (history.has_choices and refutes(history, semantics, step))
+    )
 
 
 _Pass = Callable[[Findings], None]

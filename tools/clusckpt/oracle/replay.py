@@ -26,7 +26,9 @@ from clusckpt.oracle.candidates import (
 )
 from clusckpt.oracle.histories import steps
 from clusckpt.oracle.histories.expansion import History, history_of
+from clusckpt.oracle.histories.plan import Plan, plan_for
 from clusckpt.oracle.histories.reduction import Choice
+from clusckpt.oracle.histories.runs import Semantics
 from clusckpt.oracle.histories.search import Focus, OrderSearch
 from clusckpt.oracle.line import is_settled
 from clusckpt.oracle.missing.backtracking import backtrack
@@ -35,7 +37,7 @@ from clusckpt.oracle.missing.log import IncompleteLog
 from clusckpt.oracle.missing.run import Step, apply_lines, apply_with_inference, assumptions_of
 from clusckpt.oracle.partial_order import ONLINE
 from clusckpt.oracle.state_set import ExplicitStates, States
-from clusckpt.oracle.verdict import Report, VerdictKind, Violation
+from clusckpt.oracle.verdict import Report, VerdictKind, Violation, simultaneous_runs
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded
 from clusckpt_model.rules import Rulebook
@@ -122,6 +124,9 @@ class BaseFollower(ABC, Generic[States]):
 
     def follow(self, line: TraceLine) -> None:
         """Check one more line or step, unless the report is final."""
+        if isinstance(line, steps.Step) and line.overlap and not self.has_ended:
+            self._now.violations += (simultaneous_runs(line),)
+            self._max_violations = 1  # No state of the model is near such a cluster.
         if isinstance(line, steps.Step) and (line.opens or line.closes):
             calls = self._now.calls = dict(self._now.calls)
             if line.opens:
@@ -155,12 +160,12 @@ class BaseFollower(ABC, Generic[States]):
 
     def follow_all(self, lines: Iterable[TraceLine]) -> Report:
         """Check a trace until its report is final, and return the report."""
-        history = history_of(self._header, lines)
+        history = self._history_of(lines)
         if history and self._header.missing:
             return self._follow_incomplete(history)
         if history and history.has_choices:
             self._prepare_search(history)
-            search = OrderSearch(self._header, history, self)
+            search = OrderSearch(history, self._plan(history), self)
             self._now = search.result()._now  # noqa: SLF001
             return self.report().of_run(search.order)
         lines = steps.Run(history) if history else lines
@@ -171,8 +176,14 @@ class BaseFollower(ABC, Generic[States]):
                 break
         return self.report().of_run(lines) if isinstance(lines, steps.Run) else self.report()
 
+    def _history_of(self, lines: Iterable[TraceLine]) -> History | None:
+        return history_of(self._header, lines)
+
     def can_reread(self, lines: Iterable[TraceLine]) -> None:
         """Name the lines that will be followed, for a follower that may read them again."""
+
+    def _plan(self, history: History) -> Plan:
+        return plan_for(history, Semantics(self._rules))
 
     def _prepare_search(self, history: History) -> None:
         """Get ready to be forked, and to follow the steps of a history in any order."""
@@ -209,10 +220,6 @@ class BaseFollower(ABC, Generic[States]):
         """Return the parts of the cluster that the last rejection is about, if they are known."""
         return None
 
-    def narrower(self, _rejected: steps.Step, _focus: Focus, /) -> list[Focus]:
-        """Return smaller parts of a focus, each of which may be enough for the last rejection."""
-        return []
-
     def restricted(self, _choices: Sequence[Choice], _focus: Focus, /) -> list[Choice] | None:
         """Return what some steps do to these parts; None if other parts may bear on them."""
         return None
@@ -222,8 +229,13 @@ class BaseFollower(ABC, Generic[States]):
         return False
 
     def leave_undecided(self, decisive: str) -> None:
-        """Take back the last violation."""
-        self._now.violations, self._now.decisive = self._now.violations[:-1], decisive
+        """Turn the last violation into a part of the reason for an undecided verdict."""
+        *earlier, last = self._now.violations
+        self._now.violations = tuple(earlier)
+        self._now.decisive = (
+            f"{decisive}; in the order that was tried, line {last.line} got {last.got}; "
+            f"allowed {' or '.join(last.allowed)}"
+        )
 
     def _follow_incomplete(self, history: History) -> Report:
         """Check a history with missing events. Each call takes effect, and does so at once."""
@@ -373,6 +385,10 @@ class Follower(BaseFollower[ExplicitStates]):
     def candidates(self) -> list[Candidate]:
         """The states that remain possible."""
         return self._now.states.candidates
+
+    def _plan(self, history: History) -> Plan:
+        """Take only the order. The rulebook may have clauses that a plan knows nothing of."""
+        return super()._plan(history)._replace(refuted={})
 
     def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
         """Remember the states at a place of a search, and return whether any is new there."""

@@ -161,6 +161,12 @@ def impossible_event(line: TraceLine) -> Violation:
     return Violation(line.number, name, f"{name} happened", ("it cannot happen here",), rule)
 
 
+def simultaneous_runs(step: Step) -> Violation:
+    """Return the violation for a start while the resource is still running on another node."""
+    allowed = "one node at a time; if the old run had ended, log its Stopped or Died, or raise skew"
+    return Violation(step.number, "Started", step.overlap, (allowed,), RuleID.MOVE_GROUP)
+
+
 def wrong_status(candidates: list[Candidate], line: TraceLine) -> Violation:
     """Return the violation for a call whose status differs from that of every outcome."""
     allowed = {

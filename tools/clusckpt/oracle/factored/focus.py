@@ -3,15 +3,11 @@
 While no cell is coupled, a cell depends only on its own writes and on the control state of its
 component. Leaving out the other writes, requests and observations then cannot make an order fail,
 so calls on unrelated roots do not multiply in the search for an order.
-
-The same holds for one value of a key, as long as every change is followed by a capture of its own.
-That is not so if a restore can fail or if checkpoints overlap: a write to another value can then
-cause the capture. A value alone is enough to show most violations, however many writers there are.
 """
 
 from collections.abc import Sequence
 from contextlib import suppress
-from typing import Final, NamedTuple
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -22,18 +18,12 @@ from clusckpt.oracle.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFi
 from clusckpt.oracle.factored.states import FactoredStates
 from clusckpt.oracle.histories.reduction import Choice, with_effect
 from clusckpt.oracle.histories.search import Focus
-from clusckpt.oracle.histories.steps import Step, precedes
-from clusckpt.oracle.line import call_failed
+from clusckpt.oracle.histories.steps import Step
 from clusckpt_model.containers import container_id
-from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
-from clusckpt_model.registry import find, key_path
-from clusckpt_model.rules import Part
-from clusckpt_model.state import ClusterState
+from clusckpt_model.names import fold
+from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.cluster import Platform
-from clusckpt_spec.formats.trace import Observation, ObservedTree, TraceLine
-
-_MAX_VALUES: Final = 4
+from clusckpt_spec.formats.trace import Observation, TraceLine
 
 _OF_THE_CLUSTER: Final = (events.NodeCrash, events.NodeJoin, events.CaptureDelayPasses)
 """The only events of the whole cluster whose result depends on no cell and on no group."""
@@ -61,35 +51,6 @@ def parts_of(states: FactoredStates, step: Step, mismatch: Mismatch | None) -> F
     if isinstance(where, Cell):
         return frozenset({where, layout.cells[where]})
     return None if where is None else frozenset({where})
-
-
-class Value(NamedTuple):
-    """The one value that a focus is about."""
-
-    path: FoldedPath
-    name: Folded
-
-
-def values_of(
-    states: FactoredStates, step: Step, mismatch: Mismatch, start: ClusterState
-) -> list[Value]:
-    """Return the values that a mismatch names, if each can be followed alone."""
-    if mismatch.part is not Part.REGISTRY or step.observed is None:
-        return []
-    _, node, key = mismatch.place
-    cell = states.layout.cell_of_key(path := key_path(key))
-    if len(cell.checkpoints) != 1 or states.components[0].model.rules.has_side_effects:
-        return []
-    # Otherwise a write to another value may be what creates the key.
-    (resource,) = cell.resources
-    if (
-        resource not in start.resources
-        or find(start.nodes[start.owner_of(resource)].registry, path) is None
-    ):
-        return []
-    # Any value is sound to try. Those that the message mentions are the likely ones.
-    names = [name for name in step.observed.registry[node][key] or () if name in mismatch.got]
-    return [Value(path, fold(name)) for name in names[:_MAX_VALUES]]
 
 
 def _cell_of_key(layout: Layout, key: str) -> Cell | None:
@@ -132,45 +93,7 @@ def restricted(
             found.append((replace(step, observed=seen),))
         elif seen:
             found.append((replace(step, event=events.Observe(), returned=None, observed=seen),))
-    value = next((part for part in focus if isinstance(part, Value)), None)
-    return _of_one_value(found, value, states.router.platform) if value else found
-
-
-def _of_one_value(
-    choices: Sequence[Choice], value: Value, platform: Platform
-) -> list[Choice] | None:
-    """Leave out the other values. The first writes of a node stay: they can create the key."""
-    found: list[Choice] = []
-    first: dict[Folded, Step] = {}
-    for choice in choices:
-        step = with_effect(choice)
-        event, seen = step.event, step.observed and _one_value_of(step.observed, value)
-        is_other = False
-        if isinstance(event, events.RegSetValueEx | events.RegDeleteValue):
-            path = key_path(event.key, event.view, platform)
-            is_other = (path, fold(event.name)) != value
-            if isinstance(event, events.RegSetValueEx) and lies_under(value.path, path):
-                earlier = first.get(node := fold(event.node))
-                is_other &= bool(earlier and precedes(earlier, step))
-                if len(choice) == 1 and not call_failed(step):
-                    first.setdefault(node, step)
-        elif event.traits.can_change("registry", "access", "lists", "copies"):
-            return None
-        if not is_other:
-            found.append(tuple(replace(variant, observed=seen) for variant in choice))
-        elif seen:
-            found.append((replace(step, event=events.Observe(), returned=None, observed=seen),))
     return found
-
-
-def _one_value_of(seen: Observation, value: Value) -> Observation:
-    registry: dict[str, ObservedTree] = {
-        node: {key: {name: data for name, data in values.items() if fold(name) == value.name}}
-        for node, tree in seen.registry.items()
-        for key, values in tree.items()
-        if values and key_path(key) == value.path
-    }
-    return replace(seen, registry=registry, stored={})
 
 
 def _part_in_focus(layout: Layout, seen: Observation, focus: Focus) -> Observation | None:

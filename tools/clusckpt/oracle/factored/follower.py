@@ -249,14 +249,6 @@ class ProductFollower(BaseFollower[FactoredStates]):
             return None
         return focus.parts_of(self._now.states, rejected, self._now.violations[-1].mismatch)
 
-    def narrower(self, rejected: Step, parts: Focus, /) -> list[Focus]:
-        """Return smaller parts of a focus, each of which may be enough for the last rejection."""
-        mismatch = self._now.violations[-1].mismatch
-        if mismatch is None:
-            return []
-        values = focus.values_of(self._now.states, rejected, mismatch, self._start)
-        return [parts | {value} for value in values]
-
     def restricted(self, choices: Sequence[Choice], parts: Focus, /) -> list[Choice] | None:
         """Return what some steps do to these parts; None if other parts may bear on them."""
         return focus.restricted(self._now.states, choices, parts)

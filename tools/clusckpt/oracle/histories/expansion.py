@@ -1,6 +1,6 @@
 """Turn the lines of a trace into the steps of a history."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import pairwise
@@ -10,11 +10,15 @@ from typing import Final
 from msgspec.structs import replace
 
 from clusckpt.files.trace_line import has_status, is_extended
-from clusckpt.oracle.histories.application import ApplicationView
+from clusckpt.oracle.histories.accesses import RootAccesses, accesses_by_root
+from clusckpt.oracle.histories.application import ApplicationView, Implied
 from clusckpt.oracle.histories.intervals import Call, margin_of, timed_calls
 from clusckpt.oracle.histories.steps import SETTLED, Run, Step, precedes
 from clusckpt.oracle.histories.whole_keys import with_whole_keys
-from clusckpt_model.names import Folded, fold
+from clusckpt.oracle.refused_writes import without_refused_write
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import Folded, FoldedPath, fold
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -34,6 +38,7 @@ class History:
     `steps`.
     """
 
+    header: Header
     steps: Sequence[Step]
     variants: dict[int, tuple[Step, ...]] = field(default_factory=dict)
 
@@ -45,6 +50,16 @@ class History:
     def has_choices(self) -> bool:
         """Whether there is another order, or another way to take a step."""
         return bool(self.variants) or not all(precedes(*pair) for pair in pairwise(self.steps))
+
+    @cached_property
+    def start(self) -> ClusterState:
+        """The initial state."""
+        return initial_state(self.header)
+
+    @cached_property
+    def accesses(self) -> Mapping[FoldedPath, RootAccesses]:
+        """What the steps read and write, by root. It is the same under every reading."""
+        return accesses_by_root(self.start, self.steps)
 
 
 def history_of(header: Header, lines: Iterable[TraceLine]) -> History | None:
@@ -58,7 +73,7 @@ def history_of(header: Header, lines: Iterable[TraceLine]) -> History | None:
         return None
     given = list(lines)
     if steps := [line for line in given if isinstance(line, Step)]:
-        return History(steps)
+        return History(header, steps)
     return _Builder(header, with_whole_keys(header, given)).history()
 
 
@@ -67,49 +82,40 @@ class _Builder:
 
     def __init__(self, header: Header, lines: Sequence[TraceLine]) -> None:
         self._calls, self._margin = timed_calls(header, lines), margin_of(header)
-        self._view = ApplicationView(header, self._calls)
+        self._header, self._view = header, ApplicationView(header, self._calls)
         self._groups = {fold(entry.name): fold(entry.group) for entry in header.cluster.resources}
         self._steps: list[tuple[float, str, int, Step]] = []
         self._variants: dict[int, tuple[Step, ...]] = {}
-        self._seen = {
-            (name, value)
-            for line in lines
-            if line.observed
-            for tree in line.observed.registry.values()
-            for values in tree.values()
-            for name, value in (values or {}).items()
-        }
 
     def history(self) -> History:
         implied, deaths = self._view.implied, self._view.deaths
         for call in self._calls:
-            line = call.line
+            line = without_refused_write(self._header, call.line)
             if call.index in implied:
-                for part in implied[call.index]:
-                    self._add(call, part, call.begin)
+                self._add_implied(implied[call.index], self._view.overlaps.get(call.index, ""))
             elif (
                 call.begin == call.end
                 or line.done is None
+                or line is not call.line
                 or (line.observed is None and line.event.traits.is_write)
             ):
                 self._add(call, line, self._likely_time(call))
             else:
                 self._add_lasting(call)
-            for start, lines in deaths.get(call.index, ()):
-                self._add_death(call, start, lines)
+            if call.index in deaths:
+                self._add_implied(deaths[call.index])
         self._steps.sort()
-        return History([entry[3] for entry in self._steps], self._variants)
+        return History(self._header, [entry[3] for entry in self._steps], self._variants)
 
     def _likely_time(self, call: Call) -> float:
-        """Of two overlapping writes, the one that somebody saw was probably the later one."""
-        event = call.line.event
+        """A write comes late, which leaves the most time for its capture."""
         if call.line.done is None:
             return call.begin
-        if isinstance(event, events.RegSetValueEx):
-            return call.end if (event.name, event.value) in self._seen else call.begin
-        return (call.begin + call.end) / 2
+        if call.line.event.traits.is_write:
+            return call.end
+        return self._view.due.get(call.index, (call.begin + call.end) / 2)
 
-    def _add(self, call: Call, line: TraceLine, time: float) -> Step:
+    def _add(self, call: Call, line: TraceLine, time: float, **more: object) -> Step:
         source, rank, is_unknown = call.line, len(self._steps), line.returned == UNKNOWN
         step = Step(
             line.number,
@@ -126,7 +132,9 @@ class _Builder:
             rank,
             call.thread,
             source,
+            margin=self._margin,
         )
+        step = replace(step, **more) if more else step
         if is_unknown and line.observed:
             # The observation was made when the call gave up, which can be before its effect.
             seen = TraceLine(line.number, _OBSERVE, None, line.observed)
@@ -139,16 +147,17 @@ class _Builder:
             self._variants[rank] = step, replace(step, event=_OBSERVE, variant=1)
         return step
 
-    def _add_death(self, last: Call, start: Call, lines: Sequence[TraceLine]) -> None:
-        time = last.begin if last.is_open else last.end
-        at = last.line.at if last.line.done is None else last.line.done
-        death = self._instant(replace(start.line, at=at, done=None), last.clock, time)
-        for line in lines:
-            self._add(death, line, time)
+    def _add_implied(self, parts: Iterable[Implied], overlap: str = "") -> None:
+        for call, line, node, opens, closes in parts:
+            time = call.end if closes else call.begin
+            self._add(
+                call, line, time, node=fold(node), opens=opens, closes=closes, overlap=overlap
+            )
+            overlap = ""
 
     def _instant(self, source: TraceLine, clock: str, time: float) -> Call:
         """Return a call without a duration, in a thread that no line has."""
-        number = len(self._calls) + len(self._steps)
+        number = 2 * len(self._calls) + len(self._steps)
         return Call(source, number, number, clock, time, time)
 
     def _add_lasting(self, call: Call) -> None:
@@ -180,8 +189,7 @@ class _Builder:
         variants = self._variants.get(step.rank, (step,))
         begun = replace(step, returned=Status.ERROR_IO_PENDING.value, opens=group)
         self._variants[step.rank] = *variants, replace(begun, variant=len(variants))
-        end = self._add(call, TraceLine(step.number, _OBSERVE, None, result), time)
-        self._steps[-1] = time, call.clock, end.rank, replace(end, closes=True)
+        self._add(call, TraceLine(step.number, _OBSERVE, None, result), time, closes=True)
 
     @cached_property
     def _overlapping(self) -> set[int]:

@@ -12,7 +12,7 @@ from clusckpt_model.names import fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
 
-_ROUNDING: Final = 1e-6
+ROUNDING: Final = 1e-6
 """A margin in seconds, so that two times exactly `skew` apart stay unordered as floats."""
 
 
@@ -35,7 +35,7 @@ class Call:
 
 def margin_of(header: Header) -> float:
     """Return how much later than a call's end another clock's call must begin to follow it."""
-    return (header.skew or 0) + _ROUNDING
+    return (header.skew or 0) + ROUNDING
 
 
 def timed_calls(header: Header, lines: Sequence[TraceLine]) -> list[Call]:
@@ -51,9 +51,10 @@ def timed_calls(header: Header, lines: Sequence[TraceLine]) -> list[Call]:
     def is_timed(line: TraceLine) -> bool:
         return line.at is not None and (by_time or (has_clocks and line.clock is not None))
 
-    calls = [
-        Call(line, index, index, line.clock or _node(line)) for index, line in enumerate(lines)
-    ]
+    # Names are case-insensitive, and the first spelling of a clock is the one that is shown.
+    clocks = [line.clock or _node(line) for line in lines]
+    spellings = {fold(clock): clock for clock in reversed(dict.fromkeys(clocks))}
+    calls = [Call(line, n, n, spellings[fold(clocks[n])]) for n, line in enumerate(lines)]
     start, gap = 0.0, 1 + 2 * margin_of(header)
     for has_times, group in groupby(calls, lambda call: is_timed(call.line)):
         section = list(group)
@@ -82,7 +83,7 @@ def _node(line: TraceLine) -> str:
     if line.event.traits.origin != "application":
         return ""
     seen = line.observed.registry if line.observed else {}
-    return getattr(line.event, "node", None) or min(seen, default="")
+    return getattr(line.event, "node", None) or min(seen, key=fold, default="")
 
 
 def _set_times(section: Sequence[Call], start: float) -> None:

@@ -129,13 +129,3 @@ def _observed_values(seen: Observation | None) -> Iterator[tuple[str, WrittenVal
                 yield from (
                     (name, data) for name, data in (values or {}).items() if data is not None
                 )
-
-
-def without_data(choice: Choice) -> Choice:
-    """Return a step without what it observes of the registry and of the stored copies."""
-    return tuple(
-        replace(step, observed=replace(step.observed, registry={}, stored={}))
-        if step.observed
-        else step
-        for step in choice
-    )

@@ -1,25 +1,23 @@
-"""Search for an order of a history's steps that a follower accepts.
+"""Follow a planned order with the model, and reorder what the plan does not decide.
 
-The follower takes the most likely order, so a history costs about as much as a plain trace while
-that guess is right. When it rejects a step, the search *repairs* the order:
+`plan` orders the reads and writes of the registry. It knows nothing of resource states, stored
+copies and keys that resources share, so the follower can still reject a step. The order is then
+*repaired*:
 
-1. It goes back to a saved copy of the follower, and searches the steps from there depth first,
-   as Porcupine does. It remembers the states that each set of steps has led to, and continues only
-   with new ones.
+1. The search goes back to a saved copy of the follower, and tries the orders from there depth
+   first. It remembers the states that each set of steps has led to.
 2. It leaves out what cannot bear on the rejected step: other roots and groups (`Follower.focus`)
    and most writes (`reduction`). They are put back into the order that it finds, and the follower
-   checks that order in full. So a pass never depends on these reductions.
+   checks that order in full. So a pass never depends on the plan, or on these reductions.
 3. If there is no such order, it goes twice as far back. At the start of the trace, the step is a
-   violation. To show that sooner, it also searches the whole trace without the data that earlier
-   steps observe, and if possible for one value only (`Follower.narrower`). That is cheap, because
-   nearly all writes are then unseen.
+   violation.
 
 A repair for one root can break another. A step that is rejected again is therefore repaired
 together with the roots of the repairs in between, and after that without any reduction.
 """
 
-from collections.abc import Hashable, Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Hashable, Sequence
+from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import accumulate
 from math import inf
@@ -27,17 +25,15 @@ from typing import Any, Final, Generic, NamedTuple, Protocol, Self, TypeVar
 
 from clusckpt.oracle.budget import OutOfWork, is_out_of_work, out_of_work_message, spend
 from clusckpt.oracle.histories.expansion import History
-from clusckpt.oracle.histories.reduction import Choice, without_data, without_unseen_writes
-from clusckpt.oracle.histories.steps import Ordering, Prefix, Step, precedes
+from clusckpt.oracle.histories.plan import Plan
+from clusckpt.oracle.histories.reduction import Choice, without_unseen_writes
+from clusckpt.oracle.histories.steps import Ordering, Prefix, Step, arranged
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import Header, Observation, TraceLine
+from clusckpt_spec.formats.trace import Observation, TraceLine
 
 _SAVE_EVERY: Final = 8
 _MAX_SAVED: Final = 64
 """Copies of the follower are at least so many steps apart, and older ones are thinned out."""
-
-_FIRST_PROOF: Final = 32
-"""A repair goes this many steps back before it first tries to show a violation."""
 
 _NOTHING_SEEN: Final = (None, Observation())
 
@@ -78,9 +74,6 @@ class Follower(Protocol):
     def focus(self, rejected: Step) -> Focus | None:
         """Return the parts of the cluster that the last rejection is about, if they are known."""
 
-    def narrower(self, rejected: Step, focus: Focus) -> list[Focus]:
-        """Return smaller parts of a focus, each of which may be enough for the last rejection."""
-
     def restricted(self, choices: Sequence[Choice], focus: Focus) -> list[Choice] | None:
         """Return what some steps do to these parts; None if other parts may bear on them."""
 
@@ -88,7 +81,7 @@ class Follower(Protocol):
         """Return whether no root has affected anything but itself so far."""
 
     def leave_undecided(self, decisive: str) -> None:
-        """Take back the last violation."""
+        """Turn the last violation into a part of the reason for an undecided verdict."""
 
 
 _F = TypeVar("_F", bound=Follower)
@@ -101,16 +94,16 @@ class _Entangled(Exception):
 class OrderSearch(Generic[_F]):
     """Follows a history. `order` is the best order so far."""
 
-    def __init__(self, header: Header, history: History, follower: _F) -> None:
+    def __init__(self, history: History, plan: Plan, follower: _F) -> None:
         """Start with a follower that has read nothing."""
-        self._header, self._variants, self.order = header, history.variants, list(history.steps)
+        self._header, self._variants = history.header, history.variants
+        self.order, self._refuted = plan
         self._saved = [(0, follower)]
         # From `_untouched` on the order is the first one, for which `_earliest` holds.
         self._untouched = 0
         self._earliest = [*accumulate((step.begin for step in reversed(self.order)), min)][::-1]
         self._repairs: list[Focus | None] = []
         self._attempts: dict[int, list[int]] = {}
-        self._proof_distance = _FIRST_PROOF
         self._doubt = ""
 
     def result(self) -> _F:
@@ -120,6 +113,12 @@ class OrderSearch(Generic[_F]):
         rejections, saved_at = follower.rejections, position
         while position < len(order):
             step = order[position]
+            if refuted := step if step.overlap else self._refuted.get(step.rank):
+                # The report ends here, because what follows would depend on the order.
+                (last := follower.fork()).follow(refuted)
+                if last.rejections > rejections:
+                    order[position] = refuted
+                    return last
             follower.follow(step)
             position += 1
             if follower.rejections == rejections:
@@ -168,40 +167,18 @@ class OrderSearch(Generic[_F]):
             return False
 
     def _go_back(self, repair: "_Repair[_F]") -> bool:
-        distance, first, parts = 0, self._saved[0], []
-        if repair.focus and repair.is_reduced:
-            narrower = repair.rejecting.narrower(repair.step, repair.focus)
-            parts = [replace(repair, focus=focus) for focus in narrower]
+        distance = 0
         for index in reversed(range(len(self._saved))):
             start, follower = self._saved[index]
             if index and repair.position - start < distance:
                 continue
             distance = 2 * (repair.position - start) + 1
             horizon = self._horizon(start, repair.position)
-            choices = self._choices(start, horizon)
-            # If a part of the observation fits no order, the whole of it does not either.
-            unfit = next(
-                (part for part in parts if self._fits_no_order(follower, choices, start, part)),
-                None,
-            )
-            if not unfit and (found := self._search(follower, choices, start, repair)):
+            if found := self._search(follower, self._choices(start, horizon), start, repair):
                 self._adopt(found, start, horizon)
                 del self._saved[index + 1 :]
                 return True
-            if index and repair.position - start >= self._proof_distance:
-                blind = [*map(without_data, self._choices(first[0], start))]
-                horizon = self._horizon(first[0], repair.position)
-                choices = blind + self._choices(start, horizon)
-                if self._fits_no_order(first[1], choices, first[0], unfit or repair):
-                    return False
-                # A proof reads the whole trace, so it must not be tried for every repair.
-                self._proof_distance *= 2
         return False
-
-    def _fits_no_order(
-        self, start: _F, choices: list[Choice], offset: int, repair: "_Repair[_F]"
-    ) -> bool:
-        return self._search(start, choices, offset, repair) is None and not self._doubt
 
     def _choices(self, start: int, stop: int) -> list[Choice]:
         """Return the ways to take some steps, the present one first."""
@@ -256,7 +233,9 @@ class OrderSearch(Generic[_F]):
             else step
             for step in self.order[start:horizon]
         ]
-        self.order[start:horizon] = _merged(steps, found)
+        taken = {step.rank: step for step in found.order}
+        chains = [[*taken], *([found.order[-1].rank, rank] for rank in found.later)]
+        self.order[start:horizon] = arranged([taken.get(s.rank, s) for s in steps], chains)
         self._untouched = max(self._untouched, horizon)
 
 
@@ -351,25 +330,3 @@ class _DepthFirst:
 
 def _does_nothing(step: Step) -> bool:
     return isinstance(step.event, events.Observe) and step.observed in _NOTHING_SEEN
-
-
-def _merged(steps: Sequence[Step], result: _Found) -> Iterator[Step]:
-    """Yield the steps in an order that includes a found one, and is otherwise near their own."""
-    ordering, places = Ordering(steps), {step.rank: index for index, step in enumerate(steps)}
-    found, later = result
-    placed = {places[step.rank] for step in found}
-    # A write that moves forward goes just before the step that it has to precede.
-    due = [*accumulate((places[step.rank] for step in reversed(found)), min)][::-1]
-    prefix, taken = ordering.start, 0
-    for _ in steps:
-        ready = ordering.next_lines(prefix)
-        free = [index for index in ready if index not in placed]
-        if taken < len(found):
-            free = [index for index in free if steps[index].rank not in later]
-        if taken == len(found) or (free and free[0] < due[taken]):
-            index = free[0]
-        elif (index := places[found[taken].rank]) not in ready:
-            index = next(other for other in free if precedes(steps[other], found[taken]))
-        yield found[taken] if index in placed else steps[index]
-        taken += index in placed
-        prefix = ready[index]

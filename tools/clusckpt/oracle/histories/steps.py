@@ -1,8 +1,9 @@
 """The steps of a history, and the orders that their intervals allow."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
-from itertools import accumulate, chain
+from collections.abc import Iterable, Iterator, Sequence
+from heapq import heappop, heappush
+from itertools import accumulate, chain, pairwise
 from math import inf
 from typing import Final
 
@@ -19,13 +20,15 @@ class Step(TraceLine, frozen=True, gc=False):
 
     Attributes:
         begin, end: the interval in which it takes effect. Lines without a time have one too.
-        late: the end as another clock can show it.
+        margin, late: how far another clock can differ, and the end as such a clock can show it.
         rank: identifies the step, and orders equal times of one clock.
         thread: steps of one thread happen in the order of their ranks.
         source: the line that it comes from.
         variant: which of the ways to take the step this is.
         opens: the group of a call that is in progress from this step on.
         closes: whether this step ends the call that its thread opened, if it opened one.
+        node: the node of the application whose log implies the step.
+        overlap: for a start, what shows that the resource was still running on another node.
     """
 
     begin: float = 0
@@ -37,6 +40,9 @@ class Step(TraceLine, frozen=True, gc=False):
     variant: int = 0
     opens: Folded | None = None
     closes: bool = False
+    margin: float = 0
+    node: Folded | None = None
+    overlap: str = ""
 
 
 class Run(tuple[TraceLine, ...]):
@@ -80,6 +86,8 @@ class Ordering:
         found = {}
         for clock, (places, _) in enumerate(heads):
             count, left_out = prefix[clock]
+            # Each new prefix can list every other step that is ready.
+            spend(len(places) * (len(places) + len(left_out)) // 8)
             for place in places:
                 index = self._chains[clock][place]
                 if self._steps[index].begin <= deadline:
@@ -109,6 +117,68 @@ class Ordering:
             for indexes, (count, left_out) in zip(self._chains, prefix, strict=True)
             for place in chain(left_out, range(count, len(indexes)))
         )
+
+
+class _Gate:
+    """Lets a step pass once every step that ends before it begins has been placed."""
+
+    def __init__(
+        self, intervals: Iterable[tuple[tuple[float, int], tuple[float, int], int]]
+    ) -> None:
+        self._begins = sorted(intervals, reverse=True)
+        self._ends = sorted(((end, index) for _, end, index in self._begins), reverse=True)
+
+    def passing(self, is_placed: Sequence[bool]) -> Iterator[int]:
+        begins, ends = self._begins, self._ends
+        while ends and is_placed[ends[-1][1]]:
+            ends.pop()
+        while begins and begins[-1][0] <= ends[-1][0]:
+            yield begins.pop()[2]
+
+
+def arranged(steps: Sequence[Step], chains: Iterable[Sequence[int]]) -> list[Step]:
+    """Return a possible order that contains some sequences of ranks, and is near the given order.
+
+    This is a topological sort. Where the sequences contradict the times, the times win.
+    """
+    places = {step.rank: index for index, step in enumerate(steps)}
+    # A step that has to move forward goes just before the step that it has to precede.
+    priority, unmet = [*range(len(steps))], [0] * len(steps)
+    successors: dict[int, list[int]] = defaultdict(list)
+    for ranks in chains:
+        for later, earlier in pairwise(map(places.__getitem__, reversed(ranks))):
+            if earlier != later:
+                successors[earlier].append(later)
+                priority[earlier] = min(priority[earlier], priority[later])
+                unmet[later] += 1
+    # The times hold a step back at two gates, and behind the previous step of its thread.
+    clocks, held, next_in_thread = defaultdict(list), [2] * len(steps), {}
+    for index, step in enumerate(steps):
+        clocks[step.clock].append(((step.begin, step.rank), (step.end, step.rank), index))
+    for first, second in pairwise(sorted((s.thread, s.rank, n) for n, s in enumerate(steps))):
+        if first[0] == second[0]:
+            next_in_thread[first[2]] = [second[2]]
+            held[second[2]] += 1
+    gates = {clock: _Gate(intervals) for clock, intervals in clocks.items()}
+    shared = _Gate(((step.begin, 0), (step.late, 0), index) for index, step in enumerate(steps))
+    is_placed, ready, order = [False] * len(steps), list[tuple[bool, int, int]](), list[Step]()
+    freed = [index for gate in (shared, *gates.values()) for index in gate.passing(is_placed)]
+    for _ in steps:
+        for index in freed:
+            held[index] -= 1
+            if not held[index]:
+                heappush(ready, (unmet[index] > 0, priority[index], index))
+        while is_placed[index := heappop(ready)[2]]:
+            pass
+        is_placed[index] = True
+        order.append(steps[index])
+        freed = [*shared.passing(is_placed), *gates[steps[index].clock].passing(is_placed)]
+        freed += next_in_thread.get(index, ())
+        for later in successors.get(index, ()):
+            unmet[later] -= 1
+            if not (unmet[later] or held[later]):
+                heappush(ready, (False, priority[later], later))
+    return order
 
 
 def windows(steps: Sequence[Step]) -> Iterator[tuple[Step, ...]]:

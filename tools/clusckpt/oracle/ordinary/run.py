@@ -14,6 +14,9 @@ from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.outline import Outline
 from clusckpt.oracle.factored.pace import PENDING, LineTiming, Unfinished
 from clusckpt.oracle.factored.states import FactoredStates
+from clusckpt.oracle.histories.expansion import History, history_of
+from clusckpt.oracle.histories.plan import Plan, plan_for
+from clusckpt.oracle.histories.runs import Semantics
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.line import call_failed, is_settled
 from clusckpt.oracle.ordinary.deadlines import Deadlines
@@ -47,7 +50,7 @@ class Exceptions:
 NO_EXCEPTIONS: Final = Exceptions()
 
 
-def _longest_delay(header: Header) -> float:
+def longest_delay(header: Header) -> float:
     """Return the most time that the clocks can show between a change and its capture."""
     stated = CAPTURE_SECONDS if header.capture_delay is None else header.capture_delay
     return stated + (header.skew or 0)
@@ -107,7 +110,7 @@ class OrdinaryFollower(ProductFollower):
             restores_succeed=not exceptions.failed_restores,
         )
         self._unfinished, self._slow = unfinished or {}, exceptions.slow
-        self._may_guess = may_guess
+        self._may_guess, self._given_header = may_guess, header
         start = self._now.shown = self._unfinished.get(-1, Unfinished())
         self._now.pace = LineTiming(
             start, start, is_quick=unfinished is None, is_spontaneous=exceptions.unseen_restarts
@@ -116,7 +119,14 @@ class OrdinaryFollower(ProductFollower):
         self._now.pace.is_settled = is_settled(header)
         self._now.pace.logged = None if exceptions.failed_restores else ()
         has_delay = rules.delays_captures and not exceptions.late_captures
-        self._longest_delay = _longest_delay(header) if has_delay else None
+        self._longest_delay = longest_delay(header) if has_delay else None
+
+    def _history_of(self, lines: Iterable[TraceLine]) -> History | None:
+        return history_of(self._given_header, lines)  # `_header` lacks the skew.
+
+    def _plan(self, history: History) -> Plan:
+        is_prompt = not (self._slow or self._now.pace.is_spontaneous)
+        return plan_for(history, Semantics(self._rules, self._longest_delay, is_prompt))
 
     def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
         """Remember the states at a place of a search. A copy with a later deadline is new too."""
@@ -257,4 +267,4 @@ class OrdinaryRun:
     @property
     def capture_seconds(self) -> float:
         """The longest capture delay, without the clock skew."""
-        return _longest_delay(exact_header(self.header))
+        return longest_delay(exact_header(self.header))
