@@ -159,7 +159,9 @@ def _seconds(path, options):
 
 def main(arguments=None):
     """Run the benchmark and print the results."""
-    parser = argparse.ArgumentParser(prog=f"python -m {__spec__.name}", description=__doc__)
+    parser = argparse.ArgumentParser(
+        prog="python -m tests.benchmarks.line_costs", description=__doc__
+    )
     parser.add_argument("--rounds", type=int, default=3, help="default: %(default)s")
     parser.add_argument("--events", type=int, default=EVENTS, help="default: %(default)s")
     parser.add_argument("--scale", type=float, default=1, help="multiplies every size")
