@@ -131,10 +131,9 @@ def has_accepted_order(follower, ordering, choices, prefix):
 
 @pytest.fixture(params=[False, True], ids=["default", "short distances"])
 def _distances(request, monkeypatch):
-    """With short distances, a small history also goes back in stages and tries the proof."""
+    """With short distances, a small history also goes back in stages."""
     if request.param:
         monkeypatch.setattr(search, "_SAVE_EVERY", 1)
-        monkeypatch.setattr(search, "_FIRST_PROOF", 0)
 
 
 @pytest.mark.usefixtures("_distances")

@@ -7,11 +7,13 @@ from typing import Final
 
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, evidence
+from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, Violation, evidence
 from clusckpt.oracle.accepted_run import exact_header
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.ordinary import OrdinaryRun
+from clusckpt.oracle.capture_delay import WithCaptureDelay
+from clusckpt.oracle.ordinary.run import longest_delay
 from clusckpt.oracle.passes import ordinary_report
 from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
 from clusckpt.oracle.underspecified import count_checkpoints
@@ -42,12 +44,13 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
     from clusckpt.oracle.minimization.trials import MAX_WORK  # noqa: PLC0415 - as above
 
     header, lines, report = checked.header, checked.lines, checked.judgement.deciding_report
-    if report.run and not header.missing:
-        header, plain = exact_header(header), _plain_run(report.run[: report.accepted + 1])
-        lines, last = plain, plain[-1]
-        violation = replace(violation, line=last.number, event=type(last.event).__name__)
-    elif report.run:
-        return checked
+    steps: Sequence[TraceLine] = ()
+    if report.run:
+        found = None if header.missing else _steps_to_slice(checked, report.run, violation)
+        if found is None:
+            return checked
+        steps, violation = found
+        header, lines = exact_header(header), _plain_run(steps)
     try:
         minimized = minimize_trace(
             header,
@@ -66,10 +69,35 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
         short = minimized.trace
         if ordinary_report(OrdinaryRun(short.header, short.lines, checked.rules)).violation is None:
             return checked
-    if report.run:
-        steps = tuple(report.run[number - FIRST_LINE] for number in minimized.lines)
+    if steps:
+        steps = tuple(steps[number - FIRST_LINE] for number in minimized.lines)
         minimized = replace(minimized, lines=tuple(step.number for step in steps), steps=steps)
     return replace(checked, slice=minimized)
+
+
+def _steps_to_slice(
+    checked: CheckedTrace, run: Sequence[TraceLine], violation: Violation
+) -> tuple[Sequence[TraceLine], Violation] | None:
+    """Return the steps of a history to minimize, and their violation as a plain trace."""
+    from clusckpt.oracle.minimization.relevant_steps import relevant_steps  # noqa: PLC0415 - for violations only
+
+    header, steps = checked.header, run[: checked.judgement.deciding_report.accepted + 1]
+    if isinstance(steps[-1], Step) and steps[-1].overlap:
+        return None
+    last = _plain_run(steps)[-1]
+    best = steps, replace(violation, line=last.number, event=type(last.event).__name__)
+    for subset in relevant_steps(header.cluster, steps, violation):
+        has_bound = header.capture_delay is not None and not checked.options.strict
+        timed = [*WithCaptureDelay(subset, longest_delay(header))] if has_bound else subset
+        plain = _plain_run(timed)
+        own = checked.follower(exact_header(header), checked.rules).follow_all(plain).violation
+        if own is None or own.line != plain[-1].number:
+            continue
+        if own.rule == violation.rule:
+            return timed, own
+        if violation.or_else and own.rule == violation.or_else.rule and len(timed) < len(best[0]):
+            best = timed, own
+    return best
 
 
 def _plain_run(steps: Sequence[TraceLine]) -> list[TraceLine]:

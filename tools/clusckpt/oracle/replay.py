@@ -26,7 +26,7 @@ from clusckpt.oracle.candidates import (
 )
 from clusckpt.oracle.histories import steps
 from clusckpt.oracle.histories.expansion import History, history_of
-from clusckpt.oracle.histories.plan import Plan, plan_for
+from clusckpt.oracle.histories.plan import Plan, plans_for
 from clusckpt.oracle.histories.reduction import Choice
 from clusckpt.oracle.histories.runs import Semantics
 from clusckpt.oracle.histories.search import Focus, OrderSearch
@@ -165,9 +165,11 @@ class BaseFollower(ABC, Generic[States]):
             return self._follow_incomplete(history)
         if history and history.has_choices:
             self._prepare_search(history)
-            search = OrderSearch(history, self._plan(history), self)
-            self._now = search.result()._now  # noqa: SLF001
-            return self.report().of_run(search.order)
+            for plan in self._plans(history):
+                search = OrderSearch(history, plan, self)
+                if last := search.result():
+                    self._now = last._now  # noqa: SLF001
+                    return self.report().of_run(search.order)
         lines = steps.Run(history) if history else lines
         self.can_reread(lines)
         for line in lines:
@@ -182,8 +184,8 @@ class BaseFollower(ABC, Generic[States]):
     def can_reread(self, lines: Iterable[TraceLine]) -> None:
         """Name the lines that will be followed, for a follower that may read them again."""
 
-    def _plan(self, history: History) -> Plan:
-        return plan_for(history, Semantics(self._rules))
+    def _plans(self, history: History) -> Iterable[Plan]:
+        return plans_for(history, Semantics(self._rules))
 
     def _prepare_search(self, history: History) -> None:
         """Get ready to be forked, and to follow the steps of a history in any order."""
@@ -386,9 +388,9 @@ class Follower(BaseFollower[ExplicitStates]):
         """The states that remain possible."""
         return self._now.states.candidates
 
-    def _plan(self, history: History) -> Plan:
+    def _plans(self, history: History) -> Iterable[Plan]:
         """Take only the order. The rulebook may have clauses that a plan knows nothing of."""
-        return super()._plan(history)._replace(refuted={})
+        return (plan for plan in super()._plans(history) if not plan.refuted)
 
     def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
         """Remember the states at a place of a search, and return whether any is new there."""

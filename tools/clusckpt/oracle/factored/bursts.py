@@ -10,11 +10,12 @@ from typing import Final
 from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
 from clusckpt.oracle.factored.cell import place_of, valid_value
 from clusckpt.oracle.factored.component import Component
-from clusckpt.oracle.factored.layout import Cell
+from clusckpt.oracle.factored.layout import UNCOVERED, Cell
 from clusckpt.oracle.factored.provenance import MAX_REGISTRY_CHANGES
 from clusckpt.oracle.factored.shapes import Place
 from clusckpt.oracle.factored.states import FactoredStates
 from clusckpt.oracle.factored.versions import Tree, summarized, summarized_apart, with_value
+from clusckpt.oracle.histories.steps import Step
 from clusckpt_model.names import Folded, FoldedPath, fold, parse_path
 from clusckpt_model.registry import (
     EMPTY_KEY,
@@ -77,8 +78,11 @@ class Bursts:
         return self._bursts[number].keys()
 
     def defer(self, states: FactoredStates, line: TraceLine) -> bool:
-        """Take over a line if it is a write that agrees with every state; return whether it is."""
+        """Take over a write or a read that agrees with every state; return false for any other."""
         event, seen = line.event, line.observed
+        if isinstance(event, events.Observe) and isinstance(line, Step) and not line.closes:
+            self.changed = None
+            return seen is None or self._explains(states, seen)
         if not isinstance(event, events.RegistryWrite) or (
             seen is not None and any(_other_parts(seen))
         ):
@@ -105,6 +109,24 @@ class Bursts:
             self.changed = burst
             burst.trees.append(tree)
             burst.keys[key_path(event.key, event.view, burst.control.platform)] = None
+        return True
+
+    def _explains(self, states: FactoredStates, seen: Observation) -> bool:
+        """Return whether an observation shows only trees that are being written, and correctly."""
+        if seen != Observation(registry=seen.registry):
+            return False
+        for node, tree in seen.registry.items():
+            for text, key in tree.items():
+                burst, path = self._by_key.get((node, text, "native")), key_path(text)
+                cell = states.layout.cell_of_key(path)
+                if burst is None and cell in self.cells(states.layout.cells[cell]):
+                    burst = self._start(states, events.RegCreateKeyEx(node, text))
+                if burst is None or (cell == UNCOVERED and path in states.layout.roots_below):
+                    return False
+                if not observed_matches(
+                    find(burst.trees[-1], burst.paths[node, text, "native"]), key
+                ):
+                    return False
         return True
 
     def _start(self, states: FactoredStates, event: events.RegistryWrite) -> Burst | None:

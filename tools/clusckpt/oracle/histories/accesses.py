@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from clusckpt.files.trace_line import has_status, is_refused_write
 from clusckpt.oracle.histories.linearizability import Action, Values
 from clusckpt.oracle.histories.steps import Step
-from clusckpt_model.names import Folded, FoldedPath, fold, overlap
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import (
     MAX_LEVELS_PER_CALL,
     RegistryKey,
@@ -176,6 +176,21 @@ class RootAccesses:
                         n: key[n] for n in key if fold(n) == name
                     }
         return replace(step, observed=replace(step.observed, registry=dict(registry)))
+
+    def isolated(self, step: Step, *, is_checked: bool) -> Step:
+        """Return a step without the data of other roots; unless `is_checked`, without any result."""
+        event, seen = step.event, step.observed
+        if isinstance(event, events.RegistryWrite):
+            is_own = overlap(self.root, key_path(event.key, event.view, self._state.platform))
+            step = step if is_own and is_checked else replace(step, returned=None)
+            step = step if is_own else replace(step, event=events.Observe())
+        if seen is None:
+            return step
+        registry = {
+            node: {key: tree[key] for key in tree if lies_under(self.root, key_path(key))}
+            for node, tree in (seen.registry.items() if is_checked else ())
+        }
+        return replace(step, observed=replace(seen, registry=registry, stored={}))
 
     def holders(self) -> set[Folded]:
         """Return the nodes that have the root at the start of the trace."""

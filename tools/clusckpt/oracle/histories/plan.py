@@ -23,28 +23,37 @@ _ROOT_SHARE: Final = 0.6
 
 
 class Plan(NamedTuple):
-    """An order to follow, and by rank the steps that no order explains.
+    """An order to follow.
 
-    Such a step observes only the values that show this.
+    Attributes:
+        refuted: by rank, the steps that no order explains, with only the values that show this.
+        may_repair: whether to repair the order if the model rejects another step.
     """
 
     order: list[Step]
     refuted: dict[int, Step]
+    may_repair: bool = True
 
 
-def plan_for(history: History, semantics: Semantics) -> Plan:
-    """Return an order in which every read and every status is right, as far as there is one."""
-    chains, skipped, refuted = list[list[int]](), set[int](), dict[int, Step]()
-    for solution in _solutions(history, semantics, history.accesses.values()):
-        chains += solution.chains
-        skipped |= solution.skipped
-        if solution.refuted:
-            refuted.setdefault(solution.refuted.rank, solution.refuted)
+def plans_for(history: History, semantics: Semantics) -> Iterator[Plan]:
+    """Yield an order in which every read and every status is right, as far as there is one.
+
+    If a step is refuted, the model has to confirm and describe that. Should it reject another step
+    first, the second plan has only the data of the refuted root. The last plan refutes nothing.
+    """
+    solutions = [*_solutions(history, semantics, history.accesses.values())]
+    skipped = {rank for solution in solutions for rank in solution.skipped}
     steps = [
         history.variants.get(step.rank, (step,))[-1] if step.rank in skipped else step
         for step in history.steps
     ]
-    return Plan(arranged(steps, chains), refuted)
+    order = arranged(steps, (chain for solution in solutions for chain in solution.chains))
+    if failures := [(solution.refuted, solution) for solution in solutions if solution.refuted]:
+        yield Plan(order, {step.rank: step for step, _ in reversed(failures)}, may_repair=False)
+        refuted, first = min(failures, key=lambda failure: failure[0].begin)
+        own = [first.root.isolated(step, is_checked=step.rank in first.placed) for step in steps]
+        yield Plan(arranged(own, first.chains), {refuted.rank: refuted})
+    yield Plan(order, {})
 
 
 def refutes(history: History, semantics: Semantics, step: Step) -> bool:

@@ -63,11 +63,14 @@ class Solution(NamedTuple):
     """What the search found for one root.
 
     Attributes:
+        placed: the ranks of the steps whose results the search has explained.
         chains: sequences of ranks that the order of the whole history should contain.
         skipped: the steps with an unknown outcome that had no effect.
         refuted: a step that no order explains, with only the observed values that show this.
     """
 
+    root: RootAccesses
+    placed: set[int]
     chains: list[list[int]]
     skipped: set[int]
     refuted: Step | None
@@ -269,11 +272,14 @@ class RootHistory:
             used = [s for s in order[first:] if s.run and not precedes(stuck, s.run.start)]
             if all(section.is_certain for section in used or order[:1] or [self._before]):
                 refuted = root.narrowed(stuck, _fewest_slots(operations, trees, result))
-        taken = {
-            op.label for op, has_effect in result.order if has_effect and not op.action.is_copy
-        }
-        skipped = {a.step.rank for a in root.accesses if a.action.is_optional} - taken
-        return Solution(self._chains(order, operations, result, stuck), skipped, refuted)
+        effects = {op.label: has_effect for op, has_effect in result.order if not op.action.is_copy}
+        optional = (access.step.rank for access in root.accesses if access.action.is_optional)
+        skipped = {rank for rank in optional if not effects.get(rank)}
+        guards = (order[op.label].guard for op, _ in result.order if op.action.is_urgent)
+        placed = {*effects, *(guard.step.rank for guard in guards if guard)}
+        return Solution(
+            root, placed, self._chains(order, operations, result, stuck), skipped, refuted
+        )
 
     def _stuck_step(self, order: Sequence[_Section], result: Result) -> Step | None:
         if result.stuck is None:

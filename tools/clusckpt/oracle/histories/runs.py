@@ -242,7 +242,7 @@ class Runs:
         cause = steps[index]
         if isinstance(cause.event, events.MoveClusterGroup) and cause.event.node:
             return fold(cause.event.node), True
-        others = sorted(self._state.nodes.keys() - {old}) or [old]
+        others = sorted({*self._state.nodes} - {old}) or [old]
         for step in map(steps.__getitem__, range(index, len(steps))):
             if step is not cause and isinstance(step.event, _Control | events.NodeJoin):
                 break

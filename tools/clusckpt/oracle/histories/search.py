@@ -97,7 +97,7 @@ class OrderSearch(Generic[_F]):
     def __init__(self, history: History, plan: Plan, follower: _F) -> None:
         """Start with a follower that has read nothing."""
         self._header, self._variants = history.header, history.variants
-        self.order, self._refuted = plan
+        self.order, self._plan = [*plan.order], plan
         self._saved = [(0, follower)]
         # From `_untouched` on the order is the first one, for which `_earliest` holds.
         self._untouched = 0
@@ -106,14 +106,14 @@ class OrderSearch(Generic[_F]):
         self._attempts: dict[int, list[int]] = {}
         self._doubt = ""
 
-    def result(self) -> _F:
-        """Return the follower after the whole order, or after the step that ends its report."""
+    def result(self) -> _F | None:
+        """Return the follower after the step that ends its report; None to try the next plan."""
         order = self.order
         position, follower = self._restart()
         rejections, saved_at = follower.rejections, position
         while position < len(order):
             step = order[position]
-            if refuted := step if step.overlap else self._refuted.get(step.rank):
+            if refuted := step if step.overlap else self._plan.refuted.get(step.rank):
                 # The report ends here, because what follows would depend on the order.
                 (last := follower.fork()).follow(refuted)
                 if last.rejections > rejections:
@@ -122,9 +122,13 @@ class OrderSearch(Generic[_F]):
             follower.follow(step)
             position += 1
             if follower.rejections == rejections:
-                if position - saved_at >= _SAVE_EVERY and not step.event.traits.is_write:
+                # A copy between writes includes their whole burst, so those get ever rarer.
+                is_local = step.event.traits.origin == "application"
+                if position - saved_at >= _SAVE_EVERY + is_local * position // _MAX_SAVED:
                     self._save(saved_at := position, follower)
                 continue
+            if not self._plan.may_repair:
+                return None
             if not self._repair(position - 1, follower):
                 if self._doubt and not follower.decisive:
                     follower.leave_undecided(self._doubt)
@@ -134,7 +138,7 @@ class OrderSearch(Generic[_F]):
                 self._saved = [(position, follower)]
             position, follower = self._restart()
             rejections, saved_at = follower.rejections, position
-        return follower
+        return None if self._plan.refuted and not follower.rejections else follower
 
     def _restart(self) -> tuple[int, _F]:
         position, follower = self._saved[-1]

@@ -23,6 +23,7 @@ from clusckpt.oracle.factored.layout import Cell, CheckpointID, checkpoint_id
 from clusckpt.oracle.factored.shapes import Shape, number_in
 from clusckpt.oracle.factored.transitions import Row
 from clusckpt.oracle.factored.versions import Version
+from clusckpt.oracle.histories.steps import Step
 from clusckpt_model.names import FoldedPath
 from clusckpt_model.registry import RegistryKey, walk
 from clusckpt_model.state import ClusterState, Copy
@@ -62,6 +63,8 @@ class Deadlines:
         if line.at is not None:
             # No line is younger than a later one, even if a clock stepped back.
             latest = line.at if line.done is None else line.done
+            if isinstance(line, Step) and line.done is None and line.thread >= 0:
+                latest += line.end - line.begin  # A shutdown or an unfinished call outlasts `at`.
             while self._times and self._times[-1][1] > latest:
                 self._times.pop()
             self._times.append((self._index, latest))

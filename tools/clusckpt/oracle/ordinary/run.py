@@ -15,7 +15,7 @@ from clusckpt.oracle.factored.outline import Outline
 from clusckpt.oracle.factored.pace import PENDING, LineTiming, Unfinished
 from clusckpt.oracle.factored.states import FactoredStates
 from clusckpt.oracle.histories.expansion import History, history_of
-from clusckpt.oracle.histories.plan import Plan, plan_for
+from clusckpt.oracle.histories.plan import Plan, plans_for
 from clusckpt.oracle.histories.runs import Semantics
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.line import call_failed, is_settled
@@ -124,9 +124,9 @@ class OrdinaryFollower(ProductFollower):
     def _history_of(self, lines: Iterable[TraceLine]) -> History | None:
         return history_of(self._given_header, lines)  # `_header` lacks the skew.
 
-    def _plan(self, history: History) -> Plan:
+    def _plans(self, history: History) -> Iterable[Plan]:
         is_prompt = not (self._slow or self._now.pace.is_spontaneous)
-        return plan_for(history, Semantics(self._rules, self._longest_delay, is_prompt))
+        return plans_for(history, Semantics(self._rules, self._longest_delay, is_prompt))
 
     def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
         """Remember the states at a place of a search. A copy with a later deadline is new too."""
