@@ -54,6 +54,8 @@ TASKS: Final = {
 
 SUMMARIES: Final = {name: text for task in TASKS.values() for name, text in task.items()}
 
+WITH_JOBS: Final = {"review", "gallery", "prove"}
+"""The commands that have the option `--jobs`."""
 
 USAGE_ERROR: Any = typer.BadParameter.__base__
 """Click's `UsageError`, which Typer does not export. It also covers unknown options."""
@@ -233,7 +235,8 @@ def _run_app() -> str | int | None:
     except Exception as error:  # noqa: BLE001 - the last resort
         # Checked first: describing an internal error imports modules, which needs memory too.
         if is_out_of_memory(error):
-            print_error("out of memory; free some memory or use a smaller --jobs")
+            jobs = " or use a smaller --jobs" if WITH_JOBS.intersection(sys.argv[1:2]) else ""
+            print_error(f"out of memory; free some memory{jobs}")
             return UNDECIDED
         print_error(describe_internal_error(error))
     return UNUSABLE
