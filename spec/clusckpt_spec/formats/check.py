@@ -152,6 +152,22 @@ class EvidenceRecord(_Part, frozen=True):
     ambiguities: tuple[ChoiceEvidence, ...]
 
 
+class LogFile(_Part, frozen=True):
+    """One of the files of a trace. The report numbers its `lines` from `first_line` on."""
+
+    path: str
+    first_line: int
+    lines: int
+
+
+class LogWarning(_Part, frozen=True):
+    """A defect of the log, which could explain a violation or hide one."""
+
+    kind: Literal["cut line", "lost lines", "duplicate", "no start", "no log", "times", "clocks"]
+    line: int
+    text: str
+
+
 class TraceReport(_Part, frozen=True, kw_only=True):
     """The verdict on one trace.
 
@@ -167,9 +183,11 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     that reproduces the verdict. `advice` is about data that was lost although the rules allow it.
     Under windows-observed, `lost_setting` says where the last lost setting was written and lost,
     and `recovery` has the steps that recover it. `evidence` is set with `--evidence`.
+    `warnings` lists defects of the log. `files` is set if the trace was read from several files.
     """
 
     trace: str
+    warnings: tuple[LogWarning, ...] = ()
     verdict: TraceVerdict
     again: str
     assumptions: tuple[AssumptionRecord, ...] = ()
@@ -192,6 +210,7 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     evidence: EvidenceRecord | None = None
     strict: bool = False
     errors: tuple[str, ...] = ()
+    files: tuple[LogFile, ...] = ()
 
 
 class AgainstReading(_Part, frozen=True):

@@ -9,6 +9,7 @@ from clusckpt.checking.inputs import read_trace
 from clusckpt.checking.options import ALL, CheckOptions, checked_budget
 from clusckpt.checking.verdict import check_trace
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.logs import Log, grouped
 from clusckpt.files.messages import invalid
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle.api import checked_trace, named_reading
@@ -34,6 +35,7 @@ def check(
     The keyword arguments are the options of the command, and `status` is its exit status. A file
     that cannot be read is listed in `unreadable`. With `other_readings=False`, the readings that
     do not decide check violations only, as for the text report; that is several times faster.
+    A file with only a header and the files without one form one trace.
 
     >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
     >>> report = check(bundled_trace("rc11-login-mode-flips"), reading="mscs-page")
@@ -67,14 +69,16 @@ def check(
         budget=checked_budget("check", budget),
     )
     checked, unreadable = [], []
+    logs = {n: Log(Path(path)) for n, path in enumerate(sources, 1) if not isinstance(path, Trace)}
+    groups = {group[0]: group for group in grouped([*logs.values()])}
     for number, source in enumerate(sources, 1):
         if isinstance(source, Trace):
             valid = checked_trace("check", source)
             file = TraceFile(f"<trace {number}>", valid.header, valid.lines)
             checked.append(check_trace(file, options))
-            continue
-        try:
-            checked.append(check_trace(read_trace(Path(source)), options))
-        except UnusableInput as error:
-            unreadable.append(error)
+        elif group := groups.get(logs[number]):
+            try:
+                checked.append(check_trace(read_trace(group), options))
+            except UnusableInput as error:
+                unreadable.append(error)
     return document_of(with_diagnoses(checked), unreadable)

@@ -1,6 +1,6 @@
 """Read a `TraceReport`, and phrase the parts that the text, JUnit and HTML formats share."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import groupby
 from operator import attrgetter
 from typing import Final
@@ -8,6 +8,7 @@ from typing import Final
 from clusckpt.oracle import WINDOWS_READINGS
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
+    LogFile,
     ReadingReport,
     RestsOn,
     SilenceRecord,
@@ -20,6 +21,30 @@ MAX_UNOBSERVED: Final = 3
 
 MAX_ASSUMPTIONS: Final = 10
 """The maximum number of assumptions that a report describes. The JSON report has all."""
+
+MAX_WARNINGS: Final = 10
+"""The same, for defects of the log."""
+
+
+def locate(path: str, files: Sequence[LogFile], line: int) -> str:
+    """Return the file and line, as `N1.jsonl:3`, for a line number of the report."""
+    for file in reversed(files):
+        if file.first_line <= line:
+            return f"{file.path}:{line - file.first_line + 1}"
+    return f"{path}:{line}"
+
+
+def describe_line(line: int, files: Sequence[LogFile]) -> str:
+    """Return a line number, with its file and line if there are several files."""
+    return f"line {line} ({locate('', files, line)})" if files else f"line {line}"
+
+
+def describe_warnings(trace: TraceReport) -> Iterator[str]:
+    """Yield the defects of the log."""
+    for warning in trace.warnings[:MAX_WARNINGS]:
+        yield f"{locate(trace.trace, trace.files, warning.line)}: {warning.text}"
+    if (more := len(trace.warnings) - MAX_WARNINGS) > 0:
+        yield f"{more} more; use --format json to list all"
 
 
 def reading_reports(trace: TraceReport) -> tuple[ReadingReport, ...]:
@@ -87,7 +112,10 @@ def _tested_nothing(basis: RestsOn) -> bool:
 
 
 def describe_assumptions(trace: TraceReport) -> Iterator[tuple[str, str]]:
-    """Yield (heading, text) pairs for each assumption with what would decide it, and errors."""
+    """Yield (heading, text) pairs for the files, each assumption and its remedy, and errors."""
+    for file in trace.files[1:]:
+        span = f"lines {file.first_line} to {file.first_line + file.lines - 1}"
+        yield "log", f"{file.path} is {span if file.lines else 'empty'}"
     for advice, same in groupby(trace.assumptions[:MAX_ASSUMPTIONS], attrgetter("decisive")):
         yield from (("assumed", assumption.text) for assumption in same)
         yield "to decide", f"record {advice}"
@@ -125,7 +153,7 @@ def question_of(silence: SilenceRecord) -> str:
     return AMBIGUITIES[AmbiguityID(silence.ambiguity)].question
 
 
-def describe_counterexample(minimized: SliceRecord) -> Iterator[str]:
+def describe_counterexample(minimized: SliceRecord, files: Sequence[LogFile] = ()) -> Iterator[str]:
     """Yield a heading that says whether a slice is minimal, followed by its lines."""
     yield f"{'minimal set of lines' if minimized.is_shortest else 'lines'} showing the violation:"
-    yield from (f"line {line.line}: {line.told}" for line in minimized.lines)
+    yield from (f"{describe_line(line.line, files)}: {line.told}" for line in minimized.lines)

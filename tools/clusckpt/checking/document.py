@@ -85,6 +85,8 @@ def _trace_report(checked: CheckedTrace) -> doc.TraceReport:
         evidence=_evidence(checked.evidence),
         strict=checked.options.strict,
         errors=checked.errors,
+        files=checked.files,
+        warnings=checked.warnings,
     )
     if len(judgement.reports) == 1:
         fields = msgspec.structs.asdict(_reading_report(judgement.deciding_report))

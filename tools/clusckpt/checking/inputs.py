@@ -1,11 +1,13 @@
 """Open trace files, and explain why a file is not a trace."""
 
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.logs import Log, read_logs
 from clusckpt.files.messages import shell_command
-from clusckpt.files.trace_file import TraceFile, trace_file
+from clusckpt.files.trace_file import TraceFile
 from clusckpt_spec.formats.check import UnreadableTrace
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 
@@ -13,17 +15,19 @@ MAX_SNIFFED_BYTES: Final = 1 << 20
 """How much of a file is read to recognize its format."""
 
 
-def read_trace(path: Path) -> TraceFile:
+def read_trace(logs: Sequence[Log]) -> TraceFile:
     """Open a trace. For a design, an export or a log, the error suggests `review`.
 
     Raises:
         UnusableInput: The file has no valid trace header.
     """
     try:
-        return trace_file(path)
+        return read_logs(logs)
     except UnusableInput as error:
-        if is_review_input(path):
+        if is_review_input(path := Path(error.path)):
             raise review_input_error(path) from error
+        if error.came.startswith("an event instead of"):
+            error.advice = f"also pass one file that has only the header, or {error.advice}"
         raise
 
 

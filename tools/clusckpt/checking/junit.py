@@ -9,6 +9,9 @@ from clusckpt.checking.descriptions import (
     describe_assumptions,
     describe_counterexample,
     describe_coverage,
+    describe_line,
+    describe_warnings,
+    locate,
     qualification,
     reading_reports,
 )
@@ -55,8 +58,9 @@ def _add_result(case: ET.Element, trace: TraceReport) -> None:
     details = replace_invalid_xml("\n".join(_details(trace)))
     if trace.verdict == "violates":
         first = deciding.violations[0]
-        where = f"at line {first.line} ({deciding.reading})"
+        where = f"at {describe_line(first.line, trace.files)} ({deciding.reading})"
         message = f"{first.rule} {where}{or_other_rule(first)}: {first.got}"
+        message = "; ".join((*_warnings(trace)[:1], message))
         failure = ET.SubElement(
             case, "failure", type=first.rule, message=replace_invalid_xml(message)
         )
@@ -67,17 +71,23 @@ def _add_result(case: ET.Element, trace: TraceReport) -> None:
     ET.SubElement(case, "system-out").text = replace_invalid_xml("\n".join(_output(trace)))
 
 
+def _warnings(trace: TraceReport) -> list[str]:
+    return [f"warning: {text}" for text in describe_warnings(trace)]
+
+
 def _details(trace: TraceReport) -> Iterator[str]:
+    yield from _warnings(trace)
     for violation in deciding_report(trace).violations:
-        where = f"{trace.trace}:{violation.line} {violation.event}"
+        where = f"{locate(trace.trace, trace.files, violation.line)} {violation.event}"
         yield f"{where} violates {violation.rule}{or_other_rule(violation)}"
         yield from describe_violation(violation)
     if trace.slice is not None:
-        yield from describe_counterexample(trace.slice)
+        yield from describe_counterexample(trace.slice, trace.files)
     yield f"rerun: {trace.again}"
 
 
 def _output(trace: TraceReport) -> Iterator[str]:
+    yield from _warnings(trace)
     if but := qualification(trace):
         yield f"{trace.verdict}{but}"
     yield from (f"{heading}: {text}" for heading, text in describe_assumptions(trace))

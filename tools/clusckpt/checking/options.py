@@ -1,5 +1,6 @@
 """The options that decide how a trace is checked."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -95,7 +96,7 @@ class CheckOptions:
         """Return the reading that a report names."""
         return self.reading or READINGS[name]
 
-    def command(self, path: str, reading: str | None = None) -> str:
+    def command(self, paths: Sequence[str], reading: str | None = None) -> str:
         """Return the command that checks a trace with these options, under one reading if given."""
         reading = self.reading_argument or reading
         flags = {None: (), True: ("--assume-failures",), False: ("--no-assume-failures",)}
@@ -106,5 +107,5 @@ class CheckOptions:
         strict = ("--strict",) if self.strict else ()
         budget = () if self.budget == 1 else ("--budget", f"{self.budget:g}")
         return shell_command(
-            ("clusckpt", "check", *strict, *chosen, *flags[failures], *budget, path)
+            ("clusckpt", "check", *strict, *chosen, *flags[failures], *budget, *paths)
         )

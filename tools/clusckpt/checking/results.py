@@ -14,7 +14,7 @@ from clusckpt.oracle.rule_coverage import VerdictBasis
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import Slice
 from clusckpt_model.rules import Rulebook
-from clusckpt_spec.formats.check import AssumptionRecord
+from clusckpt_spec.formats.check import AssumptionRecord, LogFile, LogWarning
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
@@ -50,6 +50,8 @@ class CheckedTrace:
         lost_setting: where the last lost setting was written and lost, if it was looked for.
         recovery: the diagnosis of that loss, and the steps that recover the setting.
         errors: the parts of the report that are missing because of an internal error.
+        files: the files of the trace, if there are several.
+        warnings: the defects of the log.
     """
 
     path: str
@@ -66,13 +68,15 @@ class CheckedTrace:
     lost_setting: tuple[str, ...] = ()
     recovery: tuple[str, ...] = ()
     errors: tuple[str, ...] = ()
+    files: tuple[LogFile, ...] = ()
+    warnings: tuple[LogWarning, ...] = ()
 
     @property
     def again(self) -> str:
         """The command that reproduces the deciding report."""
         by_several = len(self.judgement.deciding) > 1
         reading = self.judgement.deciding_report.reading if by_several else None
-        return self.options.command(self.path, reading)
+        return self.options.command([file.path for file in self.files] or [self.path], reading)
 
     @property
     def rules(self) -> Rulebook:

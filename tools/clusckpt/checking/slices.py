@@ -5,6 +5,7 @@ from os.path import normcase
 from pathlib import Path
 
 from clusckpt.checking.additions import SLICEABLE
+from clusckpt.checking.descriptions import locate
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import secondary_output
@@ -32,10 +33,11 @@ def write_slices(checked: Sequence[CheckedTrace], folder: Path) -> Iterator[str]
         if writing.failed:
             continue
         reading = result.judgement.deciding_report.reading
-        yield f"{result.path}:{result.slice.lines[-1]} minimized to {len(result.slice.lines)} lines"
+        where = locate(result.path, result.files, result.slice.lines[-1])
+        yield f"{where} minimized to {len(result.slice.lines)} lines"
         yield f"   slice    {written.trace}"
         yield f"   vector   {written.vector or written.why_no_vector}"
-        yield f"   rerun    {result.options.command(str(written.trace), reading)}"
+        yield f"   rerun    {result.options.command([str(written.trace)], reading)}"
 
 
 def _why_no_vector(result: CheckedTrace, found: Slice) -> str:
@@ -68,7 +70,7 @@ def _unique_stems(traces: Sequence[str | Path]) -> Iterator[str]:
     """Yield the stem of each file name, with a number appended to duplicates."""
     taken: set[str] = set()
     for path in traces:
-        stem, number = Path(path).stem, 1
+        stem, number = "stdin" if str(path) == "-" else Path(path).stem, 1
         name = stem
         while normcase(name) in taken:
             number += 1

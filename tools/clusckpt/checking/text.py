@@ -12,6 +12,8 @@ from clusckpt.checking.descriptions import (
     describe_assumptions,
     describe_counterexample,
     describe_coverage,
+    describe_warnings,
+    locate,
     other_readings_note,
     qualification,
     question_of,
@@ -52,7 +54,7 @@ def show_report(console: Console, report: CheckReport, *, diagnose: bool = False
     """
     by_several = any(len(trace.deciding) > 1 for trace in report.traces)
     for trace in report.traces:
-        show_verdict(console, trace)
+        _print_verdict_and_warnings(console, trace)
         for heading, text in (*describe_assumptions(trace), *describe_coverage(trace.rests_on)):
             console.print(f"  {heading:<14} {escape(text)}")
         for text in trace.advice:
@@ -69,6 +71,16 @@ def show_report(console: Console, report: CheckReport, *, diagnose: bool = False
         _print_together(console, report, report.together)
     for entry in report.unreadable:
         console.print(f"[red]unreadable[/red] {escape(unreadable_error(entry).message)}")
+
+
+def _print_verdict_and_warnings(console: Console, trace: TraceReport) -> None:
+    """A defect of the log comes before a verdict that it could explain."""
+    if trace.verdict == "conforms":
+        show_verdict(console, trace)
+    for text in describe_warnings(trace):
+        console.print(f"[yellow]warning[/yellow] {escape(text)}")
+    if trace.verdict != "conforms":
+        show_verdict(console, trace)
 
 
 def _print_together(console: Console, report: CheckReport, together: TogetherReport) -> None:
@@ -99,6 +111,8 @@ def _print_recovery_steps(console: Console, trace: TraceReport) -> None:
         console.out("\n".join(trace.recovery), highlight=False)
     elif trace.lost_setting:
         command = shell_command(("clusckpt", "explain", "--file", trace.trace))
+        if trace.files or trace.warnings or trace.trace.endswith((".gz", "-")):
+            command = f"{trace.again} --diagnose"  # `explain` reads only plain, complete traces
         console.print(f"  a setting was lost; for recovery steps, run: {escape(command)}")
 
 
@@ -135,7 +149,7 @@ def _print_open_choices(console: Console, trace: TraceReport) -> None:
 def _print_violations(console: Console, trace: TraceReport) -> None:
     report = deciding_report(trace)
     for violation in report.violations:
-        where = f"{trace.trace}:{violation.line} ({report.reading})"
+        where = f"{locate(trace.trace, trace.files, violation.line)} ({report.reading})"
         _print_violation(console, escape(where), violation)
     if len(report.violations) > 1:
         console.print(
@@ -148,7 +162,7 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
     if also := other_readings_note(trace):
         console.print(f"  note     {escape(also)}")
     if trace.slice is not None:
-        heading, *lines = describe_counterexample(trace.slice)
+        heading, *lines = describe_counterexample(trace.slice, trace.files)
         console.print(f"  slice    {heading}")
         for line in lines:
             console.print(f"           {escape(line)}")

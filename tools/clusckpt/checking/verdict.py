@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Final
 
 from clusckpt.checking import additions
+from clusckpt.checking.log_defects import log_defects
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.search import BudgetedLines, Decision, decide
@@ -49,9 +50,14 @@ def check_trace(
     Raises:
         UnusableInput: A line of the trace is invalid.
     """
-    lines = BudgetedLines(trace.lines, options.budget, searching)
     with failed_outputs() as errors:
-        done = decide(trace.header, lines, options)
+        done = None
+        if trace.cuts:
+            from clusckpt.checking.cut_lines import decide_with_cuts  # noqa: PLC0415 - rarely needed
+
+            trace, done = decide_with_cuts(trace, options)
+        lines = BudgetedLines(trace.lines, options.budget, searching)
+        done = done or decide(trace.header, lines, options)
         checked = _Additions(trace, lines, done, options).added(progress)
     return replace(checked, errors=tuple(errors))
 
@@ -86,7 +92,12 @@ class _Additions:
             options,
             assumptions=done.assumptions,
             findings=done.deciding,
+            files=trace.files,
+            warnings=trace.warnings,
         )
+        with self._part("look for defects of the log"):
+            violation = done.judgement.deciding_report.violation or done.deciding.ordinary.violation
+            checked = replace(checked, warnings=(*log_defects(trace, violation), *trace.warnings))
         if options.evidence:
             with self._part("collect the evidence", requested=True):
                 checked = replace(checked, evidence=additions.collect_evidence(checked))

@@ -26,6 +26,7 @@ from clusckpt.cli.options import (
 )
 from clusckpt.cli.output import open_report, stderr_console, write_json, write_rendered
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.logs import Log, grouped
 from clusckpt.files.trace_file import TraceFile
 from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.readings import READINGS
@@ -49,7 +50,11 @@ FormatOption = Annotated[
 ]
 Traces = Annotated[
     list[Path],
-    typer.Argument(help="Trace files in clusckpt-trace/1 format (JSON Lines).", show_default=False),
+    typer.Argument(
+        help="Trace files in clusckpt-trace/1 format (JSON Lines), or a header and the logs of "
+        "the nodes. Files may be compressed with gzip, and - is standard input.",
+        show_default=False,
+    ),
 ]
 ReadingOption = Annotated[
     str | None,
@@ -127,7 +132,7 @@ def check(  # noqa: PLR0913 - each parameter is an option
     """Check traces against the reference model and report rule violations.
 
     Example: clusckpt check trace.jsonl
-    Example: clusckpt check trace.jsonl --strict
+    Example: clusckpt check header.jsonl N1.jsonl N2.jsonl.gz --strict
     Example: clusckpt check trace.jsonl --format html --output report.html
 
     The default reading is windows-observed, which is based on published field reports. The report
@@ -159,9 +164,9 @@ def check(  # noqa: PLR0913 - each parameter is an option
         budget=checked_budget("--budget", budget),
     )
     checked, unreadable, pseudonyms = [], [], open_pseudonyms(stand_ins)
-    for path in traces:
+    for logs in grouped([*map(Log, traces)]):
         try:
-            trace = read_trace(path) if pseudonyms is None else pseudonyms.trace(read_trace(path))
+            trace = read_trace(logs) if pseudonyms is None else pseudonyms.trace(read_trace(logs))
             checked.append(_check_with_progress(trace, options))
         except UnusableInput as error:
             if pseudonyms is not None:

@@ -1,8 +1,8 @@
 """Read, validate and write this project's own file formats.
 
 Start at the module for a format: `cluster_file`, `trace_file`, `reading_file`, `baseline_file` or
-`pseudonyms`. The output of other tools is read by `clusckpt.importers`. A file passes through these
-stages:
+`pseudonyms`. `logs` reads a trace that is damaged or in several files. The output of other tools is
+read by `clusckpt.importers`. A file passes through these stages:
 
 1. `source_text` decodes the bytes.
 2. `json_text`, `yaml_text` or `toml_text` parses the text into dicts, lists and scalars.

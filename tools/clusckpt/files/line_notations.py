@@ -14,6 +14,8 @@ from clusckpt_spec.formats.values import RegistryType
 
 _DATE_AND_TIME: Final = re.compile(r"[0-9]{4}[-0-9W]+[Tt ][0-9]{2}")
 
+MIN_MILLISECONDS: Final = 1e12
+
 _TIME_FAULT: Final = (
     "seconds as a number, or an ISO 8601 date and time from 1970 on",
     'write the time as 12.5 or as "2024-05-01T12:00:00Z"',
@@ -34,8 +36,19 @@ def times_of(moment: Moment, source: FileLine) -> tuple[float | None, float | No
     return at, done
 
 
+def in_seconds(time: float) -> float:
+    """Convert a time that is between 2001 and 2096 in a smaller unit. Any other is in seconds."""
+    if time >= MIN_MILLISECONDS:
+        for unit in (1e3, 1e6, 1e9):
+            if 1e9 * unit <= time < 4e9 * unit:
+                return time / unit
+    return time
+
+
 def seconds_of(at: float | str | None, source: FileLine, field: str = "at") -> float | None:
     """Return a time in seconds. ISO 8601 becomes Unix time, and is UTC if it has no offset.
+
+    A number of milliseconds, microseconds or nanoseconds since 1970 is recognized by its size.
 
     Raises:
         UnusableInput: The text is not a date and time.
@@ -44,7 +57,7 @@ def seconds_of(at: float | str | None, source: FileLine, field: str = "at") -> f
     1.5
     """
     if not isinstance(at, str):
-        return at
+        return at and in_seconds(at)
     try:
         moment = datetime.fromisoformat(at.upper())
         seconds = moment.replace(tzinfo=moment.tzinfo or UTC).timestamp()

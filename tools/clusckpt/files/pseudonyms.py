@@ -19,10 +19,11 @@ import msgspec
 
 from clusckpt.files.cluster_file import check_format
 from clusckpt.files.conversion import to_struct
+from clusckpt.files.cut_json import CutObject
 from clusckpt.files.documents import load_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import HIVE
-from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.trace_file import CutLine, TraceFile
 from clusckpt_model.containers import InvalidContainer, parse_container
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_model.registry import value_of
@@ -166,7 +167,14 @@ class Pseudonyms:
         """Return a trace whose lines get their pseudonyms as they are read."""
         path = self.of("files", Path(trace.path).name)
         header, lines = self.header(trace.header), _PseudonymizedLines(trace, self)
-        return TraceFile(path, header, tuple(lines) if isinstance(trace.lines, tuple) else lines)
+        files = tuple(
+            msgspec.structs.replace(file, path=self.of("files", Path(file.path).name))
+            for file in trace.files
+        )
+        kept = tuple(lines) if isinstance(trace.lines, tuple) else lines
+        return TraceFile(
+            path, header, kept, files, tuple(map(_nameless, trace.cuts)), trace.warnings
+        )
 
     def whole_trace(self, trace: Trace, path: str) -> Trace:
         """Return an in-memory trace with pseudonyms; `path` is for error messages."""
@@ -380,6 +388,12 @@ class _PseudonymizedLines:
 
     def __iter__(self) -> Iterator[TraceLine]:
         return (self.stand_ins.line(line, self.trace.path) for line in self.trace.lines)
+
+
+def _nameless(cut: CutLine) -> CutLine:
+    """Return a cut line without its names, which are incomplete or not validated."""
+    whole = {name: value for name, value in cut.left.whole.items() if name in {"call", "at"}}
+    return CutLine(cut.number, cut.index, CutObject(whole))
 
 
 _BUFFER_FIELDS: Final = ("input_bytes", "output_size", "output", "bytes_returned")

@@ -8,12 +8,15 @@ Only `\n` ends a line. When reading line by line, undecodable bytes become lone 
 text never contains these, so the error can name the exact line.
 """
 
+import codecs
 import os
 import re
-from collections.abc import Iterator
+import sys
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from io import BufferedReader, TextIOWrapper
+from io import BufferedReader, BytesIO, TextIOWrapper
 from pathlib import Path
+from typing import cast
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import SURROGATE
@@ -200,24 +203,84 @@ LINE_LIMIT = 16 * 1024 * 1024
 """The maximum number of characters in a line."""
 
 
+STANDARD_INPUT = "-"
+
+codecs.register_error(
+    "clusckpt.mark", lambda error: ("\udcff", cast("UnicodeDecodeError", error).end)
+)
+
+
+class TruncatedGzip(UnusableInput):
+    """Raised after the last line of gzip data that has no end."""
+
+
 @contextmanager
-def text_lines(path: str | Path) -> Iterator[Iterator[tuple[int, str]]]:
-    """Open a file and yield an iterator of (line number, line), without line breaks.
+def text_lines(path: str | Path, *, raw: bool = False) -> Iterator[Iterator[tuple[int, str]]]:
+    """Open a text or gzip file and yield an iterator of (line number, line), without line breaks.
+
+    With `raw`, the caller applies `check_line`, and `-` is standard input.
 
     Raises:
         UnusableInput: The file cannot be read, or a line is too long or not valid text.
     """
-    with opened(path) as stream:
+    is_stdin = raw and path == STANDARD_INPUT
+    with _standard_input() if is_stdin else opened(path) as file:
         try:
+            is_gzip = file.peek(2).startswith(b"\x1f\x8b")
+            stream, is_whole = _decompressed(file, path) if is_gzip else (file, True)
             encoding = encoding_of(stream.peek(4))
         except OSError as error:
             raise unreadable(path, error) from error
         errors = "surrogatepass" if encoding.startswith("utf-16") else "surrogateescape"
-        with TextIOWrapper(stream, encoding, errors, newline="\n") as text:
-            yield _numbered_lines(text, path)
+        with TextIOWrapper(stream, encoding, "clusckpt.mark" if raw else errors, "\n") as text:
+            yield _numbered_lines(text, path, raw=raw, is_whole=is_whole)
 
 
-def _numbered_lines(text: TextIOWrapper, path: str | Path) -> Iterator[tuple[int, str]]:
+def _standard_input() -> BufferedReader:
+    """Return a copy, so that standard input stays open."""
+    try:
+        return BufferedReader(_limited(sys.stdin.buffer.read, STANDARD_INPUT, BytesIO()))
+    except OSError as error:
+        raise unreadable(STANDARD_INPUT, error) from error
+
+
+def _decompressed(file: BufferedReader, path: str | Path) -> tuple[BufferedReader, bool]:
+    """Return the contents of gzip data, and whether it is complete."""
+    import gzip  # noqa: PLC0415 - rarely needed
+    import zlib  # noqa: PLC0415 - as above
+
+    packed = _limited(file.read, path, BytesIO()).getvalue()
+    # NUL padding after a cut would be decompressed to text that nobody wrote.
+    for data in (packed, packed.rstrip(b"\0")):
+        text, problem = BytesIO(), None
+        try:
+            with gzip.GzipFile(fileobj=BytesIO(data)) as unpacked:
+                return BufferedReader(_limited(unpacked.read1, path, text)), True
+        except (EOFError, OSError, zlib.error) as error:
+            problem = error
+        # The last four bytes of complete data are its size, which often ends with zeros.
+        if not isinstance(problem, EOFError) and not packed.endswith(bytes(4)):
+            break
+    if not isinstance(problem, EOFError):
+        raise unreadable(path, ValueError(f"corrupt gzip data ({problem})"))
+    text.seek(0)
+    return BufferedReader(text), False
+
+
+def _limited(read: Callable[[int], bytes], path: str | Path, copy: BytesIO) -> BytesIO:
+    """Copy a stream of unknown size into memory."""
+    while copy.write(read(_CHUNK)):
+        if copy.tell() > FILE_LIMIT:
+            problem = f"more than {FILE_LIMIT} bytes from gzip or standard input"
+            advice = "save the trace as an uncompressed file, which may be larger"
+            raise UnusableInput(str(path), None, problem, "at most 256 MiB", advice)
+    copy.seek(0)
+    return copy
+
+
+def _numbered_lines(
+    text: TextIOWrapper, path: str | Path, *, raw: bool, is_whole: bool
+) -> Iterator[tuple[int, str]]:
     number = 0
     while True:
         number += 1
@@ -230,11 +293,19 @@ def _numbered_lines(text: TextIOWrapper, path: str | Path) -> Iterator[tuple[int
         except OSError as error:
             raise unreadable(path, error) from error
         if not line:
-            return
-        yield number, _check_line(line, path, number)
+            break
+        yield number, line if raw and len(line) <= LINE_LIMIT else check_line(line, path, number)
+    if not is_whole:
+        advice = "check that the file was copied completely"
+        raise TruncatedGzip(str(path), None, "truncated gzip data", "a complete file", advice)
 
 
-def _check_line(line: str, path: str | Path, number: int) -> str:
+def check_line(line: str, path: str | Path, number: int) -> str:
+    """Return a line without its line break.
+
+    Raises:
+        UnusableInput: The line is too long or not valid text.
+    """
     text = line.removesuffix("\n").removesuffix("\r")
     if len(text) > LINE_LIMIT:
         raise UnusableInput(

@@ -14,6 +14,7 @@ import msgspec
 
 from clusckpt.files.cluster_file import check_format
 from clusckpt.files.conversion import to_struct
+from clusckpt.files.cut_json import CutObject
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import (
     header_without_hives,
@@ -26,6 +27,7 @@ from clusckpt.files.trace_checks import (
     header_faults,
 )
 from clusckpt.files.trace_line import CachingLineParser, parse_object
+from clusckpt_spec.formats.check import LogFile, LogWarning
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import (
     TRACE_FORMAT,
@@ -55,18 +57,18 @@ def open_trace(path: str | Path) -> Iterator[OpenTrace]:
         UnusableInput: The header is invalid. An invalid line raises when it is reached.
     """
     with text_lines(path) as every:
-        numbered = _content(every)
+        numbered = content_lines(every)
         first = next(numbered, None)
         if first is None:
             raise empty_file_error(path)
-        header = _parse_header(first[1], str(path), first[0])
+        header = parse_header(first[1], str(path), first[0])
         parser = CachingLineParser(str(path), ClusterNames.of(header.cluster))
         yield OpenTrace(
             header, (parser.parsed(line, number) for number, line in numbered), parser.calls
         )
 
 
-def _content(lines: Iterable[tuple[int, str]]) -> Iterator[tuple[int, str]]:
+def content_lines(lines: Iterable[tuple[int, str]]) -> Iterator[tuple[int, str]]:
     """Skip blank lines and comments. Concatenated logs can each start with a byte order mark."""
     for number, line in lines:
         if line.startswith("{"):
@@ -77,17 +79,34 @@ def _content(lines: Iterable[tuple[int, str]]) -> Iterator[tuple[int, str]]:
             yield number, text
 
 
-_MAY_BE_EXTENDED: Final = re.compile(r'"(?:done|Started|Stopped|exact|(?i:unknown))"|\\u00[4-7]')
-"""Matches every line for which `is_extended` holds, even if it is written with escapes."""
+MAY_BE_EXTENDED: Final = re.compile(
+    r'"(?:done|Started|Stopped|exact|(?i:unknown)|at(?=": *[0-9]{12}))"|\\u00[4-7]'
+)
+"""Matches every line for which `is_extended` holds, even with escapes, and very large times."""
+
+
+@dataclass(frozen=True, slots=True)
+class CutLine:
+    """What is `left` of a line that a crash cut short. `index` complete lines precede it."""
+
+    number: int
+    index: int
+    left: CutObject
 
 
 @dataclass(frozen=True, slots=True)
 class TraceFile:
-    """A trace with a parsed header and lines that can be iterated more than once."""
+    """A trace with a parsed header and lines that can be iterated more than once.
+
+    `logs.read_logs` also lists the `files`, if there are several, and their damage.
+    """
 
     path: str
     header: Header
     lines: Iterable[TraceLine]
+    files: tuple[LogFile, ...] = ()
+    cuts: tuple[CutLine, ...] = ()
+    warnings: tuple[LogWarning, ...] = ()
 
     def has(self, event: type[AnyEvent]) -> bool:
         """Return whether any event has this type. After a complete pass, the file is not reread."""
@@ -121,10 +140,16 @@ def trace_file(path: str | Path) -> TraceFile:
         return TraceFile(str(path), trace.header, lines)
 
 
+def streamed_trace(path: str) -> TraceFile:
+    """Open a trace whose lines are read again on each pass."""
+    with open_trace(path) as trace:
+        return TraceFile(path, trace.header, _RereadableLines(path))
+
+
 def _may_be_extended(path: str | Path) -> bool:
     """Search the text, which is much faster than parsing it."""
     with text_lines(path) as every:
-        return any(_MAY_BE_EXTENDED.search(line) for _, line in every)
+        return any(MAY_BE_EXTENDED.search(line) for _, line in every)
 
 
 def load_trace(path: str | Path) -> Trace:
@@ -148,11 +173,11 @@ def parse_trace(text: str, path: str) -> Trace:
     Raises:
         UnusableInput: The text is not a valid trace.
     """
-    numbered = [*_content(enumerate(text.split("\n"), 1))]
+    numbered = [*content_lines(enumerate(text.split("\n"), 1))]
     if not numbered:
         raise empty_file_error(path)
     (number, first), *rest = numbered
-    header = _parse_header(first, path, number)
+    header = parse_header(first, path, number)
     parser = CachingLineParser(path, ClusterNames.of(header.cluster))
     return Trace(header, tuple(parser.parsed(line, line_number) for line_number, line in rest))
 
@@ -190,7 +215,8 @@ _HEADER_ADVICE: Final = (
 )
 
 
-def _parse_header(text: str, path: str, number: int) -> Header:
+def parse_header(text: str, path: str, number: int) -> Header:
+    """Parse and validate the first line of a trace."""
     source = FileLine(path, number)
     try:
         content = parse_object(text, path, number)

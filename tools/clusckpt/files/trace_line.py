@@ -20,9 +20,17 @@ from clusckpt.files.hive_prefixes import (
     observation_without_hives,
 )
 from clusckpt.files.json_text import parse_json
-from clusckpt.files.line_notations import LINE_VALUES, times_of, with_raw_lists, with_state_labels
+from clusckpt.files.line_notations import (
+    LINE_VALUES,
+    MIN_MILLISECONDS,
+    in_seconds,
+    times_of,
+    with_raw_lists,
+    with_state_labels,
+)
 from clusckpt.files.locations import Fault, FileLine
-from clusckpt.files.messages import did_you_mean, format_value, invalid
+from clusckpt.files.logger_fields import required_beside, without_logger_fields
+from clusckpt.files.messages import did_you_mean, format_value, invalid, quoted
 from clusckpt.files.trace_checks import (
     ClusterNames,
     event_faults,
@@ -73,7 +81,17 @@ def parse_line(text: str, path: str, number: int, names: ClusterNames) -> TraceL
     Raises:
         UnusableInput: The line is not a valid event for this cluster.
     """
-    return line_of(parse_object(text, path, number), path, number, names)
+    fields = without_logger_fields(parse_object(text, path, number))
+    for name in fields:
+        if (ours := required_beside(name)) not in {"", "call"}:
+            problem, allowed = (
+                f'{quoted(name)} without "{ours}"',
+                f'"{ours}" beside or instead of it',
+            )
+            raise UnusableInput(
+                path, number, problem, allowed, "the fields of a logger are not read"
+            )
+    return line_of(fields, path, number, names)
 
 
 def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNames) -> TraceLine:
@@ -220,7 +238,7 @@ MAX_CACHED_LENGTH: Final = 4096
 
 
 class _TimedWrite(msgspec.Struct, forbid_unknown_fields=True, omit_defaults=True, gc=False):
-    """A line that sets a string or a number, has its times in seconds, and observes nothing."""
+    """A line that sets a string or a number, has numbers as times, and observes nothing."""
 
     call: Literal["RegSetValueEx"]
     node: str
@@ -292,6 +310,8 @@ class CachingLineParser:
         except (msgspec.MsgspecError, *_MALFORMED_LINE_ERRORS):
             return None
         at, done = write.at, write.done
+        if at >= MIN_MILLISECONDS or (done and done >= MIN_MILLISECONDS):
+            at, done = in_seconds(at), done and in_seconds(done)
         is_plain = len(text) <= MAX_CACHED_LENGTH and not _has_repeated_field(text, write)
         if not is_plain or (done is not None and done < at):
             return None
@@ -321,6 +341,9 @@ _MALFORMED_LINE_ERRORS: Final = (AttributeError, KeyError, RecursionError, TypeE
 
 
 _MOMENT: Final = frozenset(Moment.__struct_fields__)
+_OWN_FIELDS: Final = _MOMENT.union(
+    ("call", "returned", "observed"), *(event.__struct_fields__ for event in LINE_CALLS.values())
+) - {"caller"}
 
 _NOWHERE: Final = FileLine("")
 """The fast path discards its errors: `parse_line` repeats them with their location."""
@@ -347,6 +370,10 @@ def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceL
         fields = _decode(text)
         if _has_repeated_field(text, fields):
             return None
+        if not _OWN_FIELDS.issuperset(fields):
+            if not _is_simple([fields[name] for name in fields.keys() - _OWN_FIELDS]):
+                return None
+            fields = without_logger_fields(fields)
         returned, seen = fields.pop("returned", None), fields.pop("observed", None)
         moment = NO_MOMENT
         if not _MOMENT.isdisjoint(fields):

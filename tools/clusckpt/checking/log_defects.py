@@ -1,0 +1,158 @@
+"""Find defects of a log that could explain a violation or hide one. None changes the verdict."""
+
+from collections.abc import Iterator, Sequence
+from functools import cache
+from itertools import islice
+from typing import Final
+
+from msgspec.structs import replace
+
+from clusckpt.files.messages import listed, quoted
+from clusckpt.files.trace_file import TraceFile
+from clusckpt.oracle import Violation
+from clusckpt_model.names import fold, is_under
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.check import LogWarning
+from clusckpt_spec.formats.trace import Header, TraceLine
+
+_YEAR: Final = 365 * 86400
+_YEAR_2001: Final = 1e9
+_MAX_SECONDS: Final = 1e11
+
+
+def log_defects(trace: TraceFile, violation: Violation | None) -> Iterator[LogWarning]:
+    """Yield the first defect of each kind."""
+    header = trace.header
+    if not (violation or header.skew or isinstance(trace.lines, Sequence)):
+        return
+    lines = [line for line in trace.lines if line.at is not None or _is_run_event(line)]
+    searches = [_mixed_times(lines), _several_clocks(lines if header.skew else ())]
+    wrong = [line for line in lines if violation and line.number == violation.line]
+    if violation and wrong and not header.missing:
+        earlier = [line for line in lines if not is_before(header, wrong[-1], line)]
+        unique, repeats = _without_repeats(earlier)
+        searches.append(iter(repeats))
+        if any(map(_is_run_event, lines)):
+            searches += _missing_starts(header, unique, wrong[-1]), _missing_logs(trace, violation)
+    for search in searches:
+        yield from islice(search, 1)
+
+
+def node_of(line: TraceLine) -> str:
+    """Return the folded name of the node whose application logged a line, if any."""
+    return (
+        fold(getattr(line.event, "node", "")) if line.event.traits.origin == "application" else ""
+    )
+
+
+def is_before(header: Header, line: TraceLine, other: TraceLine) -> bool:
+    """Return whether a line certainly ended before another began."""
+    if line.at is None or other.at is None:
+        return line.number < other.number
+    return (line.done or line.at) + (header.skew or 0) < other.at
+
+
+def _is_run_event(line: TraceLine) -> bool:
+    return isinstance(line.event, events.RunEvent)
+
+
+def _mixed_times(lines: Sequence[TraceLine]) -> Iterator[LogWarning]:
+    times = [(line.at, line.number) for line in lines if line.at is not None]
+    (first, early), (last, late) = min(times, default=(0, 0)), max(times, default=(0, 0))
+    if last >= _MAX_SECONDS:
+        text = f"the time {last:g} has no known unit and was read as seconds"
+        yield LogWarning("times", late, text)
+    elif first < _YEAR_2001 <= last and last - first > _YEAR:
+        text = (
+            f"the times have different origins: this line is {(last - first) / _YEAR:.0f} years "
+            f"before line {late}; use one origin in all logs"
+        )
+        yield LogWarning("times", early, text)
+
+
+def _several_clocks(lines: Sequence[TraceLine]) -> Iterator[LogWarning]:
+    clocks: dict[str, str] = {}
+    for line in lines if any(line.clock for line in lines) else ():
+        node = node_of(line)
+        clock = line.clock or node
+        if node and fold(clocks.setdefault(node, clock)) != fold(clock):
+            text = (
+                f"node {quoted(node)} has several clocks ({listed((clocks[node], clock))}), so "
+                "skew applies within the node and can hide a lost write; name a thread in "
+                '"thread", not in "clock"'
+            )
+            yield LogWarning("clocks", line.number, text)
+
+
+def _without_repeats(lines: Sequence[TraceLine]) -> tuple[list[TraceLine], list[LogWarning]]:
+    seen: dict[object, TraceLine] = {}
+    unique, repeats = [], []
+    for line in lines:
+        first = seen.setdefault((line.at, line.done, line.event), line)
+        if first is line or line.at is None or replace(line, number=first.number) != first:
+            unique.append(line)
+        else:
+            text = f"the line is a duplicate of line {first.number}; give each line and log once"
+            repeats.append(LogWarning("duplicate", line.number, text))
+    return unique, repeats
+
+
+def _missing_starts(
+    header: Header, lines: Sequence[TraceLine], wrong: TraceLine
+) -> Iterator[LogWarning]:
+    """Yield the lines that belong to no run, for the resource of the violating line."""
+
+    @cache
+    def resources_with(key: str) -> set[str]:
+        return {
+            fold(resource.name)
+            for resource in header.cluster.resources
+            if any(is_under(root.key, key) for root in resource.registry_checkpoints)
+        }
+
+    def resources_of(event: events.AnyEvent) -> set[str]:
+        if isinstance(event, events.RunEvent):
+            return {fold(event.resource)}
+        return resources_with(event.key) if isinstance(event, events.RegistryWrite) else set()
+
+    logged = {name for line in filter(_is_run_event, lines) for name in resources_of(line.event)}
+    relevant = resources_of(wrong.event) or logged
+    is_running: dict[tuple[str, str], bool] = {}
+    for line in sorted(lines, key=lambda line: line.at or 0):
+        for name in resources_of(line.event) & relevant:
+            run, is_start = (node_of(line), name), isinstance(line.event, events.Started)
+            # An application can still write after `Stopped`.
+            if not (
+                is_start or (is_running.get(run) if _is_run_event(line) else run in is_running)
+            ):
+                text = (
+                    f"no Started precedes this {type(line.event).__name__} on its node; if the "
+                    "log begins during a run, as after a rotation, add the earlier lines"
+                )
+                yield LogWarning("no start", line.number, text)
+            if _is_run_event(line):
+                is_running[run] = is_start
+
+
+def _missing_logs(trace: TraceFile, violation: Violation) -> Iterator[LogWarning]:
+    """A node without lines may just have been idle, so a second sign is needed."""
+    header, logged = trace.header, {*map(node_of, trace.lines)}
+    silent = [node for node in header.cluster.nodes if fold(node) not in logged]
+    if not silent or not (violation.mismatch or violation.is_about_status):
+        return
+    keys = [values for tree in header.registry.values() for values in tree.values()]
+    written = {(fold(name), value) for values in keys for name, value in values.items()} | {
+        (fold(line.event.name), line.event.value)
+        for line in trace.lines
+        if isinstance(line.event, events.RegSetValueEx)
+    }
+    seen = (violation.mismatch.seen if violation.mismatch else None) or {}
+    if (
+        any(
+            value is not None and (fold(name), value) not in written for name, value in seen.items()
+        )
+        or any(group.owner in silent for group in header.cluster.groups)
+        or 0 < len(trace.files) <= len(header.cluster.nodes)
+    ):
+        text = f"no line is from {listed(silent)}; if the application ran there, a log is missing"
+        yield LogWarning("no log", violation.line, text)

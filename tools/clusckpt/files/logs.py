@@ -1,0 +1,215 @@
+"""Read a trace as a crash left it: in one file or several, with cut lines and NUL padding.
+
+The lines of several files are numbered as if the files were joined.
+"""
+
+import json
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from itertools import islice
+from os.path import isfile
+from pathlib import Path
+from typing import Final, Literal
+
+from msgspec.structs import replace
+
+from clusckpt.files.cut_json import cut_object, object_in, split_glued
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.source_text import (
+    STANDARD_INPUT,
+    TruncatedGzip,
+    check_line,
+    empty_file_error,
+    text_lines,
+)
+from clusckpt.files.trace_checks import ClusterNames
+from clusckpt.files.trace_file import (
+    MAY_BE_EXTENDED,
+    CutLine,
+    TraceFile,
+    content_lines,
+    parse_header,
+    streamed_trace,
+)
+from clusckpt.files.trace_line import CachingLineParser
+from clusckpt_spec.formats.check import LogFile, LogWarning
+from clusckpt_spec.formats.events import Started
+from clusckpt_spec.formats.trace import Header, TraceLine
+
+_GAP: Final = re.compile('\0+|\ufeff(?={")')
+_CUT_CHARACTER: Final = re.compile("[\ud800-\udfff]{1,3}$")
+_LACKS_FIELD: Final = re.compile(r'missing field "\w+"$|"[^"]+" without "')
+_LARGE_TIME: Final = re.compile(r'"at": *[0-9]{12}')
+
+_IMPLAUSIBLE_SECONDS: Final = {"skew": 50, "capture_delay": 500}
+"""From these values on, a header field was probably written in the unit of the times."""
+
+
+class Log:
+    """A file, a pipe or standard input, whose raw lines can be read more than once."""
+
+    def __init__(self, path: str | Path) -> None:
+        """Nothing is opened yet."""
+        self.path = str(path)
+        self.is_file = self.path != STANDARD_INPUT and isfile(path)  # noqa: PTH113 - never raises
+        self._pipe, self._kept = self._read(), list[tuple[int, str]]()
+        self._error: UnusableInput | None = None
+
+    def __iter__(self) -> Iterator[tuple[int, str]]:
+        """Yield each line with its number."""
+        return self._read() if self.is_file else self._replay()
+
+    def _read(self) -> Iterator[tuple[int, str]]:
+        with text_lines(self.path, raw=True) as lines:
+            yield from lines
+
+    def _replay(self) -> Iterator[tuple[int, str]]:
+        yield from self._kept
+        try:
+            for line in self._pipe:
+                self._kept.append(line)
+                yield line
+        except UnusableInput as error:
+            self._error = error
+        if self._error:
+            raise self._error
+
+    def kind(self) -> Literal["header", "trace", "log"]:
+        """Return whether the file has only a header, a header and events, or no header."""
+        with suppress(UnusableInput):
+            first = [text for _, text in islice(content_lines(self), 2)]
+            if first and '"clusckpt-trace' in first[0]:
+                return "trace" if first[1:] else "header"
+        return "log"
+
+    def can_be_streamed(self) -> bool:
+        """Return whether the text shows neither damage nor anything that needs all the lines."""
+        with suppress(UnusableInput):
+            return self.is_file and not any(
+                MAY_BE_EXTENDED.search(text)
+                or text.count("{") != text.count("}")
+                or "\0" in text
+                or "}{" in text
+                for _, text in self
+            )
+        return False
+
+
+def grouped(files: Sequence[Log]) -> list[list[Log]]:
+    """Return the files of each trace. If one file has only a header, the logs belong to it."""
+    kinds = {file: file.kind() for file in files} if len(files) > 1 else {}
+    if [*kinds.values()].count("header") != 1:
+        return [[file] for file in files]
+    logs = [file for file in files if kinds[file] == "log"]
+    return [
+        [file, *logs] if kind == "header" else [file]
+        for file, kind in kinds.items()
+        if kind != "log"
+    ]
+
+
+def read_logs(logs: Sequence[Log]) -> TraceFile:
+    """Read a trace from its files, of which the first has the header.
+
+    Raises:
+        UnusableInput: A line is invalid in a way that no crash explains.
+    """
+    path = logs[0].path
+    if len(logs) == 1 and logs[0].can_be_streamed():
+        return streamed_trace(path)
+    number, text = next(content_lines(logs[0]), (0, ""))
+    if not number:
+        raise empty_file_error(path)
+    reader = _Reader(parse_header(check_line(text, path, number), path, number))
+    for log in logs:
+        reader.read(log, number if log is logs[0] else 0)
+    reader.reject_typing_errors()
+    files = tuple(reader.files) if len(logs) > 1 else ()
+    return TraceFile(
+        path, reader.header, tuple(reader.lines), files, tuple(reader.cuts), tuple(reader.warnings)
+    )
+
+
+def _check_whole_fields(parser: CachingLineParser, fields: dict[str, object], number: int) -> None:
+    """A cut can only remove fields. A bracket that was forgotten inside a line misplaces them."""
+    try:
+        parser.parsed(json.dumps(fields), number)
+    except UnusableInput as error:
+        if not _LACKS_FIELD.match(error.came):
+            raise
+
+
+class _Reader:
+    """Collects the lines and the damage of the files of one trace."""
+
+    def __init__(self, header: Header) -> None:
+        self.header, self._names = header, ClusterNames.of(header.cluster)
+        self.lines: list[TraceLine] = []
+        self.files: list[LogFile] = []
+        self.cuts: list[CutLine] = []
+        self.warnings: list[LogWarning] = []
+        self._doubtful: list[tuple[CutLine, UnusableInput]] = []
+        self._offset = 0
+
+    def read(self, log: Log, skipped: int) -> None:
+        path, offset, number = log.path, self._offset, skipped
+        parser = CachingLineParser(path, self._names)
+        try:
+            for number, text in islice(log, skipped, None):
+                if not self.lines and _LARGE_TIME.search(text):
+                    self._check_units(offset + number)
+                try:
+                    line = parser.parsed(check_line(text, path, number), number)
+                except UnusableInput as error:
+                    self._recover(parser, text, number, error)
+                else:
+                    self.lines.append(replace(line, number=offset + number) if offset else line)
+        except TruncatedGzip:
+            number = max(number, 1)
+            message = "the gzip data is cut short here, so later lines may be lost"
+            self.warnings.append(LogWarning("lost lines", offset + number, message))
+        self.files.append(LogFile(path, offset + 1, number))
+        self._offset += number
+
+    def _check_units(self, number: int) -> None:
+        for field, limit in _IMPLAUSIBLE_SECONDS.items():
+            if (seconds := getattr(self.header, field) or 0) >= limit:
+                message = f'the times are not in seconds, but "{field}" means {seconds:g} seconds'
+                self.warnings.append(LogWarning("times", number, message))
+
+    def _recover(
+        self, parser: CachingLineParser, text: str, number: int, error: UnusableInput
+    ) -> None:
+        """Read the events and cut lines that a line consists of, or raise its error."""
+        joined = self._offset + number
+        if "\0" in text:
+            message = "NUL padding was skipped; a crash may have lost lines here"
+            self.warnings.append(LogWarning("lost lines", joined, message))
+        pieces = content_lines(enumerate(_GAP.split(text.rstrip("\r\n"))))
+        parts = [part for _, piece in pieces for part in split_glued(piece)]
+        for part in parts:
+            rest = check_line(_CUT_CHARACTER.sub("", part), error.path, number)
+            if object_in(rest) is not None:
+                self.lines.append(replace(parser.parsed(rest, number), number=joined))
+            elif left := cut_object(rest):
+                _check_whole_fields(parser, left.whole, number)
+                self.cuts.append(CutLine(joined, len(self.lines), left))
+                if len(parts) == 1 and text.endswith("\n") and "\0" not in text:
+                    self._doubtful.append((self.cuts[-1], error))
+            elif rest or text.endswith("\n"):
+                raise error
+
+    def reject_typing_errors(self) -> None:
+        """A cut line with a line break must end a timed log. Otherwise it just lacks a bracket."""
+        is_timed = any(line.at is not None for line in self.lines)
+        for cut, error in self._doubtful:
+            whole, _, start = cut.left
+            goes_on = any(
+                getattr(line.event, "node", "") == whole.get("node")
+                and not isinstance(line.event, Started)
+                for line in self.lines[cut.index : cut.index + 1]
+            )
+            lacks_quote = start.count("}") > start.count("{") and start.endswith("}")
+            if goes_on or lacks_quote or not (is_timed or "at" in whole):
+                raise error
