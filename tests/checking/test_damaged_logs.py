@@ -222,6 +222,12 @@ def test_each_cut_line_explains_one_write():
     assert result(HEADER + N1 + LOST + "{") == "violates, cut line"
 
 
+def test_violation_names_the_event_that_is_glued_to_a_cut_write():
+    text = HEADER + RUNNING + write(3, "a")[:-2] + started(9, "N2", Port=7)
+
+    assert "got      Started: " in run("check", *saved(text)).stdout
+
+
 def test_too_many_completions_are_undecided(monkeypatch):
     monkeypatch.setattr(cut_lines, "MAX_TRIALS", 1)
 

@@ -72,7 +72,18 @@ def decide_with_cuts(trace: TraceFile, options: CheckOptions) -> tuple[TraceFile
         LogWarning("cut line", number, f"the line is cut short; {text}")
         for number, text in warnings.items()
     )
-    return replace(trace, lines=search.merged(added), warnings=(*notes, *trace.warnings)), done
+    trace = replace(trace, lines=search.merged(added), warnings=(*notes, *trace.warnings))
+    return trace, _with_complete_events(done, trace)
+
+
+def _with_complete_events(done: Decision, trace: TraceFile) -> Decision:
+    """A cut line has the number of the event that is glued to it. A violation names that event."""
+    calls = {line.number: type(line.event).__name__ for line in trace.lines}
+    reports = dict(done.judgement.reports)
+    for name, report in reports.items():
+        named = (replace(found, event=calls[found.line]) for found in report.violations)
+        reports[name] = replace(report, violations=tuple(named))
+    return replace(done, judgement=replace(done.judgement, reports=reports))
 
 
 def _undecided(done: Decision, number: int) -> Decision:
