@@ -153,7 +153,7 @@ class EvidenceRecord(_Part, frozen=True):
 
 
 class LogFile(_Part, frozen=True):
-    """One of the files of a trace. The report numbers its `lines` from `first_line` on."""
+    """The `path` of one file of a trace. The report numbers its `lines` from `first_line` on."""
 
     path: str
     first_line: int
@@ -161,7 +161,7 @@ class LogFile(_Part, frozen=True):
 
 
 class LogWarning(_Part, frozen=True):
-    """A defect of the log, which could explain a violation or hide one."""
+    """A defect of the log (`text`), which could explain a violation or hide one."""
 
     kind: Literal["cut line", "lost lines", "duplicate", "no start", "no log", "times", "clocks"]
     line: int
