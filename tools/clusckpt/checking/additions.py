@@ -5,21 +5,36 @@ from dataclasses import replace
 from itertools import islice
 from typing import Final
 
+from msgspec import structs
+
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
+from clusckpt.files.messages import quoted
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, Violation, evidence
 from clusckpt.oracle.accepted_run import exact_header
+from clusckpt.oracle.capture_delay import WithCaptureDelay
 from clusckpt.oracle.evidence import with_choice
+from clusckpt.oracle.histories.expansion import History
+from clusckpt.oracle.histories.plan import solutions_at
+from clusckpt.oracle.histories.runs import Semantics
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.ordinary import OrdinaryRun
-from clusckpt.oracle.capture_delay import WithCaptureDelay
 from clusckpt.oracle.ordinary.run import longest_delay
+from clusckpt.oracle.partial_order import resource_of
 from clusckpt.oracle.passes import ordinary_report
 from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt_model.names import fold_path, parse_path
+from clusckpt_model.rules import Part
 from clusckpt_spec.ambiguities import AmbiguityID
-from clusckpt_spec.formats.events import ClusterResourceControl, Observe, RegDeleteTree
+from clusckpt_spec.formats.events import (
+    ClusterResourceControl,
+    Died,
+    DllOffline,
+    Observe,
+    RegDeleteTree,
+    Stopped,
+)
 from clusckpt_spec.formats.trace import Trace, TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 
@@ -116,11 +131,40 @@ def _plain_run(steps: Sequence[TraceLine]) -> list[TraceLine]:
     return [line for line in lines if line.observed or not isinstance(line.event, Observe)] or lines
 
 
+def crash_after_stop(checked: CheckedTrace) -> list[str]:
+    """Return advice if a wrong start is allowed had the previous run crashed while it stopped."""
+    report = checked.judgement.deciding_report
+    history, start = checked.findings and checked.findings.run.lines, report.violating_step
+    if not (isinstance(history, History) and report.run and start and start.node):
+        return []
+    name = resource_of(start.event)
+    own = (s for s in reversed(report.run[: report.accepted]) if resource_of(s.event) == name)
+    stop = next((step for step in own if not isinstance(step.event, DllOffline)), None)
+    if not (isinstance(stop, Step) and stop.source and isinstance(stop.source.event, Stopped)):
+        return []
+    death = structs.replace(stop, event=Died(name), returned=None)
+    other = History(history.header, [death if s.rank == stop.rank else s for s in history.steps])
+    semantics = Semantics(checked.rules, longest_delay(checked.header))
+    solutions = solutions_at(history, semantics, start, other)
+    is_of_data = (wrong := report.violations[0].mismatch) and wrong.part is Part.REGISTRY
+    if not (is_of_data and solutions and all(start.rank in found.placed for found in solutions)):
+        return []
+    node = stop.source.event.node
+    line = f'{{"call": "NodeCrash", "node": {quoted(node)}, "at": TIME}}'
+    advice = (
+        f"line {start.number} is allowed if {node} crashed after Stopped (line {stop.number}) and "
+        f"before the last capture; if it did, log {line}"
+    )
+    return [advice]
+
+
 def with_other_readings(checked: CheckedTrace) -> CheckedTrace:
     """Add the results of the other Windows readings to a violation."""
     judgement = checked.judgement
     if judgement.kind is not JudgementKind.VIOLATES:
         return checked
+    if (step := judgement.deciding_report.violating_step) and step.overlap:
+        return checked  # No reading lets a resource run on two nodes.
     others = [other for other in WINDOWS_READINGS if other.name not in judgement.reports]
     if checked.slice is not None:
         short = checked.slice.trace

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Final
 
 from clusckpt.checking import additions
+from clusckpt.checking.log_defects import log_defects
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.search import BudgetedLines, Decision, decide
@@ -50,12 +51,16 @@ def check_trace(
     Raises:
         UnusableInput: A line of the trace is invalid.
     """
-    coverage = WriteCoverage(trace.header, trace.lines)
-    lines = BudgetedLines(
-        without_refused_writes(trace.header, coverage.lines), options.budget, searching
-    )
     with failed_outputs() as errors:
-        done = decide(trace.header, lines, options)
+        done = None
+        if trace.cuts:
+            from clusckpt.checking.cut_lines import decide_with_cuts  # noqa: PLC0415 - rarely needed
+
+            trace, done = decide_with_cuts(trace, options)
+        coverage = WriteCoverage(trace.header, trace.lines)
+        effective = without_refused_writes(trace.header, coverage.lines)
+        lines = BudgetedLines(effective, options.budget, searching)
+        done = done or decide(trace.header, lines, options)
         checked = _Additions(trace, lines, done, options).added(progress)
         if done.has_passed and trace.header.conform is None:
             with secondary_output(f"list the untested writes of {trace.path}", requested=False):
@@ -93,7 +98,12 @@ class _Additions:
             options,
             assumptions=done.assumptions,
             findings=done.deciding,
+            files=trace.files,
+            warnings=trace.warnings,
         )
+        with self._part("look for defects of the log"):
+            violation = done.judgement.deciding_report.violation or done.deciding.ordinary.violation
+            checked = replace(checked, warnings=(*log_defects(trace, violation), *trace.warnings))
         if options.evidence:
             with self._part("collect the evidence", requested=True):
                 checked = replace(checked, evidence=additions.collect_evidence(checked))
@@ -129,6 +139,8 @@ class _Additions:
                 advice.append(RECREATED_KEY_ADVICE)
         if report.violation:
             advice += time_out_advice(trace, report.violation)
+            with self._part("try a crash after the last stop"):
+                advice += additions.crash_after_stop(checked)
             with self._part("look for a value that the header lacks"):
                 advice += filter(None, [header_hint(trace.header, trace.lines, report.violation)])
         if self._options.strict and (found := self._done.deciding).ordinary.violation:

@@ -21,9 +21,11 @@ from clusckpt.files.trace_file import header_of
 from clusckpt.files.trace_line import LINE_CALLS, event_of, is_extended, line_of, orders_by_time
 from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.factored import replay as unchecked_replay
+from clusckpt.oracle.factored.bounded import is_standard
 from clusckpt.oracle.followers import follower_for
-from clusckpt.oracle.histories.expansion import history_of
-from clusckpt.oracle.passes import counted_report
+from clusckpt.oracle.histories.expansion import History, history_of
+from clusckpt.oracle.ordinary import OrdinaryRun
+from clusckpt.oracle.passes import binds_every_run, counted_report, ordinary_report
 from clusckpt.oracle.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import Report
@@ -177,6 +179,11 @@ def replay(
             checked = chain(first, every)
         every_line = tuple(without_refused_writes(header, tuple(checked)))
         timed = with_stated_delay(header, history_of(header, every_line) or every_line)
+        if header.capture_delay is not None and isinstance(timed, History) and is_standard(rules):
+            # Without a fixed order, only the ordinary run can describe a late capture.
+            run = OrdinaryRun(header, timed, rules)
+            if binds_every_run(run, report := ordinary_report(run)):
+                return report
         return counted_report(partial(_replay, header, rules), timed)
 
 

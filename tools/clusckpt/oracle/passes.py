@@ -18,9 +18,9 @@ from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.histories.expansion import History
-from clusckpt.oracle.histories.plan import refutes
+from clusckpt.oracle.histories.plan import solutions_at
 from clusckpt.oracle.histories.runs import Semantics
-from clusckpt.oracle.histories.steps import Run, Step
+from clusckpt.oracle.histories.steps import Run
 from clusckpt.oracle.line import is_settled
 from clusckpt.oracle.ordinary.run import OrdinaryFollower, OrdinaryRun, longest_delay, position_of
 from clusckpt.oracle.ordinary.unfinished import unfinished_work
@@ -125,18 +125,17 @@ def _full(found: Findings) -> None:
         found.full, found.follower = report, follower_for
 
 
-def binds_every_run(run: OrdinaryRun, ordinary: Report) -> bool:
-    """Return whether no order and no slow cluster can explain the ordinary run's violation."""
-    header, history = run.header, run.lines
-    if header.missing or not (isinstance(history, History) and ordinary.violation and ordinary.run):
+def binds_every_run(run: OrdinaryRun, report: Report) -> bool:
+    """Return whether no order and no slow cluster can explain the first violation of a report."""
+    header, history, step = run.header, run.lines, report.violating_step
+    if header.missing or not (isinstance(history, History) and step):
         return False
-    step = ordinary.run[ordinary.accepted]
+    if step.overlap or not history.has_choices:
+        return bool(step.overlap)
     semantics = Semantics(
         run.rules, None if header.capture_delay is None else longest_delay(header)
     )
-    return isinstance(step, Step) and (
-        bool(step.overlap) or (history.has_choices and refutes(history, semantics, step))
-    )
+    return any(found.refuted == step for found in solutions_at(history, semantics, step))
 
 
 _Pass = Callable[[Findings], None]

@@ -20,7 +20,7 @@ from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.judgement import Judgement, JudgementKind, OpenChoice
 from clusckpt.oracle.ordinary.run import Exceptions, OrdinaryRun
-from clusckpt.oracle.passes import ordinary_report, take_passes
+from clusckpt.oracle.passes import binds_every_run, ordinary_report, take_passes
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import RuleBroken, VerdictKind
 from clusckpt_model.rules import Part, Rulebook, rulebook
@@ -124,6 +124,8 @@ def with_open_choices(
     ]
     for reading, line in sorted(rejecting, key=lambda pair: -reports[pair[0].name].explained):
         for choice, rules in variants(rulebook_for(header, reading), seen, settled):
+            if binds_every_run(OrdinaryRun(header, lines, rules), reports[reading.name]):
+                continue
             kind = VerdictKind.UNDECIDED if is_out_of_work() else trial(header, lines, rules, line)
             all_tried &= kind is not VerdictKind.UNDECIDED
             if kind is VerdictKind.CONFORMS:

@@ -139,6 +139,12 @@ class Report:
         """The first violation."""
         return self.violations[0] if self.violations else None
 
+    @property
+    def violating_step(self) -> Step | None:
+        """In a history, the step with the first violation."""
+        steps = self.run[self.accepted : self.accepted + 1] if self.run and self.violations else ()
+        return next((step for step in steps if isinstance(step, Step)), None)
+
 
 MAX_ALLOWED_VALUES = 8
 """The most allowed values that a violation lists. Delayed captures can allow many."""

@@ -261,13 +261,17 @@ class FactoredFollower(ProductFollower):
         return violation
 
 
+def is_standard(rules: Rulebook) -> bool:
+    """Return whether a rulebook has only the clauses of its reading."""
+    return replace(rules, of_product=False) == rulebook(rules.reading)
+
+
 def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Report:
     """Check a trace until its end, its first violation, or a limit that leaves it undecided.
 
     Factoring is valid for the clauses of readings. A rulebook with clauses of its own uses the
     reference follower.
     """
-    is_standard = replace(rules, of_product=False) == rulebook(rules.reading)
-    if not is_standard:
+    if not is_standard(rules):
         return Follower(header, rules).follow_all(lines)
     return FactoredFollower(header, rules, settled=is_settled(header)).follow_all(lines)

@@ -56,14 +56,16 @@ def plans_for(history: History, semantics: Semantics) -> Iterator[Plan]:
     yield Plan(order, {})
 
 
-def refutes(history: History, semantics: Semantics, step: Step) -> bool:
-    """Return whether a step that another plan refuted is also refuted with these semantics."""
+def solutions_at(
+    history: History, semantics: Semantics, step: Step, controls: History | None = None
+) -> list[Solution]:
+    """Solve the roots that a step accesses. `controls` has other starts and stops to use."""
     roots = (
         root
         for root in history.accesses.values()
         if any(access.step.rank == step.rank for access in root.accesses)
     )
-    return any(solution.refuted == step for solution in _solutions(history, semantics, roots))
+    return [*_solutions(controls or history, semantics, roots)]
 
 
 def _solutions(
