@@ -99,20 +99,18 @@ def _steps_to_slice(
     header, steps = checked.header, run[: checked.judgement.deciding_report.accepted + 1]
     if isinstance(steps[-1], Step) and steps[-1].overlap:
         return None
-    last = _plain_run(steps)[-1]
-    best = steps, replace(violation, line=last.number, event=type(last.event).__name__)
-    for subset in relevant_steps(header.cluster, steps, violation):
+    history = checked.findings and checked.findings.run.lines
+    has_choices = isinstance(history, History) and history.has_choices
+    rules = {violation.rule, violation.or_else and violation.or_else.rule}
+    for subset in relevant_steps(header.cluster, steps, violation) if has_choices else ():
         has_bound = header.capture_delay is not None and not checked.options.strict
         timed = [*WithCaptureDelay(subset, longest_delay(header))] if has_bound else subset
         plain = _plain_run(timed)
         own = checked.follower(exact_header(header), checked.rules).follow_all(plain).violation
-        if own is None or own.line != plain[-1].number:
-            continue
-        if own.rule == violation.rule:
+        if own and own.line == plain[-1].number and own.rule in rules:
             return timed, own
-        if violation.or_else and own.rule == violation.or_else.rule and len(timed) < len(best[0]):
-            best = timed, own
-    return best
+    last = _plain_run(steps)[-1]
+    return steps, replace(violation, line=last.number, event=type(last.event).__name__)
 
 
 def _plain_run(steps: Sequence[TraceLine]) -> list[TraceLine]:

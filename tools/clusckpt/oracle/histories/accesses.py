@@ -7,7 +7,7 @@ one for its data. Only what some step reads gets a slot, and all data that no st
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from functools import cache
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -68,6 +68,7 @@ class RootAccesses:
         self.trees = {node: number for number, node in enumerate(sorted(state.nodes))}
         self.slots: dict[Item, int] = {}
         self.accesses: list[Access] = []
+        self.solutions: dict[object, Any] = {}  # the cache of `roots`
         self._uses: list[_Use] = []
         self._data: dict[tuple[int, int, bytes], int] = {}
         self._below: dict[FoldedPath, dict[int, int]] = defaultdict(dict)

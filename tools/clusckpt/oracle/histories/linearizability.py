@@ -125,7 +125,18 @@ _STEP_UNITS: Final = 12
 
 def linearize(operations: Iterable[Operation], trees: Sequence[Values]) -> Result:
     """Search for an order in which each operation finds the values that it needs."""
-    return _Search(sorted(operations, key=attrgetter("end"))).run(tuple(map(HashTrieMap, trees)))
+    needed = (op for op in operations if not (op.action.is_optional and op.action.is_unseen))
+    return _Search(sorted(needed, key=attrgetter("end"))).run(tuple(map(HashTrieMap, trees)))
+
+
+def trees_after(
+    order: Iterable[tuple[Operation, bool]], trees: Sequence[Values]
+) -> Sequence[Values]:
+    """Return the trees that a part of a linearization leads to."""
+    current: _Trees = tuple(map(HashTrieMap, trees))
+    for operation, has_effect in order:
+        current = _applied(operation.action, current) if has_effect else current
+    return [dict(tree.items()) for tree in current]
 
 
 class _Search:
@@ -205,12 +216,12 @@ class _Search:
             if not actions[first].touches(slots):
                 return failure
         todo += self._waiting & self._urgent
-        tried: list[Action] = []
+        tried: set[Action] = set()
         while todo:
             action = actions[number := todo.pop()]
             if action in tried:  # Of two equal operations, the one that returns first is enough.
                 continue
-            tried.append(action)
+            tried.add(action)
             if _is_enabled(action, trees):
                 failure = yield from self._take(number, trees, path)
                 if not action.touches(failure.slots):
@@ -219,7 +230,7 @@ class _Search:
             else:
                 others, failure = self._lacking(action, trees, slots)
             slots, facts = slots | failure.slots, facts | failure.facts
-            spend(_STEP_UNITS + len(self._waiting) + len(slots) + len(facts))
+            spend(_STEP_UNITS + 2 * len(self._waiting) + len(slots) + len(facts))
             todo += sorted(others, reverse=True)
         return self._remembered(_Failure(slots, facts))
 

@@ -11,8 +11,7 @@ node's own clock. Clock skew then matters only for the order of the runs.
 from bisect import bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
-from collections.abc import Set as AbstractSet
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import cache
 from itertools import pairwise
 from math import inf
@@ -28,6 +27,7 @@ from clusckpt.oracle.histories.linearizability import (
     Values,
     linearize,
 )
+from clusckpt.oracle.histories.projection import projected, wrong_slots
 from clusckpt.oracle.histories.runs import ResourceRun, Runs
 from clusckpt.oracle.histories.steps import Step, precedes
 from clusckpt_model.names import Folded
@@ -35,9 +35,6 @@ from clusckpt_spec.formats import events
 
 _RESTORED: Final = -1
 """A slot in which a restore identifies its run, so that the capture cannot come before it."""
-
-_MAX_SINGLE_SLOTS: Final = 8
-"""So many of the slots of a violation are tried alone, to find one value that shows it."""
 
 
 @dataclass(eq=False, slots=True)
@@ -206,7 +203,7 @@ class RootHistory:
         operations += self._copies(0, section, [successor])
         seen = self._seen(section)
         trees = [seen] * (len(self._root.trees) + 1)
-        return linearize(_projected(operations, seen.keys()), trees).slots is None
+        return linearize(projected(operations, {*seen, _RESTORED}), trees).slots is None
 
     def _orders(self, failed: list[int]) -> Iterator[list[_Section]]:
         """Yield the orders of the runs that the clocks and each pair of runs allow.
@@ -250,7 +247,23 @@ class RootHistory:
             yield [*dict.fromkeys([*longest, *self._sections])]
 
     def solve(self) -> Solution:
-        """Search for an order of the accesses and of the runs."""
+        """Search for an order of the accesses and of the runs.
+
+        Most readings give the runs the same intervals, so they share one search.
+        """
+        runs, known = self._runs, self._root.solutions
+        key = (
+            bool(self._sections) or self._before.is_certain,
+            sum(len(section.accesses) for section in (self._before, *self._sections)),
+            runs and (runs.semantics.rules.delays_captures, *map(runs.is_saved, runs.runs)),
+            *((section.restore, section.capture, section.is_certain) for section in self._sections),
+        )
+        solution: Solution = known.get(key) or self._solved()
+        if not is_out_of_work():
+            known[key] = solution
+        return solution
+
+    def _solved(self) -> Solution:
         root, runs, failed = self._root, self._runs, list[int]()
         trees = [*map(root.initial, root.trees), root.initial(runs.owner) if runs else {}]
         is_open = bool(runs and runs.is_logged) and not all(
@@ -271,7 +284,7 @@ class RootHistory:
             first = 0 if is_open else max(int(result.since.end[0]) - 1, 0)
             used = [s for s in order[first:] if s.run and not precedes(stuck, s.run.start)]
             if all(section.is_certain for section in used or order[:1] or [self._before]):
-                refuted = root.narrowed(stuck, _fewest_slots(operations, trees, result))
+                refuted = root.narrowed(stuck, wrong_slots(operations, trees, result, _RESTORED))
         effects = {op.label: has_effect for op, has_effect in result.order if not op.action.is_copy}
         optional = (access.step.rank for access in root.accesses if access.action.is_optional)
         skipped = {rank for rank in optional if not effects.get(rank)}
@@ -354,32 +367,3 @@ def _must_follow(section: _Section, other: _Section) -> bool:
     if section is other or not (section.run and other.run):
         return False
     return section.run.end is None or precedes(other.run.start, section.run.end)
-
-
-def _projected(operations: Sequence[Operation], slots: AbstractSet[int]) -> list[Operation]:
-    """Return what some operations do to some slots."""
-    kept = {*slots, _RESTORED}
-
-    @cache
-    def projected(action: Action) -> Action | None:
-        if action.needs.keys() <= kept and action.effects.keys() <= kept:
-            return action
-        needs = {slot: value for slot, value in action.needs.items() if slot in kept}
-        effects = {slot: value for slot, value in action.effects.items() if slot in kept}
-        return replace(action, needs=needs, effects=effects) if action.touches(kept) else None
-
-    return [Operation(b, e, own, n) for b, e, action, n in operations if (own := projected(action))]
-
-
-def _fewest_slots(
-    operations: Sequence[Operation], trees: Sequence[Values], result: Result
-) -> frozenset[int]:
-    """Return the wrong slots of the operation that is stuck: one alone, if that has no order."""
-    if not (result.stuck and result.slots):
-        return frozenset()
-    slots = frozenset(result.slots & result.stuck.action.needs.keys() - {_RESTORED})
-    for slot in sorted(slots)[:_MAX_SINGLE_SLOTS] if len(slots) > 1 else ():
-        alone = linearize(_projected(operations, {slot}), trees)
-        if alone.slots and alone.stuck and alone.stuck.end == result.stuck.end:
-            return frozenset({slot})
-    return slots

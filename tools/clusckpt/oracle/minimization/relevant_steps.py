@@ -58,7 +58,12 @@ def relevant_steps(
         few.update(indexes[: bisect(indexes, origin)][-1:])
     every = chain.from_iterable(by_claim)
     # Which rule is named can depend on whether the key changed at all.
-    nearby = [n for n, key, _ in writes if any(lies_under(path, key) for path, _ in claims)][-1:]
+    nearby = [
+        n
+        for n, key, event in writes
+        if isinstance(event, events.RegSetValueEx)
+        and any(lies_under(path, key) for path, _ in claims)
+    ][-1:]
     others = _unrelated_names(cluster, claims)
     controls = {
         index

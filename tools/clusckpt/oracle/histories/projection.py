@@ -1,0 +1,66 @@
+"""Project a linearizability problem on some slots, and find the few that show a violation."""
+
+from collections.abc import Sequence
+from collections.abc import Set as AbstractSet
+from dataclasses import replace
+from functools import cache
+from itertools import chain, takewhile
+from typing import Final
+
+from clusckpt.oracle.budget import is_out_of_work, share_of_budget, work_budget
+from clusckpt.oracle.histories.linearizability import (
+    Action,
+    Operation,
+    Result,
+    Values,
+    linearize,
+    trees_after,
+)
+
+_MINIMIZING_UNITS: Final = 400_000
+
+
+def projected(operations: Sequence[Operation], slots: AbstractSet[int]) -> list[Operation]:
+    """Return what some operations do to some slots. If that has no order, neither do they."""
+
+    @cache
+    def part_of(action: Action) -> Action | None:
+        needs = {slot: value for slot, value in action.needs.items() if slot in slots}
+        effects = {slot: value for slot, value in action.effects.items() if slot in slots}
+        return replace(action, needs=needs, effects=effects) if action.touches(slots) else None
+
+    return [Operation(b, e, own, n) for b, e, action, n in operations if (own := part_of(action))]
+
+
+def wrong_slots(
+    operations: Sequence[Operation], trees: Sequence[Values], result: Result, kept: int
+) -> list[int]:
+    """Return as few of the slots that the stuck operation needs as still leave it stuck.
+
+    They only describe the violation, so the trials start at the run in which the search ended, and
+    have a small budget. The slot `kept` is in every trial.
+    """
+    stuck, since, involved = result.stuck, result.since, result.slots
+    if not (stuck and since and involved):
+        return []
+    slots = sorted(involved & stuck.action.needs.keys() - {kept})
+    if len(slots) <= 1:
+        return slots
+    earlier = [*takewhile(lambda taken: taken[0].end[0] < since.end[0], result.order)]
+    start, done = trees_after(earlier, trees), {operation for operation, _ in earlier}
+    recent = [op for op in operations if op.begin <= stuck.end and op not in done]
+
+    def is_stuck(fewer: Sequence[int]) -> bool:
+        if is_out_of_work():
+            return False
+        trial = linearize(projected(recent, {*fewer, kept}), start)
+        return bool(trial.slots and trial.stuck and trial.stuck.end == stuck.end)
+
+    with share_of_budget(0.5), work_budget(_MINIMIZING_UNITS):
+        # Small projections are quick, so grow the set first, and then drop what it does not need.
+        prefixes = (slots[:count] for count in range(2, len(slots)))
+        slots = next(filter(is_stuck, chain(([slot] for slot in slots), prefixes)), slots)
+        for slot in slots[:-1]:
+            if is_stuck(fewer := [other for other in slots if other != slot]):
+                slots = fewer
+    return slots
