@@ -89,6 +89,10 @@ def move(**more):
     return {"call": "MoveClusterGroup", "group": "G", "node": "N2", "returned": 0, **more}
 
 
+def crash(at):
+    return {"call": "NodeCrash", "node": "N1", "at": at}
+
+
 def polled(state, **more):
     return {"call": "Observe", "observed": {"states": {"R": state}}, **more}
 
@@ -199,6 +203,8 @@ TWO = [resource("R", KEY), resource("S", OTHER)]
 NAME = [resource("Name", KEY), resource("R", dependencies=["Name"])]
 """The checkpoint belongs to a provider that logs nothing, as for SQL Server."""
 
+SHUTDOWN = [started("N1", at=0), write(2, at=1), stopped("N1", at=2), write(3, at=3)]
+
 CASES = {
     # Calls take time.
     "overlapping writes in either order": (
@@ -308,8 +314,73 @@ CASES = {
         "conforms, late capture",
     ),
     "an offline change survives a start": (
-        [started("N1"), stopped("N1"), write(2), started("N1", 2)],
+        [started("N1"), stopped("N1"), polled("Offline"), write(2), started("N1", 2)],
         "violates",
+    ),
+    "a write during the shutdown is kept": ([*SHUTDOWN, started("N2", 3, at=9)], "conforms"),
+    "a write during the shutdown is lost": ([*SHUTDOWN, started("N2", 2, at=9)], "conforms"),
+    "a write before the shutdown is lost": ([*SHUTDOWN, started("N2", 1, at=9)], "violates"),
+    "a write long after the shutdown is kept": (
+        [*SHUTDOWN, write(4, at=900), started("N1", 4, at=901)],
+        "violates",
+    ),
+    "the shutdown is polled": (
+        [
+            *SHUTDOWN,
+            polled("OfflinePending", at=4),
+            polled("Offline", at=5),
+            started("N2", 3, at=9),
+        ],
+        "conforms",
+    ),
+    "a polled shutdown loses an earlier write": (
+        [*SHUTDOWN, polled("OfflinePending", at=4), started("N2", 1, at=9)],
+        "violates",
+    ),
+    "a crash during the shutdown": ([*SHUTDOWN, crash(4), started("N2", 1, at=9)], "conforms"),
+    "a crash after the shutdown": (
+        [*SHUTDOWN, polled("Offline", at=4), crash(5), started("N2", 1, at=9)],
+        "violates",
+    ),
+    "a crash after the next start": ([*SHUTDOWN, started("N2", 1, at=9), crash(10)], "violates"),
+    "a crash long after the stop": ([*SHUTDOWN, crash(900), started("N2", 1, at=901)], "violates"),
+    "a crash that is logged after the next start": (
+        [*SHUTDOWN[:2], started("N2", 1, at=9), crash(10)],
+        "conforms",
+    ),
+    "an offline change on the old node": (
+        [*SHUTDOWN, started("N2", 3, at=9), write(4, at=10)],
+        "conforms",
+    ),
+    "an offline change after a logged death": (
+        [started("N1"), {"call": "Died", "resource": "R"}, started("N2", 1), write(4)],
+        "conforms",
+    ),
+    "a write that returns after the next start": (
+        [started("N1", at=0), write(2, at=1, done=20), started("N2", 1, at=9)],
+        "violates",
+    ),
+    "a refused deletion before a death": (
+        [
+            *SHUTDOWN[:2],
+            {"call": "DeleteClusterResource", "resource": "R", "returned": 5019, "at": 5},
+            started("N2", 2, at=9),
+        ],
+        "conforms",
+    ),
+    "an ignored move, and a later start on its target": (
+        [started("N1"), move(), stopped("N1"), started("N1"), stopped("N1"), started("N2")],
+        "violates",
+    ),
+    "an unknown write takes effect late, just before a death": (
+        [
+            started("N1", at=0),
+            write(2, at=1, returned="unknown"),
+            observe("N1", 1, at=500),
+            observe("N1", 2, at=501),
+            started("N2", 1, at=502),
+        ],
+        "conforms",
     ),
     "two nodes run the application at once": (
         [started("N1", at=0), started("N2", at=1), stopped("N1", at=2)],
@@ -355,6 +426,18 @@ def test_one_resource_of_a_group_dies_and_the_other_stops(own, other, expected):
     ]
 
     assert outcome(trace_of(*lines, resources=TWO)) == expected
+
+
+@pytest.mark.parametrize(("own", "expected"), [(2, "conforms"), (1, "violates")])
+def test_each_root_is_saved_at_its_own_moment_of_a_shutdown(own, expected):
+    lines = [
+        *SHUTDOWN,
+        write(4, key=OTHER, at=4),
+        started("N2", 4, key=OTHER, at=9),
+        observe("N2", own, at=10),
+    ]
+
+    assert outcome(trace_of(*lines, resources=[resource("R", KEY, OTHER)])) == expected
 
 
 @pytest.mark.parametrize(("end", "expected"), [([], "conforms"), ([stopped("N1")], "violates")])

@@ -156,7 +156,7 @@ def test_search_agrees_with_every_order_of_the_lines():
 @pytest.mark.parametrize(
     ("create", "seeds"),
     [
-        (OrdinaryFollower, range(100, 112)),
+        (OrdinaryFollower, [*range(100, 112), 151]),
         (follower_for, range(104, 112)),
         (Follower, range(100, 103)),
     ],

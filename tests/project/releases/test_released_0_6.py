@@ -38,10 +38,11 @@ VERDICTS = {
 """`subkey` conforms because `exact` asserts nothing about subkeys."""
 
 
-def keeps_fields(report, name):
+def keeps_fields(report, name, *corrected):
     """Return whether a report has all of a stored one, apart from what may change."""
     (then,) = documents(FILES / name)
-    return has_all(without_prose(as_json(report), MAY_CHANGE), without_prose(then, MAY_CHANGE))
+    changed = MAY_CHANGE | {*corrected}
+    return has_all(without_prose(as_json(report), changed), without_prose(then, changed))
 
 
 @in_folder
@@ -50,7 +51,9 @@ def test_conforming_histories_keep_their_fields():
     report = clusckpt.check(*paths, reading="windows-observed", strict=True)
 
     assert report.passed
-    assert keeps_fields(report, "check.json")
+    # Corrected: the stored report calls a write lost whose outcome is unknown.
+    assert keeps_fields(report, "check.json", "lost_setting")
+    assert not any(trace.lost_setting for trace in report.traces)
 
 
 @in_folder

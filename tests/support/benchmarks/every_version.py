@@ -3,7 +3,7 @@
     python every_version.py TRACE
 
 Each resource has one root and a group of its own, and `Started` shows the whole tree. The log
-conforms if its runs have an order in which each begins with a version that the last one could leave.
+conforms if its runs have an order in which each begins with a version that the last can leave.
 """
 
 import json

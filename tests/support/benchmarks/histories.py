@@ -1,8 +1,9 @@
-"""Time `clusckpt check` on what applications log, beside `survives.py`.
+"""Time `clusckpt check` on what applications log, beside two direct checkers.
 
-    python -m tests.benchmarks.histories [--lines 100000] [--rounds 5]
+    python -m tests.benchmarks.histories [--lines 100000] [--rounds 5] [--direct FILE]
 
-Both run as programs, so the times include the start-up of Python.
+All run as programs, so the times include the start-up of Python. `--direct` names another checker
+for the recorded runs, in place of `every_version.py`.
 """
 
 import argparse
@@ -18,9 +19,11 @@ from rich.console import Console
 from rich.table import Table
 
 from tests.support.oracle.histories.recorder import Shape, record
+from tests.support.oracle.histories.threads import Workload, simulate
 
 CHECK = sys.executable, "-m", "clusckpt", "check"
 FLOOR = sys.executable, str(Path(__file__).with_name("survives.py"))
+RECORDED = Path(__file__).parents[2] / "data" / "concurrent" / "runs"
 
 
 def seconds(command, path, status):
@@ -51,12 +54,38 @@ def compared(first, second, rounds):
     return f"{median(ratios):.1f} ({min(ratios):.1f} to {max(ratios):.1f})", medians
 
 
+def recorded_runs(direct, rounds):
+    table = Table("run", "direct", "check", "--strict", "/ (1 + 10 x direct)", title="CPU seconds")
+    for path in sorted(RECORDED.glob("*.jsonl")):
+        status = int(not path.stem.startswith("ok") or path.stem == "ok-crash-after-stopped")
+        # Only the direct checker takes `exact` to include the subkeys.
+        own = 0 if path.stem == "bad-prune" else status
+        commands = ((sys.executable, direct), status), (CHECK, own), ((*CHECK, "--strict"), own)
+        times = [
+            [seconds(command, path, code) for command, code in commands] for _ in range(rounds)
+        ]
+        floor, *ours = map(median, zip(*times, strict=True))
+        table.add_row(
+            path.stem, *(f"{n:.2f}" for n in (floor, *ours, max(ours) / (1 + 10 * floor)))
+        )
+    return table
+
+
+def with_threads(path, lines, fault=None):
+    runs = max(4, lines // 200)
+    workload = Workload(threads=4, runs=runs, calls=200, fault=fault, fault_from=runs - 4)
+    path.write_text(simulate(1, workload).text(), encoding="utf-8")
+    return CHECK, path, int(bool(fault))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--lines", type=int, default=100_000)
     parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--direct", default=str(Path(__file__).with_name("every_version.py")))
     chosen = parser.parse_args()
     lines, rounds = chosen.lines, chosen.rounds
+    Console().print(recorded_runs(chosen.direct, rounds))
     table = Table("comparison", "ratio: median (min to max)", "seconds", title="CPU time")
     with TemporaryDirectory() as folder:
         one, other = Path(folder) / "one.jsonl", Path(folder) / "other.jsonl"
@@ -68,10 +97,13 @@ def main():
         written(other, lines, Shape(writes=100))
         measured = compared((CHECK, one, 1), (CHECK, other, 0), rounds)
         table.add_row("a violation near the end / none", *measured)
-        written(one, lines // 2, Shape(writes=100, writers=4))
-        written(other, lines // 20, Shape(writes=100, writers=4))
-        measured = compared((CHECK, one, 0), (CHECK, other, 0), rounds)
-        table.add_row(f"four writers, {lines // 2:,} / {lines // 20:,} lines", *measured)
+        measured = compared(with_threads(one, lines), with_threads(other, lines // 10), rounds)
+        table.add_row(f"four threads, {lines:,} / {lines // 10:,} lines", *measured)
+        for size in (lines // 100, lines):
+            measured = compared(
+                with_threads(one, size, "cached"), with_threads(other, size), rounds
+            )
+            table.add_row(f"four threads, {size:,} lines, faulty / correct", *measured)
     Console().print(table)
 
 

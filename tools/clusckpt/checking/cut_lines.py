@@ -93,7 +93,7 @@ def _undecided(done: Decision, number: int) -> Decision:
         if found := report.violation:
             text = (
                 f"line {number} is cut short and may explain line {found.line}, which otherwise "
-                f"violates {found.rule} (got {found.got}; allowed {' or '.join(found.allowed)})"
+                f"violates {found.rule} ({found.comparison})"
             )
             reports[name] = replace(
                 report, kind=VerdictKind.UNDECIDED, violations=(), decisive=text

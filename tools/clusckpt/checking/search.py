@@ -141,7 +141,9 @@ def _verdict(found: Findings) -> Report:
     report = found.report
     if report.kind is not VerdictKind.UNDECIDED or not found.ordinary.violation:
         return report
-    decisive = f"{report.decisive}; in the ordinary run, {causes.finding(found.ordinary)}"
+    wrong = found.ordinary.violation
+    finding = f"line {wrong.line} violates {wrong.rule} ({wrong.comparison})"
+    decisive = f"{report.decisive}; in the ordinary run, {finding}"
     return replace(report, decisive=decisive)
 
 

@@ -7,10 +7,11 @@ counts as a restore, and the nodes are not distinguished.
 from bisect import bisect
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from typing import Final
 
 from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, is_refused_write, orders_by_time
-from clusckpt_model.names import SEPARATOR, Folded, FoldedPath, fold, parse_path
+from clusckpt_model.names import SEPARATOR, Folded, FoldedPath, InvalidPath, fold, parse_path
 from clusckpt_model.registry import canonical, key_path
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
@@ -107,7 +108,10 @@ class _Scan:
         elif isinstance(event, events.ClusterResourceControl):
             view = _ADDED_VIEWS.get(control_code(event.code))
             if view and event.input and line.returned in SUCCESS_OR_OMITTED:
-                self._roots[key_path(event.input, view, self._platform)].add(fold(event.resource))
+                with suppress(InvalidPath):  # Some readings list a malformed root.
+                    self._roots[key_path(event.input, view, self._platform)].add(
+                        fold(event.resource)
+                    )
         if line.observed:
             self._observe(index, line.observed)
 

@@ -1,5 +1,6 @@
 """The Typer application: load commands on demand, and turn exceptions and Ctrl-C into statuses."""
 
+import gc
 import re
 import signal
 import sys
@@ -211,6 +212,8 @@ def options(
 
 def main() -> None:
     """Run the command line. Every error becomes a message and an exit status, never a traceback."""
+    # States and lines are small objects without cycles, so frequent collections only cost time.
+    gc.set_threshold(50_000)
     with standard_streams(), interruptible():
         sys.exit(_run_app())
 

@@ -130,12 +130,14 @@ def binds_every_run(run: OrdinaryRun, report: Report) -> bool:
     header, history, step = run.header, run.lines, report.violating_step
     if header.missing or not (isinstance(history, History) and step):
         return False
-    if step.overlap or not history.has_choices:
-        return bool(step.overlap)
+    if step.overlap:
+        return True
     semantics = Semantics(
         run.rules, None if header.capture_delay is None else longest_delay(header)
     )
-    return any(found.refuted == step for found in solutions_at(history, semantics, step))
+    return history.has_choices and any(
+        found.refuted == step for found in solutions_at(history, semantics, step)
+    )
 
 
 _Pass = Callable[[Findings], None]

@@ -234,10 +234,7 @@ class BaseFollower(ABC, Generic[States]):
         """Turn the last violation into a part of the reason for an undecided verdict."""
         *earlier, last = self._now.violations
         self._now.violations = tuple(earlier)
-        self._now.decisive = (
-            f"{decisive}; in the order that was tried, line {last.line} got {last.got}; "
-            f"allowed {' or '.join(last.allowed)}"
-        )
+        self._now.decisive = f"{decisive}; in one order, line {last.line} {last.comparison}"
 
     def _follow_incomplete(self, history: History) -> Report:
         """Check a history with missing events. Each call takes effect, and does so at once."""

@@ -71,6 +71,11 @@ class Violation:
     is_about_status: bool = field(default=False, compare=False, repr=False)
     has_unlisted: bool = field(default=False, compare=False, repr=False)
 
+    @property
+    def comparison(self) -> str:
+        """What was observed and what is allowed, in one line."""
+        return f"got {self.got}; allowed {' or '.join(self.allowed)}"
+
     def is_reproduced_by(self, other: "Violation | None") -> bool:
         """Return whether a violation in a shorter trace is this one.
 

@@ -56,7 +56,9 @@ class _Mixer:
         self.written += [] if "key" in fields else [fields.get("value")]
         status = rng.choice([0] * 5 + ["unknown"])
         duration = 0 if status and rng.random() < 0.5 else 2
-        self.add(call, start, start + 1, duration, node=node, returned=status, **{"key": KEY} | fields)
+        self.add(
+            call, start, start + 1, duration, node=node, returned=status, **{"key": KEY} | fields
+        )
 
     def run(self, node, start):
         rng = self.rng

@@ -21,7 +21,13 @@ from clusckpt.oracle.factored.look_ahead import UNREAD_BACKUP, LookAhead, backup
 from clusckpt.oracle.factored.provenance import with_history
 from clusckpt.oracle.factored.regrouping import multiplied_out
 from clusckpt.oracle.factored.retries import regrouped, with_lower_precision
-from clusckpt.oracle.factored.states import FactoredStates, Inexact, Overflow, initial_states
+from clusckpt.oracle.factored.states import (
+    FactoredStates,
+    Inexact,
+    LineApplier,
+    Overflow,
+    initial_states,
+)
 from clusckpt.oracle.factored.transitions import Precision, transitions_for
 from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.histories.reduction import Choice
@@ -315,6 +321,11 @@ class ProductFollower(BaseFollower[FactoredStates]):
             lost_at,
             of_data=precision is not Precision.FEW_CONTROLS,
         )
+        if isinstance(reason, Inexact) and isinstance(line, Step) and not states.is_trial:
+            with suppress(LayoutTooFine, *UNDECIDED_ERRORS):
+                applier = LineApplier(replace(states, repairs=False), line, states.route(line))
+                if wrong := applier.result(self._now.last_observation, trusts_sample=True)[1]:
+                    advice += f"; in one order, line {line.number} {wrong.comparison}"
         return f"too many states remain possible at line {line.number}; to get a verdict, {advice}"
 
     def inspect(self, read: Callable[[FactoredStates], _T], line: TraceLine) -> _T:

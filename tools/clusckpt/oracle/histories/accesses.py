@@ -5,16 +5,17 @@ one for its data. Only what some step reads gets a slot, and all data that no st
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from functools import cache
 from typing import Any, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from clusckpt.files.trace_line import has_status, is_refused_write
+from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, has_status, is_refused_write
 from clusckpt.oracle.histories.linearizability import Action, Values
 from clusckpt.oracle.histories.steps import Step
-from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
+from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, lies_under, overlap
 from clusckpt_model.registry import (
     MAX_LEVELS_PER_CALL,
     RegistryKey,
@@ -24,6 +25,7 @@ from clusckpt_model.registry import (
     value_of,
 )
 from clusckpt_model.state import ClusterState
+from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN, ObservedKey, ObservedTree
@@ -62,8 +64,9 @@ class RootAccesses:
     """The accesses to one root. Its trees are numbered by node, and the stored copy is the last."""
 
     def __init__(self, root: FoldedPath, state: ClusterState) -> None:
-        """Start without accesses. `resources` has an entry for each checkpoint in the tree."""
+        """Start without accesses. `resources` and `paths` describe each checkpoint in the tree."""
         self.resources: list[Folded] = []
+        self.paths: list[FoldedPath] = []
         self.root, self._state = root, state
         self.trees = {node: number for number, node in enumerate(sorted(state.nodes))}
         self.slots: dict[Item, int] = {}
@@ -179,7 +182,7 @@ class RootAccesses:
         return replace(step, observed=replace(step.observed, registry=dict(registry)))
 
     def isolated(self, step: Step, *, is_checked: bool) -> Step:
-        """Return a step without the data of other roots; unless `is_checked`, without any result."""
+        """Return a step without the data of other roots; unless `is_checked`, without results."""
         event, seen = step.event, step.observed
         if isinstance(event, events.RegistryWrite):
             is_own = overlap(self.root, key_path(event.key, event.view, self._state.platform))
@@ -218,27 +221,37 @@ def _may_be_refused(step: Step, path: FoldedPath) -> bool:
     return step.returned is None and (is_unknown or len(path) > MAX_LEVELS_PER_CALL)
 
 
-def _topmost_roots(state: ClusterState) -> dict[FoldedPath, RootAccesses]:
-    found: dict[FoldedPath, RootAccesses] = {}
-    for path, name in sorted(
+def _topmost_roots(state: ClusterState, steps: Sequence[Step]) -> dict[FoldedPath, RootAccesses]:
+    roots = [
         (entry.folded_root, name)
         for name, resource in state.resources.items()
         for entry in resource.checkpoints.values()
         if entry.root
-    ):
+    ]
+    # A root that the trace adds is taken to be there from the start. That only suggests an order.
+    for event in (step.event for step in steps if step.returned in SUCCESS_OR_OMITTED):
+        if (
+            isinstance(event, events.ClusterResourceControl)
+            and control_code(event.code) is ControlCode.ADD_REGISTRY_CHECKPOINT
+            and fold(event.resource) in state.resources
+        ):
+            with suppress(InvalidPath):
+                roots.append((key_path(event.input or ""), fold(event.resource)))
+    found: dict[FoldedPath, RootAccesses] = {}
+    for path, name in sorted(roots):
         top = next((path[:n] for n in range(len(path)) if path[:n] in found), path)
         found.setdefault(top, RootAccesses(top, state)).resources.append(name)
+        found[top].paths.append(path)
     return found | {(): RootAccesses((), state)}
 
 
-def accesses_by_root(state: ClusterState, steps: Iterable[Step]) -> dict[FoldedPath, RootAccesses]:
+def accesses_by_root(state: ClusterState, steps: Sequence[Step]) -> dict[FoldedPath, RootAccesses]:
     """Return the accesses to each topmost root. The empty path has the keys under none."""
-    found = _topmost_roots(state)
+    found = _topmost_roots(state, steps)
     # A restore can create a key above a root, so its existence is left to the model.
     above: dict[FoldedPath, list[FoldedPath]] = defaultdict(list)
-    for root in found:
-        for length in range(len(root)):
-            above[root[:length]].append(root)
+    for root, length in ((top, n) for top in found for n in range(len(top))):
+        above[root[:length]].append(root)
 
     @cache
     def root_of(path: FoldedPath) -> FoldedPath:

@@ -279,8 +279,10 @@ class _Search:
 
         Any one value is enough. The best has no supplier, and is in a slot that matters already.
         """
-        tree, needs, options = trees[action.source], action.needs, []
+        tree, needs = trees[action.source], action.needs
+        options: list[tuple[int, int, int, list[int]]] = []
         for slot in chain(sorted(known & needs.keys()), needs):
+            spend(1)
             if tree.get(slot, 0) != needs[slot]:
                 suppliers = self._suppliers(action, slot)
                 options.append((len(suppliers), len(options), slot, suppliers))

@@ -2,12 +2,13 @@
 
 from collections.abc import Sequence
 from collections.abc import Set as AbstractSet
+from contextlib import suppress
 from dataclasses import replace
 from functools import cache
 from itertools import chain, takewhile
 from typing import Final
 
-from clusckpt.oracle.budget import is_out_of_work, share_of_budget, work_budget
+from clusckpt.oracle.budget import OutOfWork, share_of_budget, spend, work_budget
 from clusckpt.oracle.histories.linearizability import (
     Action,
     Operation,
@@ -51,12 +52,11 @@ def wrong_slots(
     recent = [op for op in operations if op.begin <= stuck.end and op not in done]
 
     def is_stuck(fewer: Sequence[int]) -> bool:
-        if is_out_of_work():
-            return False
+        spend(len(recent))
         trial = linearize(projected(recent, {*fewer, kept}), start)
         return bool(trial.slots and trial.stuck and trial.stuck.end == stuck.end)
 
-    with share_of_budget(0.5), work_budget(_MINIMIZING_UNITS):
+    with suppress(OutOfWork), share_of_budget(0.5), work_budget(_MINIMIZING_UNITS):
         # Small projections are quick, so grow the set first, and then drop what it does not need.
         prefixes = (slots[:count] for count in range(2, len(slots)))
         slots = next(filter(is_stuck, chain(([slot] for slot in slots), prefixes)), slots)

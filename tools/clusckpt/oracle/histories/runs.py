@@ -8,7 +8,8 @@ The search for an order of the writes needs only two consequences of the rules:
 
 A run is *certain* if the model allows nothing else for it. That is so only for the events and
 readings that this module lists. Any other run is a guess, which can suggest an order but cannot
-show a violation.
+show a violation. An application's log is taken at its word: a request that overlaps its `Stopped`
+has neither restarted nor terminated the run.
 """
 
 from bisect import bisect_left
@@ -162,13 +163,7 @@ class Runs:
                         others.append((run, step))
                         self._interrupt(run, step, has_own_log=has_own_log)
         for run, step in others:
-            # A request that overlaps the stop is its cause. One before a death may have saved.
-            is_cause = run.end and not precedes(step, run.end)
-            is_requested = not step.node and not isinstance(step.event, events.NodeCrash)
-            has_died = run.end and isinstance(run.end.event, events.Died)
-            is_inside = precedes(run.start, step) and not is_cause and (run.end or is_requested)
-            if step is not run.end and (is_inside or (is_requested and has_died)):
-                run.is_certain = False
+            run.is_certain &= not _may_disturb(step, run)
         is_ordered = all(precedes(a, b) for a, b in pairwise(starts) if a.node != b.node)
         for run in self.runs:
             run.is_certain &= has_own_log or is_ordered
@@ -285,6 +280,16 @@ class Runs:
 
         steps = (access.step for access in accesses if not access.action.is_optional)
         return [step for step in steps if is_old(step) and precedes(step, end)]
+
+
+def _may_disturb(step: Step, run: ResourceRun) -> bool:
+    """Return whether somebody else's step may have stopped a logged run before its end."""
+    # A request that overlaps the stop is its cause. One before a death may have saved the tree.
+    is_cause = run.end and not precedes(step, run.end)
+    is_requested = not step.node and not isinstance(step.event, events.NodeCrash)
+    has_died = run.end and isinstance(run.end.event, events.Died)
+    is_inside = precedes(run.start, step) and not is_cause and (run.end or is_requested)
+    return step is not run.end and bool(is_inside or (is_requested and has_died))
 
 
 def _resource(step: Step) -> Folded:

@@ -136,11 +136,10 @@ class _Gate:
             yield begins.pop()[2]
 
 
-def arranged(steps: Sequence[Step], chains: Iterable[Sequence[int]]) -> list[Step]:
-    """Return a possible order that contains some sequences of ranks, and is near the given order.
-
-    This is a topological sort. Where the sequences contradict the times, the times win.
-    """
+def _graph(
+    steps: Sequence[Step], chains: Iterable[Sequence[int]]
+) -> tuple[dict[int, list[int]], list[int], list[int]]:
+    """Return, by index, the successors of each step, its priority and its predecessor count."""
     places = {step.rank: index for index, step in enumerate(steps)}
     # A step that has to move forward goes just before the step that it has to precede.
     priority, unmet = [*range(len(steps))], [0] * len(steps)
@@ -151,6 +150,15 @@ def arranged(steps: Sequence[Step], chains: Iterable[Sequence[int]]) -> list[Ste
                 successors[earlier].append(later)
                 priority[earlier] = min(priority[earlier], priority[later])
                 unmet[later] += 1
+    return successors, priority, unmet
+
+
+def arranged(steps: Sequence[Step], chains: Iterable[Sequence[int]]) -> list[Step]:
+    """Return a possible order that contains some sequences of ranks, and is near the given order.
+
+    This is a topological sort. Where the sequences contradict the times, the times win.
+    """
+    successors, priority, unmet = _graph(steps, chains)
     # The times hold a step back at two gates, and behind the previous step of its thread.
     clocks, held, next_in_thread = defaultdict(list), [2] * len(steps), {}
     for index, step in enumerate(steps):

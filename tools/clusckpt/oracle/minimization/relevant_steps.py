@@ -1,6 +1,7 @@
 """Select the steps of a history that bear on a wrong value, as the start of its slice."""
 
 from bisect import bisect
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import chain, product
 from typing import Final
@@ -15,7 +16,7 @@ from clusckpt_model.registry import key_path
 from clusckpt_model.rules import Part
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.trace import Observation, TraceLine
+from clusckpt_spec.formats.trace import Observation, ObservedTree, TraceLine
 
 _Claims = dict[tuple[FoldedPath, Folded | None], object]
 """For each value or key: its data, None if it is absent, or `_EXISTS`."""
@@ -34,7 +35,7 @@ def relevant_steps(
     For each wrong value, the first keeps the last write of what was seen, the write that replaced
     it, and the last write of all. Later ones keep more writes, and the runs before those writes.
     """
-    *earlier, last = steps
+    earlier, last = _with_instant_stops(steps[:-1]), steps[-1]
     claims = _claims(cluster, last, violation)
     if not 0 < len(claims) <= _MAX_CLAIMS:
         return
@@ -56,7 +57,6 @@ def relevant_steps(
     # In a mixture of versions, it matters what the other values were when the newest was written.
     for indexes in by_claim:
         few.update(indexes[: bisect(indexes, origin)][-1:])
-    every = chain.from_iterable(by_claim)
     # Which rule is named can depend on whether the key changed at all.
     nearby = [
         n
@@ -64,6 +64,7 @@ def relevant_steps(
         if isinstance(event, events.RegSetValueEx)
         and any(lies_under(path, key) for path, _ in claims)
     ][-1:]
+    every = {*chain(nearby, *by_claim)}
     others = _unrelated_names(cluster, claims)
     controls = {
         index
@@ -73,10 +74,10 @@ def relevant_steps(
     starts = sorted(index for index in controls if _is_arrival(earlier[index]))
     oldest = min([*few, *starts[-2:]], default=0)
     recent = max((index for index in starts if index <= oldest), default=0)
-    for first, kept in product(
-        dict.fromkeys([recent, 0]), [few, {*few, *nearby}, {*every, *nearby}]
-    ):
-        yield [*(_without_data(earlier[n]) for n in sorted(controls | kept) if n >= first), last]
+    for first, kept in product(dict.fromkeys([recent, 0]), [few, {*few, *nearby}, every]):
+        yield [*(_reduced(earlier[n], {}) for n in sorted(controls | kept) if n >= first), last]
+    # An earlier observation can be what rules out the old version.
+    yield [*(_reduced(earlier[n], claims) for n in sorted(controls | every)), last]
 
 
 def _claims(cluster: Cluster, line: TraceLine, violation: Violation) -> _Claims:
@@ -142,8 +143,31 @@ def _is_arrival(step: TraceLine) -> bool:
     return is_implied and isinstance(step.event, events.MoveClusterGroup)
 
 
-def _without_data(step: TraceLine) -> TraceLine:
+def _reduced(step: TraceLine, claims: _Claims) -> TraceLine:
     """Remove the results that depend on the omitted writes."""
-    seen = step.observed and replace(step.observed, registry={}, stored={}, containers={})
+    seen = step.observed or Observation()
+    registry: dict[str, ObservedTree] = defaultdict(dict)
+    for node, tree in seen.registry.items():
+        for key, values in tree.items():
+            if own := {
+                n: v for n, v in (values or {}).items() if (key_path(key), fold(n)) in claims
+            }:
+                registry[node][key] = own
+    seen = replace(seen, registry=dict(registry), stored={}, containers={})
     returned = None if step.event.traits.is_write else step.returned
     return replace(step, returned=returned, observed=None if seen == Observation() else seen)
+
+
+def _with_instant_stops(steps: Sequence[TraceLine]) -> list[TraceLine]:
+    """Finish each orderly shutdown at its first step, as the ordinary run of a plain trace does."""
+    ends = {
+        step.thread
+        for step in steps
+        if isinstance(step, Step) and step.closes and isinstance(step.event, events.DllOffline)
+    }
+    return [
+        replace(step, returned=0) if is_part and getattr(step, "opens", None) else step
+        for step in steps
+        if not (is_part := getattr(step, "thread", None) in ends)
+        or not isinstance(step.event, events.DllOffline)
+    ]

@@ -1,0 +1,166 @@
+"""Logs of applications with threads get their verdict. See `tests/data/concurrent/README.md`."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+import clusckpt
+from clusckpt.files.trace_file import parse_trace
+from tests.support.commands import run
+
+DATA = Path(__file__).parents[1] / "data" / "concurrent"
+
+FIRST_VIOLATION = {
+    "runs/bad-8-threads": 140,
+    "runs/bad-cached": 29,
+    "runs/bad-deaf-10s": 27,
+    "runs/bad-merge": 28,
+    "runs/bad-no-save-skew": 410,
+    "runs/bad-prune": None,
+    "runs/bad-torn": 90,
+    "runs/ok-8-threads": None,
+    "runs/ok-crash-after-stopped": 28,
+    "runs/ok-crashes": None,
+    "runs/ok-skew": None,
+    "runs/ok-stopped-early": None,
+    "runs/split-heal": 419,
+    "small/access-denied": None,
+    "small/crash-after-stopped": 5,
+    "small/crash-after-stopped-logged": None,
+    "small/cut-last-line": None,
+    "small/death-group-online": None,
+    "small/death-late-capture": None,
+    "small/duplicate-stopped": 6,
+    "small/few-values": None,
+    "small/ignored-move": 4,
+    "small/lost-subkey": None,
+    "small/mid-run": 4,
+    "small/milliseconds": None,
+    "small/mixed-time-origins": 6,
+    "small/node-case": 5,
+    "small/pairs-16": 37,
+    "small/split-brain": 3,
+    "small/stringify-AB-cut": 288,
+    "small/threads-as-clocks": None,
+    "small/write-after-stopped": None,
+}
+"""`test_whole_trees_and_failed_writes.py` has the lost subkeys, once the log shows whole trees."""
+
+DEFECTS = {
+    "small/cut-last-line": "cut line",
+    "small/duplicate-stopped": "duplicate",
+    "small/mid-run": "no start",
+    "small/mixed-time-origins": "times",
+    "small/threads-as-clocks": "clocks",
+}
+
+
+def report_on(trace, **options):
+    source = DATA / f"{trace}.jsonl" if isinstance(trace, str) else trace
+    return clusckpt.check(source, other_readings=False, **options).traces[0]
+
+
+def text_of(name):
+    return (DATA / f"{name}.jsonl").read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize(("name", "line"), FIRST_VIOLATION.items())
+def test_verdict(name, line, strict):
+    report = report_on(name, strict=strict)
+
+    assert (report.verdict, report.assumptions) == ("violates" if line else "conforms", ())
+    assert next((violation.line for violation in report.violations), None) == line
+    assert next((warning.kind for warning in report.warnings), None) == DEFECTS.get(name)
+    assert report.slice is None or len(report.slice.lines) <= 16
+
+
+def test_a_read_is_a_sign_of_life():
+    name = "small/old-capture-after-read"
+
+    assert report_on(name, strict=True).verdict == "violates"
+    assert [assumption.kind for assumption in report_on(name).assumptions] == ["late capture"]
+
+
+def test_two_runs_at_once_are_named():
+    (violation,) = report_on("small/split-brain").violations
+
+    assert violation.got == (
+        "App runs on N1 and N2 at the same time: N1 logs RegSetValueEx after this start, at line 4"
+    )
+
+
+def test_report_says_how_to_log_a_crash_after_stopped():
+    name = "runs/ok-crash-after-stopped"
+    crash = {"call": "NodeCrash", "node": "N1", "at": 1798422789.1}
+    logged = parse_trace(text_of(name) + json.dumps(crash), name)
+
+    assert report_on(name, strict=True).advice == (
+        (
+            "line 28 is allowed if N1 crashed after Stopped (line 27) and before the last capture; "
+            'if it did, log {"call": "NodeCrash", "node": "N1", "at": TIME}'
+        ),
+    )
+    assert report_on(logged, strict=True).verdict == "conforms"
+
+
+@pytest.mark.parametrize(
+    ("name", "is_advised"),
+    [("small/crash-after-stopped", True), ("runs/bad-merge", False), ("runs/bad-torn", False)],
+)
+def test_a_crash_is_suggested_only_if_it_explains_the_line(name, is_advised):
+    assert any("NodeCrash" in text for text in report_on(name).advice) == is_advised
+
+
+@pytest.mark.parametrize("name", ["bad-merge", "bad-deaf-10s"])
+def test_slice_has_only_the_wrong_value_and_violates(name, tmp_path):
+    run("check", str(DATA / "runs" / f"{name}.jsonl"), "--slice", str(tmp_path))
+    path = tmp_path / f"{name}.slice.jsonl"
+    writes = [line.event for line in clusckpt.load_trace(path).lines if line.event.traits.is_write]
+
+    assert len({(write.key, write.name) for write in writes}) == 1
+    assert report_on(path).verdict == "violates"
+
+
+def test_violation_is_reported_if_slicing_runs_out_of_work(monkeypatch):
+    monkeypatch.setattr("clusckpt.checking.verdict.ADDITION_SHARE", 0)
+
+    assert [violation.line for violation in report_on("runs/bad-torn").violations] == [90]
+
+
+def test_replay_applies_the_stated_delay_to_overlapping_calls():
+    trace = clusckpt.load_trace(DATA / "runs" / "bad-deaf-10s.jsonl")
+    report = clusckpt.replay(trace.header, trace.lines, clusckpt.WINDOWS_OBSERVED_RULES)
+
+    assert report.violation.line == 27
+
+
+def many_writes(count, seen, **fields):
+    """Return a run in which all writes overlap, and a start that sees one value."""
+    header, start, write, stop, last = map(json.loads, text_of("small/node-case").splitlines())
+    writes = [write | {"at": 2 + n / count, "value": n + 2} | fields for n in range(count)]
+    last["observed"]["registry"]["N2"]["Software\\Acme"]["Port"] = seen
+    return parse_trace("\n".join(map(json.dumps, [header, start, *writes, stop, last])), "many")
+
+
+@pytest.mark.parametrize(("seen", "verdict"), [(7, "conforms"), (0, "violates")])
+@pytest.mark.parametrize(
+    ("count", "fields"), [(5_000, {"returned": "unknown", "done": None}), (20_000, {})]
+)
+def test_thousands_of_overlapping_writes_need_little_work(count, fields, seen, verdict):
+    assert report_on(many_writes(count, seen, **fields), budget=0.02).verdict == verdict
+
+
+@pytest.mark.parametrize("strict", [False, True])
+def test_undecided_report_shows_the_line_where_it_stopped(strict):
+    """No plan orders the writes for a stored copy, so the search runs into its budget."""
+    header, start, write, *_ = map(json.loads, text_of("small/node-case").splitlines())
+    writes = [write | {"name": f"v{n}"} for n in range(30)]
+    stored = {"App": {"Software\\Acme": {"Software\\Acme": {"Port": 9}}}}
+    read = {"at": 30, "call": "Observe", "observed": {"stored": stored}}
+    trace = parse_trace("\n".join(map(json.dumps, [header, start, *writes, read])), "stored")
+    text = str(clusckpt.check(trace, strict=strict, other_readings=False, budget=0.02))
+
+    assert re.fullmatch(r"undecided .* line 33 got .*: Port = 9; allowed .*: Port = 1", text)
