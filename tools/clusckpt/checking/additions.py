@@ -60,11 +60,14 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
 
     header, lines, report = checked.header, checked.lines, checked.judgement.deciding_report
     steps: Sequence[TraceLine] = ()
+    quick_work = QUICK_SLICE_WORK
     if report.run:
         found = None if header.missing else _steps_to_slice(checked, report.run, violation)
         if found is None:
             return checked
         steps, violation = found
+        if len(steps) <= min(MAX_SMALL_TRACE, report.accepted // 2):
+            quick_work //= 4  # The selection has done most of the work.
         header, lines = exact_header(header), _plain_run(steps)
     try:
         minimized = minimize_trace(
@@ -72,7 +75,7 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
             lines,
             checked.rules,
             violation,
-            max_work=MAX_WORK if checked.options.writes_slice else QUICK_SLICE_WORK,
+            max_work=MAX_WORK if checked.options.writes_slice else quick_work,
             progress=progress,
             follower=checked.follower,
         )

@@ -11,6 +11,7 @@ from contextlib import suppress
 from copy import copy
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import chain
 from operator import attrgetter
 from typing import Any, Final, Generic, Self, TypeVar, cast
 
@@ -165,7 +166,9 @@ class BaseFollower(ABC, Generic[States]):
             return self._follow_incomplete(history)
         if history and history.has_choices:
             self._prepare_search(history)
-            for plan in self._plans(history):
+            # The times of a single writer usually give the order, which halves the cost of a pass.
+            as_logged = [Plan([*history.steps], {}, may_repair=False)] * history.has_one_writer
+            for plan in chain(as_logged, self._plans(history)):
                 search = OrderSearch(history, plan, self)
                 if last := search.result():
                     self._now = last._now  # noqa: SLF001

@@ -52,6 +52,13 @@ class History:
         return bool(self.variants) or not all(precedes(*pair) for pair in pairwise(self.steps))
 
     @cached_property
+    def has_one_writer(self) -> bool:
+        """Whether no two writes overlap, apart from those with an unknown outcome."""
+        known = (step for step in self.steps if step.rank not in self.variants)
+        writes = (step for step in known if isinstance(step.event, events.RegistryWrite))
+        return all(first.end <= second.begin for first, second in pairwise(writes))
+
+    @cached_property
     def start(self) -> ClusterState:
         """The initial state."""
         return initial_state(self.header)

@@ -32,8 +32,8 @@ def relevant_steps(
 ) -> Iterator[list[TraceLine]]:
     """Yield subsequences that may reproduce the violation of the last step, shortest first.
 
-    For each wrong value, the first keeps the last write of what was seen, the write that replaced
-    it, and the last write of all. Later ones keep more writes, and the runs before those writes.
+    For each wrong value, the first keeps the last write of what was seen, and the last write of
+    all. Later ones keep more writes, and the runs before those writes.
     """
     earlier, last = _with_instant_stops(steps[:-1]), steps[-1]
     claims = _claims(cluster, last, violation)
@@ -46,17 +46,20 @@ def relevant_steps(
         and step.returned in SUCCESS_OR_OMITTED
     ]
     few, by_claim, origin = set[int](), list[list[int]](), 0
+    fewest: set[int] = set()
     for (path, name), seen in claims.items():
         effects = ((index, _effect(event, key, path, name)) for index, key, event in writes)
         own = [(index, data) for index, data in effects if data is not _UNCHANGED]
         same = [n for n, (_, data) in enumerate(own) if _agrees(data, seen)]
         around = own[same[-1] : same[-1] + 2] if same else own[:1] * (seen is None)
         few.update(index for index, _ in (*around, *own[-1:]))
+        fewest.update(index for index, _ in (*around[:1], *own[-1:]))
         by_claim.append([index for index, _ in own])
         origin = max(origin, own[same[-1]][0] if same and seen not in (None, _EXISTS) else 0)
     # In a mixture of versions, it matters what the other values were when the newest was written.
     for indexes in by_claim:
         few.update(indexes[: bisect(indexes, origin)][-1:])
+    fewest = fewest if len(claims) == 1 else few
     # Which rule is named can depend on whether the key changed at all.
     nearby = [
         n
@@ -74,6 +77,10 @@ def relevant_steps(
     starts = sorted(index for index in controls if _is_arrival(earlier[index]))
     oldest = min([*few, *starts[-2:]], default=0)
     recent = max((index for index in starts if index <= oldest), default=0)
+    # Runs without a kept write usually pass the tree on unchanged.
+    used = {bisect(starts, index) for index in (*fewest, *starts[-2:])}
+    own_runs = {index for index in controls if bisect(starts, index) in used}
+    yield [*(_reduced(earlier[n], {}) for n in sorted(own_runs | fewest)), last]
     for first, kept in product(dict.fromkeys([recent, 0]), [few, {*few, *nearby}, every]):
         yield [*(_reduced(earlier[n], {}) for n in sorted(controls | kept) if n >= first), last]
     # An earlier observation can be what rules out the old version.
