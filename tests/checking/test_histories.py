@@ -215,6 +215,10 @@ CASES = {
         [ONLINE, write(2, at=1, done=2), write(3, at=2.1, done=4), observe("N1", 2, at=5)],
         "violates",
     ),
+    "one writer in one tick of the clock": (
+        [ONLINE, write(2, at=1, done=1), write(3, at=1, done=1), observe("N1", 2, at=5)],
+        "violates",
+    ),
     "a value that goes back within one write": (
         [ONLINE, write(2, at=1, done=9), observe("N1", 2, at=2), observe("N1", 1, at=3)],
         "violates",

@@ -91,6 +91,17 @@ def test_rewriting_a_log_changes_no_verdict(rewrite):
     assert {*verdicts} == {"conforms", "violates"}
 
 
+@pytest.mark.parametrize("seed", range(3))
+def test_correct_threads_conform_with_a_coarse_clock(seed):
+    recording = simulate(seed, Workload(runs=1, calls=300, keys=1, reads=0.4, deaths=0))
+    start, *calls, stop = recording.lines()
+    start["at"], stop["at"] = 0, 100
+    for call in calls:
+        call |= {name: round(call[name], 1) for name in ("at", "done")}
+
+    assert verdict(recording.text(), strict=True) == "conforms"
+
+
 KNOWN_CASES = (366, 609, 2348, 4689, 5091, 5507, 5805, 6741)
 """Seeds with a repeated restore, or with a write on a node to which the group failed over."""
 

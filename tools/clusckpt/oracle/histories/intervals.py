@@ -1,6 +1,6 @@
 """Give every line an interval on one time axis, whether it has a time or not."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import accumulate, groupby, pairwise
@@ -60,8 +60,7 @@ def timed_calls(header: Header, lines: Sequence[TraceLine]) -> list[Call]:
         section = list(group)
         if has_times:
             _set_times(section, start)
-            if not by_time:
-                _keep_file_order(section)
+            (_overlap_ties if by_time else _keep_file_order)(section)
         else:
             for position, call in enumerate(section):
                 call.begin = call.end = start + position * gap
@@ -92,6 +91,30 @@ def _set_times(section: Sequence[Call], start: float) -> None:
         at, done = call.line.at or 0, call.line.done
         call.begin = at - first + start
         call.end = call.begin if done is None else done - first + start
+
+
+def _overlap_ties(section: Sequence[Call]) -> None:
+    """If a clock has threads, let a call overlap one that begins in the tick in which it returns.
+
+    Threads log in any order, so the file does not show which of the two took effect first.
+    """
+    clocks, instants = defaultdict(list), set()
+    for call in section:
+        event = call.line.event
+        if isinstance(event, events.RunEvent):
+            instants.add((call.clock, call.begin))
+        elif event.traits.origin == "application" and call.line.done is not None:
+            clocks[call.clock].append(call)
+    for clock, calls in clocks.items():
+        intervals = sorted((call.begin, call.end) for call in calls)
+        if any(begin < end for (_, end), (begin, _) in pairwise(intervals)):
+            begins = Counter(begin for begin, _ in intervals)
+            for call in calls:
+                if (
+                    begins[call.end] > (call.begin == call.end)
+                    and (clock, call.end) not in instants
+                ):
+                    call.end += ROUNDING / 4
 
 
 def _keep_file_order(section: Sequence[Call]) -> None:
