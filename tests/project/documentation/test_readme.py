@@ -58,8 +58,12 @@ def test_the_pytest_example_fails_only_for_the_old_value(pytester, port, outcome
 
 def test_the_faulty_replicator_fails_with_names_as_they_were_written():
     """The example stores names in lower case."""
-    arguments = [sys.executable, "-m", "pytest", DOCS / "examples/test_lost_setting.py"]
-    done = subprocess.run(arguments, capture_output=True, encoding="utf-8", check=False)  # noqa: S603
+    # Without our conftest, the examples would depend on every literal in the source.
+    example = DOCS / "examples/test_lost_setting.py"
+    arguments = [sys.executable, "-m", "pytest", "-p", "tests.conftest", example]
+    done = subprocess.run(  # noqa: S603
+        arguments, cwd=REPOSITORY, capture_output=True, encoding="utf-8", check=False
+    )
 
     assert done.returncode == 1
     assert "allowed  Software\\App on N2: Port = 100" in done.stdout
