@@ -127,7 +127,8 @@ def test_a_small_budget_changes_a_verdict_only_to_undecided(generated, follower,
 
     assert full.kind is not VerdictKind.UNDECIDED
     assert reports[0].kind is VerdictKind.UNDECIDED
-    assert all(report.decisive in messages or report == full for report in reports)
+    for report in reports:
+        assert report.decisive.partition("; in one order, ")[0] in messages or report == full
 
 
 def test_the_budget_is_named_when_a_second_pass_runs_out(generated):
