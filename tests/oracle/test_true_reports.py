@@ -87,7 +87,7 @@ BLAME = {
     "never written": ([shows(DELAY, "N1", {"v": 7})], REGISTRY, None),
     "deleted value stays": ([shows(delete(), "N1", {"v": 1})], REGISTRY, None),
     "deleted key stays": ([shows(delete("RegDeleteTree"), "N1", {})], REGISTRY, None),
-    "write is refused": ([ONLINE, write(2) | {"returned": 5}], REGISTRY, None),
+    "refused write is kept": ([shows(write(2) | {"returned": 5}, "N1", {"v": 2})], REGISTRY, None),
     "value is not found": ([delete(returned=2)], REGISTRY, None),
     "value is not found after a move": (
         [ONLINE, MOVED, delete(returned=2, node="N2")],
