@@ -7,10 +7,12 @@ import shlex
 import shutil
 import sys
 import tomllib
+from contextlib import nullcontext
 from importlib.metadata import entry_points
 from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import msgspec
 import pytest
@@ -57,7 +59,11 @@ def documents(path: Path) -> list[Any]:
 
 def started(module: str) -> str:
     """The file that `python -m` runs."""
-    found = find_spec(module)
+    with patch.dict(sys.modules) if module.startswith("tests.oracle.") else nullcontext() as known:
+        # pytest registers these folders without the part of them that is in tests/support.
+        for name in ("tests.oracle", "tests.oracle.factored") if known else ():
+            known.pop(name, None)
+        found = find_spec(module)
     if found is not None and found.submodule_search_locations is not None:
         found = find_spec(f"{module}.__main__")
     assert found is not None
