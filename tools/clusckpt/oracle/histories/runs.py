@@ -265,13 +265,14 @@ class Runs:
 
     def captured_in_time(self, run: ResourceRun, accesses: Iterable[Access]) -> list[Step]:
         """Return the writes of an unsaved run that were captured because enough time passed."""
-        delay, end, last = self.semantics.delay, run.end, run.last
-        if not (end and last) or self.semantics.rules.reading.may_skip_capture:
+        delay, end = self.semantics.delay, run.end
+        if end is None or self.semantics.rules.reading.may_skip_capture:
             return []
         count = bisect_left(self._waits, end.begin, key=lambda step: step.begin)
         waits = [w for w in self._waits[max(count - 4, 0) : count + 1] if precedes(w, end)]
         waits = [wait for wait in waits if not _is_unknown(wait)][-1:]
-        limit = None if delay is None or last.at is None else last.at - delay
+        # No capture is due while the resource is offline pending.
+        limit = None if delay is None or end.at is None else end.at - delay
 
         def is_old(step: Step) -> bool:
             done = step.at if step.done is None else step.done
