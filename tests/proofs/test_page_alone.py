@@ -125,3 +125,35 @@ def test_the_collision_exception_needs_a_common_possible_owner():
 
     assert is_possible(collision)
     assert not is_possible(collision, *apart)
+
+
+def test_the_collision_exception_needs_other_data():
+    guarantee = seven_rules.setting_survives(BEFORE, AFTER, R, ROOT, KEY, NEW)
+    arrives = online(S[3], R), seven_rules.collides(S[3], R, KEY), S[4].owner(R) == S[3].owner(R)
+    collision = at(3, ground(guarantee.exceptions["collision"]))
+
+    assert is_possible(*arrives, has(4, NEW))
+    assert not is_possible(*arrives, has(4, NEW), collision)
+
+
+def test_a_contested_key_comes_from_one_of_its_copies():
+    s = S[6]
+    copies = s.stored(R, ROOT), s.stored(R, PARENT), Not(s.stored(R, KEY))
+    differ = s.copy(R, ROOT, KEY) == NEW, s.copy(R, PARENT, KEY) == EMPTY
+    starts = pending(s, R), online(S[7], R)
+
+    assert [is_possible(*copies, *differ, *starts, has(6, data)) for data in (NEW, EMPTY, OLD)] == [
+        True,
+        True,
+        False,
+    ]
+
+
+def test_a_restore_may_happen_on_arrival_but_not_on_another_node():
+    first, second = NODES
+    added = E[0].adds(R, ROOT), only_edit(), *(state.status(R) == OFFLINE for state in S[:4])
+    alone = (Not(state.stored(OTHER, key)) for state, key in product(S, KEYS))
+    restored = *added, *alone, S[2].registry(second, KEY) != S[3].registry(second, KEY)
+
+    assert is_possible(*restored, S[2].owner(R) == first, S[3].owner(R) == second)
+    assert not is_possible(*restored, S[3].owner(R) == first)

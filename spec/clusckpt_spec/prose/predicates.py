@@ -43,6 +43,8 @@ _PREDICATES: Final[Mapping[type[Symbols], tuple[Callable[..., Term], ...]]] = Ma
             seven_rules.copies_tree,
             seven_rules.contested,
             seven_rules.has_copy,
+            seven_rules.restorable,
+            seven_rules.in_use,
             seven_rules.collides,
         ),
         CallState: (answerable,),
@@ -67,6 +69,7 @@ _SORTS: Final = MappingProxyType(
         "n": "node",
         "j": "key",
         "k": "key",
+        "d": "data",
         "p": "key",
         "q": "key",
     }

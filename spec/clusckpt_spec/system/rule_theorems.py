@@ -21,6 +21,7 @@ from clusckpt_spec.system.terms import Term
 def restored_key_is_the_copy(s: State, r: Term, q: Term, p: Term, k: Term) -> Term:
     """Once every root that covers a key is restored, an uncontested key equals its copy.
 
+    A contested key equals one of the copies.
     If `q` has restored the same root on that node, it is online and has captured the new tree.
 
     Rules 2, 3 and 6 need this invariant. It is not among those that every proof assumes: closed
@@ -30,10 +31,12 @@ def restored_key_is_the_copy(s: State, r: Term, q: Term, p: Term, k: Term) -> Te
     n, (i,) = s.owner(r), bound(s, "key", "i")
     all_restored = ForAll([i], Implies(And(s.stored(r, i), s.under(i, k)), s.restored(r, i)))
     is_decided = And(pending(s, r), seven_rules.has_copy(s, r, p, k), all_restored)
+    is_covered = And(pending(s, r), s.stored(r, p), s.under(p, k), all_restored)
     overwritten = And(pending(s, r), s.restored(r, p), q != r, s.owner(q) == n, s.restored(q, p))
     captured = Implies(And(exists(s, n, p), s.under(p, k)), s.copy(q, p, k) == s.registry(n, k))
     return And(
         Implies(is_decided, s.registry(n, k) == s.copy(r, p, k)),
+        Implies(is_covered, seven_rules.restorable(s, r, k, s.registry(n, k))),
         Implies(overwritten, And(online(s, q), captured)),
     )
 

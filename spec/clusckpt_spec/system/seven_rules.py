@@ -10,7 +10,7 @@ Throughout, `r` and `q` are resources, `p` is a checkpointed key (a root), and `
 
 from z3 import And, Exists, ForAll, If, Implies, Not, Or
 
-from clusckpt_spec.system.call_state import CallState, answerable
+from clusckpt_spec.system.call_state import CallState
 from clusckpt_spec.system.events import event
 from clusckpt_spec.system.state import (
     State,
@@ -65,6 +65,21 @@ def has_copy(s: State, r: Term, p: Term, k: Term) -> Term:
     return And(s.stored(r, p), s.under(p, k), Not(contested(s, r, p, k)))
 
 
+def restorable(s: State, r: Term, k: Term, d: Term) -> Term:
+    """A stored copy of `r` has data `d` at key `k`, or needs `k` as a parent and `d` is empty."""
+    (i,) = bound(s, "key", "i")
+    covers = And(s.under(i, k), s.copy(r, i, k) == d)
+    creates = And(above(s, k, i), d == s.empty())
+    return Exists([i], And(s.stored(r, i), Or(covers, creates)))
+
+
+def in_use(s: State, n: Term, k: Term) -> Term:
+    """A resource that is online or offline pending on node `n` has a checkpoint on key `k`."""
+    (x,), (i,) = bound(s, "resource", "x"), bound(s, "key", "i")
+    is_up = And(Or(online(s, x), stopping(s, x)), s.owner(x) == n)
+    return Exists([x, i], And(is_up, s.checkpoint(x, i), s.under(i, k)))
+
+
 def collides(s: State, r: Term, k: Term) -> Term:
     """Another resource is coming online on the node of `r`, with a root at, above or below `k`."""
     (x,), (i,) = bound(s, "resource", "x"), bound(s, "key", "i")
@@ -113,11 +128,18 @@ def offline_change_is_overwritten(
 
 @step_property(r="resource", p="key", k="key")
 def tree_is_restored_before_online(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
-    """A resource moves while stopped and keeps its copy. Before it is online, the tree is there."""
-    starts = And(comes_online(s, t, r), has_copy(s, r, p, k))
+    """A resource moves while stopped and keeps its copy. Before it is online, the tree is there.
+
+    If nested copies differ at a key, the key comes from one of them.
+    """
+    starts, there = (
+        And(comes_online(s, t, r), s.stored(r, p), s.under(p, k)),
+        s.registry(t.owner(r), k),
+    )
+    from_another = And(contested(s, r, p, k), restorable(s, r, k, there))
     return And(
         Implies(t.owner(r) != s.owner(r), And(Not(running(t, r)), keeps_copy(s, t, r, p, k))),
-        Implies(starts, s.registry(t.owner(r), k) == s.copy(r, p, k)),
+        Implies(starts, Or(there == s.copy(r, p, k), from_another)),
     )
 
 
@@ -149,12 +171,12 @@ def instances_overwrite_each_other(s: State, t: State, r: Term, q: Term, p: Term
 
 @step_property(r="resource", x="resource")
 def checkpoint_code_is_not_passed(_s: CallState, t: CallState, r: Term, x: Term) -> Term:
-    """If `r` sends a checkpoint code to `x`, the DLL of `x` never gets it, and the call can return.
+    """If `r` sends a checkpoint code to `x`, the DLL of `x` never gets it.
 
     This rule alone is about a separate system, whose state is the calls in progress.
     """
     is_issued = And(t.request(r, x), t.checkpoint_code(r))
-    return Implies(is_issued, And(Not(t.passed(r, x)), answerable(t, r, x)))
+    return Implies(is_issued, Not(t.passed(r, x)))
 
 
 # Our formulas: two more effects, and what else may happen to each symbol.
@@ -178,14 +200,19 @@ def database_restore_brings_the_backup(s: State, t: State, r: Term, p: Term, k: 
 def registry_otherwise_stays(s: State, t: State, n: Term, k: Term) -> Term:
     """A key changes only by an edit, or by a restore for a resource that is coming online there.
 
-    A restore writes the stored copy, and creates the missing parents of its root.
+    A restore writes the stored copy, and creates the missing parents of its root. Where no running
+    resource uses the key, it may begin as soon as the node is the owner, and may delete the old
+    tree while online pending.
     """
     e, (r,), (p,) = event(s), bound(s, "resource", "r"), bound(s, "key", "p")
     new = t.registry(n, k)
     replaced = And(s.under(p, k), new == s.copy(r, p, k))
     created = And(above(s, k, p), Not(exists(s, n, k)), new == s.empty())
-    arrives = And(pending(s, r), s.owner(r) == n, s.stored(r, p))
-    restored = Exists([r, p], And(arrives, Or(replaced, created)))
+    arrives = And(pending(s, r), s.owner(r) == n)
+    early = And(t.owner(r) == n, Not(in_use(s, n, k)))
+    cleared = And(early, pending(t, r), s.under(p, k), new == s.absent())
+    writes = And(Or(arrives, early), Or(replaced, created))
+    restored = Exists([r, p], And(s.stored(r, p), Or(writes, cleared)))
     return And(
         Implies(e.edits(n, k), new == e.written()),
         Implies(And(Not(e.edits(n, k)), new != s.registry(n, k)), restored),
@@ -204,7 +231,8 @@ def list_otherwise_stays(s: State, t: State, r: Term, p: Term) -> Term:
 def copy_otherwise_stays(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
     """A removal or a loss deletes a copy. Otherwise only a capture changes it.
 
-    An edit while online pending may be captured. So may the tree while offline pending.
+    An edit while online pending may be captured in its own step. So may the tree while offline
+    pending.
     """
     e, n = event(s), s.owner(r)
     drops = Or(e.removes(r, p), e.loses(r, p))
@@ -269,7 +297,9 @@ def setting_survives(s: State, t: State, r: Term, p: Term, k: Term, d: Term) -> 
         conclusion=Implies(online(t, r), t.registry(t.owner(r), k) == d),
         superseded=And(running(s, r), e.edits(n, k), t.registry(n, k) != d),
         exceptions={
-            "collision": And(Or(online(s, r), stopping(s, r)), collides(s, r, k)),
+            "collision": And(
+                Or(online(s, r), stopping(s, r)), collides(s, r, k), t.registry(n, k) != d
+            ),
             "nested root": And(comes_online(s, t, r), contested(s, r, p, k)),
             "removal": e.removes(r, p),
             "database restore": e.restores_database(),

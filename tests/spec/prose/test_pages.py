@@ -125,7 +125,7 @@ def test_overview_lists_no_unused_symbol() -> None:
     )
     used = " ".join([*CODE.findall(page), *(text for _, text in rows if text.startswith("`"))])
 
-    assert {"runs", "has_copy", "edits"} <= dict(rows).keys()
+    assert {"passed", "has_copy", "edits"} <= dict(rows).keys()
     assert [name for name, _ in rows if not re.search(rf"\b{name}\b", used)] == []
 
 
