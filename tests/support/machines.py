@@ -4,8 +4,10 @@ On a failure, both machines report a program of events that can be replayed. Eve
 small number or a name, so that Hypothesis can shrink the program well.
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 from typing import TypeVar, get_args
 
 from hypothesis import Phase, seed, settings
@@ -19,8 +21,9 @@ from hypothesis.stateful import (
 
 from clusckpt_model.names import FoldedPath, fold, join_path
 from clusckpt_model.rules import Rulebook
+from clusckpt_model.rules.capture import local_copy
 from clusckpt_model.state import STOPPED, Checkpoint, ClusterState, Quorum
-from clusckpt_model.steps import internal_events, step
+from clusckpt_model.steps import Outcome, internal_events, step
 from clusckpt_proofs.agreement import FiniteScope, explained
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.api.control_codes import ControlCode
@@ -92,7 +95,7 @@ EVENTS_OF: dict[str, tuple[type[AnyEvent], ...]] = {
     "begin_offline": (events.OfflineClusterResource, events.TakeOffline),
     "save": (events.CaptureCheckpoint,),
     "complete_offline": (events.DllOffline,),
-    "terminate": (events.DllTerminate,),
+    "terminate": (events.DllTerminate, events.OfflineClusterResource),
     "capture": (events.CaptureCheckpoint,),
     "take_snapshot": (events.TakeSnapshot,),
     "store_snapshot": (events.StoreSnapshot,),
@@ -465,24 +468,114 @@ class ModelMachine(RuleBasedStateMachine):
         return [(name, entry) for name, entry in self._checkpoints() if entry.root]
 
 
+_KINDS = (
+    *(events.InternalEvent,) * 6,
+    *(events.OnlineClusterResource, events.BackupClusterDatabase) * 2,
+    *(
+        kind
+        for kind in get_args(AnyEvent)
+        if kind in {*chain(*EVENTS_OF.values())}
+        if kind.traits.origin != "service"
+    ),
+)
+
+
+def _effects(before: ClusterState, outcome: Outcome) -> Iterator[str]:
+    """Yield the actions of an outcome, and which rules changed any data in it."""
+    after, actions = outcome.state, {move.action for move in outcome.moves}
+    yield from actions
+    if "backup" in actions and before.copies:
+        yield "backup of a copy"
+    for name, resource in after.resources.items():
+        node, old = after.owner_of(name), before.resources.get(name)
+        for root, entry in resource.checkpoints.items():
+            is_captured = {"write", "delete_tree", "capture", "store_snapshot"} & actions
+            if is_captured and before.copies.get((name, root)) != after.copies.get((name, root)):
+                yield "captured change"
+            tree = local_copy(before, node, entry)
+            if {"restore", "replicate"} & actions and tree not in (
+                None,
+                local_copy(after, node, entry),
+            ):
+                was_here = old and old.state not in STOPPED and before.owner_of(name) == node
+                is_own = any(move.arguments[:1] == (name,) for move in outcome.moves)
+                yield "overwriting restore"
+                yield from ["collision"] if was_here and not is_own else []
+
+
 class AgreementMachine(RuleBasedStateMachine):
     """Runs the model and the transition system in lockstep, in a scope too large to enumerate."""
 
-    def __init__(self, scope: FiniteScope, rulebook: Rulebook) -> None:
-        """Start both in the scope's initial state. The rulebook applies to the model."""
+    def __init__(self, scope: FiniteScope, rulebook: Rulebook, reached: Counter) -> None:
+        """The rulebook applies to the model. `reached` counts what the compared steps did."""
         super().__init__()
         self.scope, self.rulebook, self.abstraction = scope, rulebook, Abstraction(scope)
-        self.state = scope.start
+        self.state, self.reached = scope.start, reached
 
-    @rule(event=st.integers(0, 10_000), choice=choices)
-    def model_moves(self, event: int, choice: int) -> None:
-        """Check that the transition system allows a step of the model."""
-        happened = _pick(self.scope.events, event)
-        outcomes = sorted(step(self.state, happened, self.rulebook), key=lambda one: one.status)
+    @initialize(roots=st.lists(picks, min_size=3, max_size=3))
+    def start(self, roots: list[int]) -> None:
+        """Bring the resources online with a checkpoint, on different nodes and with other data."""
+        scope = self.scope
+        for number, (name, root) in enumerate(zip(scope.resource_names, roots, strict=False)):
+            self.perform(
+                events.MoveClusterGroup(scope.groups[number], _pick(scope.node_names, number))
+            )
+            key = _pick(scope.keys, root)
+            self.write(fold(name), key, number)
+            self.perform(events.ClusterResourceControl(name, ADDS[0].value, key))
+            self.perform(events.OnlineClusterResource(name))
+
+    def write(self, resource: str, root: str, number: int) -> None:
+        """Change a key at or under a root, on the owner of a resource."""
+        writes = [
+            event
+            for event in self.scope.events
+            if isinstance(event, events.RegSetValueEx | events.RegCreateKeyEx)
+            if event.node == self.state.owner_of(resource) and event.key.startswith(root)
+        ]
+        self.perform(_pick(writes, number))
+
+    @rule(resource=picks, number=st.integers(0, 20), waits=either)
+    def change_settings(self, resource: int, number: int, *, waits: bool) -> None:
+        """Write to the checkpointed trees of a resource, which few of all writes do."""
+        name = fold(_pick(self.scope.resource_names, resource))
+        listed = self.state.resources[name].checkpoints if name in self.state.resources else {}
+        for root in sorted(entry.given for entry in listed.values()):
+            self.write(name, root, number)
+            if waits:
+                self.perform(events.CaptureCheckpoint(name, root))
+
+    @rule(group=picks, other=picks)
+    def bring_together(self, group: int, other: int) -> None:
+        """Move a group to the node of another one, where their roots can collide."""
+        node = self.state.groups[fold(_pick(self.scope.groups, group + other + 1))].owner
+        self.perform(events.MoveClusterGroup(_pick(self.scope.groups, group), node))
+
+    @rule(kind=st.sampled_from(_KINDS), number=st.integers(0, 10_000), choice=choices)
+    def model_moves(self, kind: type[AnyEvent], number: int, choice: int) -> None:
+        """Draw the kind first: most events of a scope are writes, or steps that are not enabled."""
+        enabled = {*internal_events(self.state, self.rulebook)}
+        candidates = [
+            event
+            for event in self.scope.events
+            if isinstance(event, kind) and (event.traits.origin != "service" or event in enabled)
+        ]
+        if candidates:
+            self.perform(_pick(candidates, number), choice)
+
+    def perform(self, event: AnyEvent, choice: int = 0) -> None:
+        """Check that the transition system allows every outcome of an event."""
+        outcomes = sorted(
+            step(self.state, event, self.rulebook),
+            key=lambda outcome: (outcome.status, -len(outcome.moves)),
+        )
         for outcome in outcomes:
             after, reason = explained(self.abstraction, self.state, outcome)
 
-            assert reason == "", f"{happened}: {reason}, in {after}"
+            assert reason == "", f"{event}: {reason}, in {after}"
+        self.reached.update(
+            {name for outcome in outcomes for name in _effects(self.state, outcome)}
+        )
         if outcomes:
             self.state = _pick(outcomes, choice).state
 
@@ -529,14 +622,16 @@ def check_model(
 
 def check_agreement(
     scope: FiniteScope, how: settings, rulebook: Rulebook | None = None, first: int | None = None
-) -> None:
-    """Run the agreement machine on a scope, by its own rulebook or by another."""
+) -> Counter:
+    """Run the agreement machine, by the scope's rulebook or another. Return what it reached."""
+    reached = Counter()
 
     class Machine(AgreementMachine):
         def __init__(self) -> None:
-            super().__init__(scope, rulebook or scope.rules)
+            super().__init__(scope, rulebook or scope.rules, reached)
 
     _run(Machine, how, first)
+    return reached
 
 
 def _run(machine: type[RuleBasedStateMachine], how: settings, first: int | None) -> None:
