@@ -121,9 +121,10 @@ class Adapter:
             wait_until(self.cluster.agents[node].has_captured_everything, f"a capture on {node}")
 
     def observe(self, states=(), owners=(), registry=None, stored=None):
-        locations = self.cluster.locations() if states or owners else {}
+        locations = self.cluster.locations() if owners else {}
+        known = self.cluster.states() if states else {}
         seen = {
-            "states": {name: "Online" if name in locations else "Offline" for name in states},
+            "states": {name: known[name] for name in states},
             "owners": {group: locations[group] for group in owners if group in locations},
             "registry": {},
             "stored": {},

@@ -86,6 +86,16 @@ class Cluster:
         resources = self.status().iterfind("resources/resource")
         return {resource.get("id"): node.get("name") for resource in resources for node in resource}
 
+    def states(self):
+        """Return the Windows name of each resource's state."""
+        names = {"Started": "Online", "Starting": "OnlinePending", "Stopping": "OfflinePending"}
+        return {
+            resource.get("id"): "Failed"
+            if resource.get("failed") == "true"
+            else names.get(resource.get("role"), "Offline")
+            for resource in self.status().iterfind("resources/resource")
+        }
+
     def settle(self):
         """Wait until Pacemaker has nothing left to do."""
 
