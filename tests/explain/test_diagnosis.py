@@ -166,6 +166,14 @@ def test_check_explains_only_a_lost_setting(path):
     assert "What happened" not in output
 
 
+def test_a_missing_subkey_is_a_lost_setting_without_a_known_cause():
+    path = DATA / "incidents/no-grandchildren.jsonl"
+    output = CliRunner().invoke(app, ["check", str(path), "--diagnose"]).stdout
+
+    assert output.startswith("violates")
+    assert "That depends on the cause." in output
+
+
 def test_check_describes_the_accepted_run():
     """The write came while the online was pending."""
     path = DATA / "explain" / "write-while-pending.jsonl"

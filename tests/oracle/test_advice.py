@@ -115,6 +115,7 @@ def verdicts(seed, folder):
     [
         (5, "late capture", "violates"),
         (61, "pending", "violates"),
+        pytest.param(81, "pending", "violates", marks=pytest.mark.thorough),
         (97, "pending", "violates"),
         (105, "failed restore", "unconditional"),
         (183, "pending", "violates"),

@@ -89,6 +89,7 @@ def formula_of(request, tmp_path):
         ("return BoolVal(s.status(r) == ONLINE)", "any or all"),
         ("return And(str(s.status(r)) == 'online')", TEST),
         ("return Implies(s.up(n), t.up(n), online(s, r))", "too many arguments"),
+        ("return Implies(s.up(n), t.up(n), [online(s, r)])", "too many arguments"),
         ("return Not(s.up(n), t.up(n))", "too many arguments"),
         ("return Implies(len({n, s.owner(r)}) == 1, Not(s.up(n)))", TEST),
         ("return for_all(lambda m: s.up(m))", "has no variable"),

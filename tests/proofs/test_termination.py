@@ -44,6 +44,11 @@ STALLING = {
         {"capture": disabled, "store_snapshot": disabled},
         "capture_ends/enabled",
     ),
+    "forgets a change when a node joins": (
+        WINDOWS_OBSERVED,
+        {"join": sets(dirty=lambda *_: NEVER)},
+        "capture_ends/stable/join",
+    ),
     "reads forever": (
         WINDOWS_OBSERVED,
         {"take_snapshot": keeps("snapshot")},

@@ -6,7 +6,7 @@ argument, as in `Implies(a, b, c)`, for a context that it ignores. Neither shows
 
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from typing import Any, Final
 
 import z3
@@ -14,6 +14,8 @@ import z3
 from clusckpt_proofs.queries.mistakes import is_trusted, reject, reporting_caught_errors
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.terms import Term
+
+_CONTEXT_OF: Final = "_ctx_from_ast_arg_list"
 
 _LITERALS: Final = (z3.Z3_OP_DT_CONSTRUCTOR, z3.Z3_OP_TRUE, z3.Z3_OP_FALSE)
 
@@ -28,7 +30,7 @@ def _check_truth_value(term: Term) -> None:
 
 
 def _check_context(_terms: Iterable[Term], context: object = None) -> None:
-    if isinstance(context, z3.ExprRef | bool):
+    if not isinstance(context, z3.Context | None):
         name = sys._getframe(2).f_code.co_name  # noqa: SLF001
         reject(f"{name} has too many arguments", "combine them with And or Or")
 
@@ -68,7 +70,10 @@ def guarded() -> Iterator[None]:
     with (
         reporting_caught_errors(),
         _checked(z3.AstRef, "__bool__", _check_truth_value),
-        _checked(z3.z3, "_ctx_from_ast_arg_list", _check_context),
+        # The name is private. Without it, queries still work, and a test reports the lost check.
+        _checked(z3.z3, _CONTEXT_OF, _check_context)
+        if hasattr(z3.z3, _CONTEXT_OF)
+        else nullcontext(),
         _checked(Reading, "__eq__", _check_reading),
     ):
         yield
