@@ -5,7 +5,6 @@ import pytest
 from clusckpt.files.cluster_checks import checkpoint_faults
 from clusckpt.files.locations import Fault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource, View
-from clusckpt_spec.register.record import RuleID
 
 
 def resource_with(*keys: tuple[str, View], crypto: tuple[str, ...] = ()) -> Resource:
@@ -26,7 +25,6 @@ def test_distinct_checkpoints_are_accepted() -> None:
     assert list(checkpoint_faults(resource, ("resources", 0))) == []
 
 
-@pytest.mark.rule(RuleID.ADD_REGISTRY)
 @pytest.mark.parametrize("view", ["native", "32", "64"])
 def test_duplicate_key_is_rejected(view: View) -> None:
     """The second key is rejected in any case and any view."""

@@ -4,13 +4,11 @@ import pytest
 
 from clusckpt.files.key_checks import crypto_fault, key_fault
 from clusckpt.files.locations import Fault
-from clusckpt_spec.register.record import RuleID
 
 KEY = r"a key relative to HKEY_LOCAL_MACHINE, such as Software\Example"
 CRYPTO = r"Type\Name\Key with a decimal provider type (CKPT-ADD-CRYPTO)"
 
 
-@pytest.mark.rule(RuleID.ADD_REGISTRY)
 @pytest.mark.parametrize(
     "key",
     [
@@ -28,7 +26,6 @@ def test_valid_keys_are_accepted(key: str) -> None:
     assert key_fault(key) is None
 
 
-@pytest.mark.rule(RuleID.ADD_REGISTRY)
 @pytest.mark.parametrize(
     ("key", "fault"),
     [
@@ -98,7 +95,6 @@ def test_malformed_keys_are_rejected(key: str, fault: Fault) -> None:
     assert key_fault(key) == fault
 
 
-@pytest.mark.rule(RuleID.ADD_CRYPTO)
 @pytest.mark.parametrize(
     "checkpoint",
     [
@@ -113,7 +109,6 @@ def test_valid_crypto_checkpoints_are_accepted(checkpoint: str) -> None:
     assert crypto_fault(checkpoint) is None
 
 
-@pytest.mark.rule(RuleID.ADD_CRYPTO)
 @pytest.mark.parametrize(
     "checkpoint",
     [

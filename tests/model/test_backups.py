@@ -56,7 +56,6 @@ def test_registry_only_backup_has_no_crypto_files(cluster: Driver) -> None:
     assert files == OWN | {f"{GUID}\\00000001.CPT", "B\\00000001.CPT"}
 
 
-@pytest.mark.rule("CKPT-IN-BACKUP")
 @pytest.mark.parametrize(
     ("path", "expected"),
     [

@@ -23,7 +23,6 @@ types = st.sampled_from([*DEFAULT_PROVIDERS, 2, 75, 2**32 - 1])
 parts = st.text(st.characters(exclude_characters="\\\0"), max_size=5)
 
 
-@pytest.mark.rule("CKPT-ADD-CRYPTO")
 @given(types, parts, st.text(st.characters(exclude_characters="\0"), min_size=1, max_size=5))
 def test_container_name_round_trips(number: int, provider: str, key: str) -> None:
     name = ContainerName(number, provider, key)
@@ -32,7 +31,6 @@ def test_container_name_round_trips(number: int, provider: str, key: str) -> Non
     assert name.canonical.canonical == name.canonical
 
 
-@pytest.mark.rule("CKPT-ADD-CRYPTO")
 @pytest.mark.parametrize(
     "text",
     [
@@ -85,7 +83,6 @@ def test_omitted_provider_without_default_matches_no_provider() -> None:
     assert container_id(r"75\\K") != container_id(rf"75\{STRONG}\K")
 
 
-@pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_container_aliases_are_distinct_checkpoint_names() -> None:
     """Checkpoint names are compared as given, so the aliases differ (A20)."""
     one, other = crypto_checkpoint(r"1\\K"), crypto_checkpoint(rf"1\{STRONG}\K")

@@ -35,7 +35,6 @@ def test_nodes_start_up_and_resources_start_offline() -> None:
     assert state.resources[fold("R")].restored == frozenset()
 
 
-@pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD")
 def test_initial_copies_come_from_the_owner() -> None:
     """A checkpoint whose root is missing on the owner has no stored copy."""
     roots = (RegistryCheckpoint("software\\a"), RegistryCheckpoint("Software\\Missing"))
@@ -69,7 +68,6 @@ def test_registries_contain_the_declared_keys() -> None:
     assert state.nodes[fold("N2")].registry == EMPTY_KEY
 
 
-@pytest.mark.rule("CKPT-ADD-REGISTRY-32BIT")
 def test_views_name_different_roots() -> None:
     """The same path in two views has one name but refers to two keys."""
     plain = registry_checkpoint(RegistryCheckpoint("Software\\A"))

@@ -24,7 +24,6 @@ def test_folding_is_idempotent_and_keeps_the_length(name: str) -> None:
     assert len(fold(name)) == len(name)
 
 
-@pytest.mark.rule("CKPT-ADD-REGISTRY")
 @pytest.mark.parametrize("text", ["", "\\Software", "Software\\", "Software\\\\Acme", "A\0B"])
 def test_invalid_paths_are_refused(text: str) -> None:
     """The cases are an empty component, a NUL and a leading backslash."""

@@ -22,7 +22,6 @@ from clusckpt_spec.system.terms import Term
 NEW = 3
 
 
-@pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-KB-CAPTURE-ONLINE")
 def test_liveness_is_claimed_only_with_delayed_capture() -> None:
     """Readings with immediate capture do not need the claim."""
     promising = {name for name, one in READINGS.items() if captures_eventually(one)}

@@ -34,7 +34,6 @@ def test_schedule_loses_data_for_any_conflict() -> None:
     assert list(schedule_obligations(CALLS, LIVE_PAIR)) == []
 
 
-@pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
 @pytest.mark.parametrize("movers", MOVERS)
 def test_schedule_has_at_most_eight_events(reading: Reading, movers: tuple[str, ...]) -> None:

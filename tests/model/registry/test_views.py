@@ -80,7 +80,6 @@ def test_x86_has_one_view(path: Path, view: View) -> None:
     assert canonical(path, view, platform="x86") == canonical(path)
 
 
-@pytest.mark.rule("CKPT-ADD-REGISTRY-32BIT")
 @pytest.mark.parametrize(
     ("key", "lies"),
     [

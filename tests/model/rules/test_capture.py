@@ -226,7 +226,7 @@ def test_capture_of_other_resource_restore_depends_on_choice(
     assert seen == possible
 
 
-@pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-CRYPTO-CONTAINERS")
+@pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_mscs_page_capture_logs_failure_for_missing_root() -> None:
     """Under mscs-page, capturing a missing root of an online resource logs a failure."""
     cluster = online()

@@ -191,7 +191,6 @@ def test_monitored_container_is_captured_while_going_offline(choice: str, keys: 
     assert cluster.copied_keys("A", BOX) == keys
 
 
-@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_reading_selects_the_required_restores() -> None:
     """Online waits for every copy, every checkpoint (A27), or nothing under live-pair."""
     fatal = rules_with({AmbiguityID.A27: "fatal"}).reading
@@ -207,7 +206,6 @@ def test_reading_selects_the_required_restores() -> None:
     )
 
 
-@pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE")
 @pytest.mark.parametrize(
     ("tree", "copies", "clause"),
     [
@@ -223,7 +221,6 @@ def test_reading_selects_the_deletion_clause(tree: str, copies: str, clause: obj
     assert select_deletion(rules_with(choices).reading) is clause
 
 
-@pytest.mark.rule("CKPT-IN-BACKUP", "CKPT-NAMES-CASELESS")
 def test_reading_selects_backup_and_name_comparison() -> None:
     """A36 determines the contents of a backup, and A9 how names are compared."""
     other = rules_with({AmbiguityID.A36: "registry-only", AmbiguityID.A9: "case-sensitive"}).reading

@@ -101,7 +101,7 @@ def test_restore_changes_only_the_owner_node(cluster: Driver) -> None:
     assert cluster.value("N2", KEY) == "first"
 
 
-@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-KB-RESTORE-AT-ONLINE")
+@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_missing_copy_is_required_only_when_fatal(cluster: Driver) -> None:
     """The resource waits for a missing copy only if a missing copy is fatal (A27)."""
     box, root = listed(cluster)
@@ -160,7 +160,6 @@ def test_container_restore_is_captured_under_an_alias(name: str, keys: str | Non
     assert cluster.copied_keys("A", BOX) == (keys or "k1")
 
 
-@pytest.mark.rule("CKPT-INSTANCES")
 def test_container_restore_changes_no_registry_tree() -> None:
     """The restore of a container changes no tree that another resource has a checkpoint of."""
     cluster = Driver()

@@ -184,7 +184,7 @@ def test_adding_nested_root_depends_on_the_choice(
     assert added == ({first, OTHER} if answer is FAILS else {first, OTHER, second})
 
 
-@pytest.mark.rule("CKPT-ADD-REGISTRY", "CKPT-INSTANCES")
+@pytest.mark.rule("CKPT-ADD-REGISTRY")
 @pytest.mark.parametrize(
     ("choice", "answer"), [("allowed", Status.ERROR_SUCCESS), ("refused", FAILS)]
 )

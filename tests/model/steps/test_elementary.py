@@ -134,7 +134,6 @@ def test_deletion_uses_the_rulebook_clause(cluster: Driver) -> None:
     assert len(delete(later, Transition(cluster.state), A).state.copies) == 2
 
 
-@pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_persistent_state_is_separate_from_resource_state(cluster: Driver) -> None:
     state = set_persistent_state(cluster.state, [A], online=True)
 

@@ -89,7 +89,7 @@ def test_deleting_ancestor_but_not_subkey_deletes_the_root(
     assert cluster.copied("A", root) == copied
 
 
-@pytest.mark.rule("CKPT-ROOT-DELETED", "CKPT-OFFLINE-OVERWRITTEN")
+@pytest.mark.rule("CKPT-ROOT-DELETED")
 def test_monitoring_resumes_after_next_online() -> None:
     """The next online restores the last good copy and monitors its key again."""
     cluster = made_anew()

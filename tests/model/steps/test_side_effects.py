@@ -108,7 +108,6 @@ def test_replication_skips_down_and_ineligible_nodes() -> None:
     assert bound.value("N2", KEY) is None
 
 
-@pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_resource_deletion_keeps_replicated_trees() -> None:
     """Deleting a resource leaves its replicated trees on the other nodes (A31)."""
     cluster = cluster_with(A31="eager")

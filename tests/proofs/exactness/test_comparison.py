@@ -65,7 +65,6 @@ def test_one_differing_method_is_a_disagreement() -> None:
     assert not replace(found, executed=frozenset({"A"})).agrees
 
 
-@pytest.mark.rule("CKPT-INSTANCES")
 def test_nothing_is_executed_without_a_conflict() -> None:
     apart = replace(SHARED, hosts=((0,), (1,)))
 
