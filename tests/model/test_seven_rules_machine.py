@@ -113,6 +113,8 @@ class SevenRules(RuleBasedStateMachine):
         # Whichever step the Cluster service takes next must be right too.
         for enabled in sorted(internal_events(self.state, self.rulebook), key=repr):
             self.outcomes(enabled)
+        if self.expected.unsaved:
+            self.outcomes(events.CaptureDelayPasses(), ExpectedCluster.wait)
 
     def outcomes(self, event, effect=None):
         """Return the states after an event with what is expected of each, and queue their check."""
@@ -184,14 +186,21 @@ class SevenRules(RuleBasedStateMachine):
         }.get(value, (events.RegSetValueEx(node, key, "v", value), old | {key: value}))
         self.send(event, effect=lambda expected: expected.edit(node, key, new))
 
-    @rule(resource=resources, number=st.integers(0, 3), value=values, waits=st.booleans())
-    def edit_settings(self, resource, number, value, waits):
+    @rule(
+        resource=resources,
+        number=st.integers(0, 3),
+        value=values,
+        then=st.sampled_from(["", "wait", "snapshot"]),
+    )
+    def edit_settings(self, resource, number, value, then):
         """Edit a checkpointed key on the owner. An arbitrary edit would seldom hit one."""
         roots = [root for _, root in self.expected.checkpoints(resource)]
         own = [key for key in KEYS if any(is_under(root, key) for root in roots)] or KEYS
         self.edit(self.expected.owner(resource), own[number % len(own)], value)
-        if waits:
+        if then == "wait":
             self.wait()
+        elif then == "snapshot" and roots:  # The next edit then comes in the middle of a capture.
+            self.send(events.TakeSnapshot(resource, min(roots)))
 
     @precondition(lambda self: self.rulebook.delays_captures)
     @rule()
@@ -238,6 +247,14 @@ class SevenRules(RuleBasedStateMachine):
         self.send(
             events.BackupClusterDatabase("B"), effect=lambda e: setattr(e, "backup", {**e.copies})
         )
+
+    @precondition(lambda self: self.expected.backup is not None and self.state.nodes["N1"].up)
+    @rule()
+    def try_the_backup(self):
+        """A backup includes the checkpoints only if a database restore would bring them back."""
+        self.event = events.RestoreClusterDatabase("B", "N1", force=True)
+        (outcome,) = self.model(self.state, self.event, self.rulebook)
+        self.require(RuleID.IN_BACKUP, copies_in(outcome.state), self.expected.backup)
 
     def require(self, name, actual, expected):
         """Compare, and count that a rule was exercised."""
