@@ -138,6 +138,9 @@ def crash_after_stop(checked: CheckedTrace) -> list[str]:
     history, start = checked.findings and checked.findings.run.lines, report.violating_step
     if not (isinstance(history, History) and report.run and start and start.node):
         return []
+    wrong = report.violations[0].mismatch
+    if wrong is None or wrong.part is not Part.REGISTRY:
+        return []
     name = resource_of(start.event)
     own = (s for s in reversed(report.run[: report.accepted]) if resource_of(s.event) == name)
     stop = next((step for step in own if not isinstance(step.event, DllOffline)), None)
@@ -147,8 +150,7 @@ def crash_after_stop(checked: CheckedTrace) -> list[str]:
     other = History(history.header, [death if s.rank == stop.rank else s for s in history.steps])
     semantics = Semantics(checked.rules, longest_delay(checked.header))
     solutions = solutions_at(history, semantics, start, other)
-    is_of_data = (wrong := report.violations[0].mismatch) and wrong.part is Part.REGISTRY
-    if not (is_of_data and solutions and all(start.rank in found.placed for found in solutions)):
+    if not (solutions and all(start.rank in found.placed for found in solutions)):
         return []
     node = stop.source.event.node
     line = f'{{"call": "NodeCrash", "node": {quoted(node)}, "at": TIME}}'

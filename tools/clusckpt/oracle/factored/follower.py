@@ -101,10 +101,10 @@ class ProductFollower(BaseFollower[FactoredStates]):
 
         `settled`: no resource is pending after a line. `restores_succeed`: as for `Transitions`.
         """
-        self._start = initial_state(header)
+        start = initial_state(header)
         model = transitions_for(rules, restores_succeed=restores_succeed)
         states, rules = (
-            initial_states(self._start, model, repairs=keep_going, settled=settled),
+            initial_states(start, model, repairs=keep_going, settled=settled),
             model.rules,
         )
         now = self._record(states, IncompleteLog(header, rules))

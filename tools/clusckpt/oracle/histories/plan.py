@@ -15,6 +15,7 @@ from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.histories.roots import RootHistory, Solution
 from clusckpt.oracle.histories.runs import Runs, Semantics, is_understood
 from clusckpt.oracle.histories.steps import Step, arranged
+from clusckpt.oracle.partial_order import resource_of
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 
@@ -100,7 +101,7 @@ def _control_steps(history: History) -> tuple[dict[Folded, list[Step]], set[Fold
         if isinstance(step.event, events.RegistryWrite) and step.observed is None:
             continue
         event = step.source.event if step.closes and step.source else step.event
-        resource = state.resources.get(fold(getattr(event, "resource", "")))
+        resource = state.resources.get(resource_of(event))
         group = resource.group if resource else fold(getattr(event, "group", "")) or None
         if not is_understood(step):
             unclear.add(None if event.traits.can_change("lists") else group)

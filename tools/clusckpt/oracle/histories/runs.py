@@ -21,6 +21,7 @@ from typing import Final, NamedTuple
 from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, has_status
 from clusckpt.oracle.histories.accesses import Access
 from clusckpt.oracle.histories.steps import Step, precedes
+from clusckpt.oracle.partial_order import resource_of
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.state import ClusterState
@@ -124,7 +125,7 @@ class Runs:
     def _starts(self, step: Step) -> bool:
         event = step.event
         is_start = isinstance(event, events.OnlineClusterResource)
-        return is_start and _resource(step) in self._needing and _is_accepted(step)
+        return is_start and resource_of(step.event) in self._needing and _is_accepted(step)
 
     def _stops(self, step: Step, node: Folded) -> bool:
         """Return whether a step can stop the resource on a node."""
@@ -135,18 +136,18 @@ class Runs:
             return False
         if isinstance(event, events.MoveClusterGroup):
             return fold(event.node or "") != node
-        return isinstance(event, _Stop) and _resource(step) in self._needed
+        return isinstance(event, _Stop) and resource_of(step.event) in self._needed
 
     def _read_logs(self, steps: Sequence[Step], starts: Sequence[Step]) -> None:
         """Pair each start with the next end on its node, which clock skew does not affect."""
         name, latest = self._name, dict[Folded, ResourceRun]()
-        has_own_log = any(_resource(step) == name for step in starts)
+        has_own_log = any(resource_of(step.event) == name for step in starts)
         firsts = {step.thread: step for step in reversed(steps)}
         lasts = {step.thread: step for step in steps}
         others: list[tuple[ResourceRun, Step]] = []
         for step in steps:
             run = latest.get(step.node or Folded(""))
-            is_own = _resource(step) == name
+            is_own = resource_of(step.event) == name
             if step.node and self._starts(step) and (is_own or not has_own_log):
                 if has_own_log or run is None or run.end:
                     latest[step.node] = ResourceRun(step.node, firsts[step.thread], step, step)
@@ -172,7 +173,7 @@ class Runs:
         """End a run at somebody else's step, unless its own log ends it."""
         is_move = isinstance(step.event, events.MoveClusterGroup)
         is_crash = isinstance(step.event, events.NodeCrash)
-        is_failure = _resource(step) == self._name and step.event.traits.origin == "tool"
+        is_failure = resource_of(step.event) == self._name and step.event.traits.origin == "tool"
         if run.end is None and (is_crash or is_failure or (is_move and not has_own_log)):
             run.end = run.last = step
             run.is_orderly = is_move
@@ -217,7 +218,9 @@ class Runs:
         self.is_complete &= is_certain or bool(self.runs)
 
     def _concerns(self, step: Step) -> bool:
-        return not _resource(step) or _resource(step) in self._needed | self._needing
+        return (
+            not resource_of(step.event) or resource_of(step.event) in self._needed | self._needing
+        )
 
     def _is_clear(self, step: Step) -> bool:
         """Return whether a request has one possible effect on where the resource runs."""
@@ -291,10 +294,6 @@ def _may_disturb(step: Step, run: ResourceRun) -> bool:
     has_died = run.end and isinstance(run.end.event, events.Died)
     is_inside = precedes(run.start, step) and not is_cause and (run.end or is_requested)
     return step is not run.end and bool(is_inside or (is_requested and has_died))
-
-
-def _resource(step: Step) -> Folded:
-    return fold(getattr(step.event, "resource", ""))
 
 
 def _shows_delay(step: Step) -> bool:
