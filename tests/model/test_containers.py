@@ -69,7 +69,6 @@ def test_third_backslash_is_part_of_key_or_rejected() -> None:
         parse_container(r"1\P\K\L", key_with_backslash=False)
 
 
-@pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 @pytest.mark.parametrize("number", DEFAULT_PROVIDERS)
 def test_omitted_provider_equals_the_default_provider(number: int) -> None:
     named = rf"0{number}\{DEFAULT_PROVIDERS[number].upper()}\key"

@@ -7,12 +7,10 @@ from hypothesis import strategies as st
 from clusckpt_model.names import InvalidPath, fold, join_path, lies_under, overlap, parse_path
 
 
-@pytest.mark.rule("CKPT-NAMES-CASELESS")
 def test_case_does_not_matter() -> None:
     assert fold("SOFTWARE\\Acme") == fold("software\\aCME")
 
 
-@pytest.mark.rule("CKPT-NAMES-CASELESS")
 def test_folding_keeps_letters_with_multi_character_uppercase() -> None:
     """A letter whose upper case has two characters stays itself, as in Windows."""
     assert fold("ß") != fold("SS")

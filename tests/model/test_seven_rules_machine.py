@@ -7,10 +7,9 @@ plain dictionaries (`ExpectedCluster`). The run then continues from one outcome.
 Under `windows-observed` the first rule is weaker: a change must be stored only once the capture
 delay has passed, or the resource has stopped in order.
 
-`python -m tests.model.test_seven_rules_machine` prints the table of planted bugs by seed.
+`test_seven_rules_bugs.py` shows that the machine finds planted bugs.
 """
 
-import re
 from collections import Counter
 
 import pytest
@@ -28,7 +27,6 @@ from hypothesis.stateful import (
     run_state_machine_as_test,
 )
 
-from clusckpt.testkit.planted import GALLERY
 from clusckpt_model.initial import initial_state
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt_model.steps import internal_events, step
@@ -37,50 +35,19 @@ from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
-from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
+from clusckpt_spec.register.checkpointing_page import PAGE_RULES
+from tests.support.actual_cluster import Actual, copies_in
 from tests.support.expected_cluster import ExpectedCluster, is_under, subtree
 
 NODES, OWNERS = ("N1", "N2", "N3"), {"G1": "N1", "G2": "N2"}
 KEYS = ("APP", "APP\\DB", "APP\\DB\\LOG", "WEB")
-THEOREM, NOTHING_ELSE = "the main theorem", "nothing else changes"
+THEOREM, NOTHING_ELSE, SUCCEEDS = "the main theorem", "nothing else changes", "valid calls succeed"
 
 nodes, groups, keys = map(st.sampled_from, (NODES, [*OWNERS], KEYS))
 values = st.sampled_from([7, 8, 9, "no value", "no key"])
 choices = st.sampled_from([0, 0, 0, 1, 2, 3, 4, 5])
 """Selects an outcome. In the first, the request has finished."""
-
-
-def plain(key, path=""):
-    """Convert a tree of the model to a dictionary."""
-    tree = {path: next((value.content[0] for value in key.values.values()), None)} if path else {}
-    for name, (_, subkey) in key.subkeys.items():
-        tree |= plain(subkey, f"{path}\\{name}" if path else name)
-    return tree
-
-
-def copies_in(database):
-    """Return the stored copies of a state or a backup. A listed root without a copy has None."""
-    listed = [(r, root.folded) for r, own in database.resources.items() for root in own.checkpoints]
-    stored = {
-        (r, root.folded): plain(tree, root.folded) for (r, root), tree in database.copies.items()
-    }
-    return dict.fromkeys(listed) | stored
-
-
-class Actual:
-    """What can be observed of one outcome of the model."""
-
-    def __init__(self, state):
-        """Convert a state to dictionaries."""
-        self.registries = {name: plain(node.registry) for name, node in state.nodes.items()}
-        self.states = {name: resource.state for name, resource in state.resources.items()}
-        self.copies = copies_in(state)
-        self.backup = next(map(copies_in, state.backups.values()), None)
-
-    def tree(self, expected, checkpoint):
-        """Return the tree of a checkpoint on its owner."""
-        return subtree(self.registries[expected.owner(checkpoint[0])], checkpoint[1])
 
 
 class SevenRules(RuleBasedStateMachine):
@@ -104,20 +71,32 @@ class SevenRules(RuleBasedStateMachine):
         )
         self.unchecked, self.event, self.length = [], None, 0
 
-    def send(self, event, choice=0, effect=None):
-        """Apply an event, and continue from one outcome. `effect` is what a success should do."""
+    def send(self, event, choice=0, effect=None, *, valid=False):
+        """Apply an event, and continue from one outcome. `effect` is what a success should do.
+
+        A `valid` call must be able to succeed in a healthy cluster with no pending resource.
+        """
         note(f"    # {event}")
         self.length += 1
-        if results := self.outcomes(event, effect):
-            self.state, self.expected = results[choice % len(results)]
+        results = self.outcomes(event, effect)
+        if valid and self.is_settled():
+            self.event = event
+            self.require(SUCCEEDS, min((status for status, *_ in results), default=None), 0)
+        if results:
+            _, self.state, self.expected = results[choice % len(results)]
         # Whichever step the Cluster service takes next must be right too.
         for enabled in sorted(internal_events(self.state, self.rulebook), key=repr):
             self.outcomes(enabled)
         if self.expected.unsaved:
             self.outcomes(events.CaptureDelayPasses(), ExpectedCluster.wait)
 
+    def is_settled(self):
+        """Return whether every node is up, and the Cluster service has nothing left to do."""
+        healthy = all(node.up for node in self.state.nodes.values())
+        return healthy and not any(internal_events(self.state, self.rulebook))
+
     def outcomes(self, event, effect=None):
-        """Return the states after an event with what is expected of each, and queue their check."""
+        """Return the status, state and expected state of each outcome, and queue their check."""
         outcomes, results = self.model(self.state, event, self.rulebook), []
         for outcome in sorted(outcomes, key=lambda o: (-len(o.moves), o.status, repr(o.moves))):
             expected = self.expected.next()
@@ -127,7 +106,7 @@ class SevenRules(RuleBasedStateMachine):
             if effect and outcome.status == 0:
                 effect(expected)
             self.unchecked.append((event, self.state, expected, Actual(outcome.state)))
-            results.append((outcome.state, expected))
+            results.append((outcome.status, outcome.state, expected))
         return results
 
     @initialize(
@@ -158,7 +137,8 @@ class SevenRules(RuleBasedStateMachine):
     def delete_and_recreate(self, resource, group):
         """Both calls fail while the resource runs. Otherwise the new one inherits nothing."""
         own = self.expected.checkpoints(resource)
-        self.send(events.DeleteClusterResource(resource), effect=lambda e: [*map(e.remove, own)])
+        event, valid = events.DeleteClusterResource(resource), self.expected.is_stopped(resource)
+        self.send(event, effect=lambda expected: [*map(expected.remove, own)], valid=valid)
         self.create(resource, group)
         return resource
 
@@ -166,7 +146,9 @@ class SevenRules(RuleBasedStateMachine):
     def add_checkpoint(self, resource, root):
         """Add a root, which fails if it is listed or does not exist."""
         event = events.ClusterResourceControl(resource, ControlCode.ADD_REGISTRY_CHECKPOINT, root)
-        self.send(event, effect=lambda expected: expected.add((resource, root)))
+        own = resource, root
+        valid = own not in self.expected.copies and bool(self.expected.tree(own))
+        self.send(event, effect=lambda expected: expected.add(own), valid=valid)
 
     @rule(resource=resources, root=keys)
     def remove_checkpoint(self, resource, root):
@@ -174,7 +156,8 @@ class SevenRules(RuleBasedStateMachine):
         event = events.ClusterResourceControl(
             resource, ControlCode.DELETE_REGISTRY_CHECKPOINT, root
         )
-        self.send(event, effect=lambda expected: expected.remove((resource, root)))
+        valid = (resource, root) in self.expected.copies
+        self.send(event, effect=lambda expected: expected.remove((resource, root)), valid=valid)
 
     @rule(node=nodes, key=keys, value=values)
     def edit(self, node, key, value):
@@ -184,7 +167,11 @@ class SevenRules(RuleBasedStateMachine):
             "no key": (events.RegDeleteTree(node, key), {}),
             "no value": (events.RegDeleteValue(node, key, "v"), old | {key: None}),
         }.get(value, (events.RegSetValueEx(node, key, "v", value), old | {key: value}))
-        self.send(event, effect=lambda expected: expected.edit(node, key, new))
+        self.send(
+            event,
+            effect=lambda expected: expected.edit(node, key, new),
+            valid=isinstance(value, int),
+        )
 
     @rule(
         resource=resources,
@@ -211,7 +198,7 @@ class SevenRules(RuleBasedStateMachine):
     @rule(resource=resources, choice=choices)
     def start(self, resource, choice):
         """Ask for a resource to come online."""
-        self.send(events.OnlineClusterResource(resource), choice)
+        self.send(events.OnlineClusterResource(resource), choice, valid=True)
 
     @precondition(lambda self: {*self.expected.states.values()} != {"stopped"})
     @rule(resource=resources, fails=st.booleans(), choice=choices)
@@ -225,7 +212,7 @@ class SevenRules(RuleBasedStateMachine):
     @rule(group=groups, node=nodes, choice=choices)
     def move(self, group, node, choice):
         """Move a group, perhaps to the node of the other one."""
-        self.send(events.MoveClusterGroup(group, node), choice)
+        self.send(events.MoveClusterGroup(group, node), choice, valid=True)
 
     @rule(node=nodes)
     def crash_or_join(self, node):
@@ -244,9 +231,7 @@ class SevenRules(RuleBasedStateMachine):
     @rule()
     def back_up(self):
         """Back up the cluster database."""
-        self.send(
-            events.BackupClusterDatabase("B"), effect=lambda e: setattr(e, "backup", {**e.copies})
-        )
+        self.send(events.BackupClusterDatabase("B"), effect=ExpectedCluster.back_up, valid=True)
 
     @precondition(lambda self: self.expected.backup is not None and self.state.nodes["N1"].up)
     @rule()
@@ -364,34 +349,7 @@ class SevenRules(RuleBasedStateMachine):
                 self.require(THEOREM, actual.tree(expected, own), tree)
 
 
-SEVEN = (
-    RuleID.CAPTURE_ONLINE,
-    RuleID.OFFLINE_OVERWRITTEN,
-    RuleID.RESTORE_BEFORE_ONLINE,
-    RuleID.DELETED_WITH_RESOURCE,
-    RuleID.IN_BACKUP,
-    RuleID.INSTANCES,
-    RuleID.NOT_PASSED_TO_DLL,
-)
-FAULTS = {
-    "capture on a full quorum",
-    "survive a failed restore silently",
-    "restore half-way over an open key",
-    "give up after the first failure",
-}
-"""The page mentions no faults, so `properties/test_gallery.py` covers the bugs that need one."""
-
-NAMED = {rule: rule for rule in SEVEN} | dict.fromkeys(
-    [RuleID.TREE_REPLACED, RuleID.KB_RESTORE_AT_ONLINE], RuleID.RESTORE_BEFORE_ONLINE
-)
-"""For the rule of a planted bug, the sentence of the page that it breaks."""
-
-BUGS = {
-    bug.name: bug
-    for bug in GALLERY
-    if bug.rule in NAMED and bug.judged_by in (MSCS_PAGE, WINDOWS_OBSERVED)
-    if bug.name not in FAULTS
-}
+SEVEN = [rule.id for rule in PAGE_RULES]
 SIZE = settings(
     max_examples=400,
     report_multiple_bugs=False,
@@ -411,14 +369,6 @@ def run(rulebook, model=step, number=0):
     return exercised
 
 
-def shrunk_failure(bug, number):
-    """Return the rule that the machine names for a bug, and the number of events after set-up."""
-    with pytest.raises(AssertionError, match="is violated") as failure:
-        run(bug.rulebook, bug.behaviour, number)
-    name, length = re.match(r"(.*) is violated after (\d+)", str(failure.value)).groups()
-    return name, int(length)
-
-
 @pytest.mark.parametrize(
     "rulebook", [MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES], ids=["mscs-page", "windows-observed"]
 )
@@ -433,19 +383,3 @@ def test_the_model_obeys_the_seven_rules(rulebook):
         for name in (*SEVEN, THEOREM, "collisions", "deletions", "overwrites")
         if exercised[name] < 25
     ] == []
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize("bug", BUGS.values(), ids=BUGS)
-def test_a_planted_bug_is_found_shrunk_and_named(bug):
-    name, length = shrunk_failure(bug, 0)
-
-    assert name == NAMED[bug.rule]
-    assert length <= 10
-
-
-if __name__ == "__main__":
-    for planted in BUGS.values():
-        found = (shrunk_failure(planted, number) for number in range(10))
-        cells = (size if name == NAMED[planted.rule] else name for name, size in found)
-        print(planted.name, *cells, sep=" | ", flush=True)  # noqa: T201

@@ -60,6 +60,14 @@ def test_a_visible_bug_is_found(bug, seed, tmp_path):
     assert_found(run, tmp_path)
 
 
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    "seed", [181, 377, 509, 543, 611, 871, 1925, 2001, 2977, 3215, 3923, 4499, 5613, 18409]
+)
+def test_a_visible_bug_is_found_where_the_search_is_slow(seed, tmp_path):
+    assert_found(simulate(seed), tmp_path)
+
+
 @pytest.mark.parametrize(("style", "seed"), [("missing", 387), ("skew", 137)])
 def test_a_header_field_does_not_hide_a_visible_bug(style, seed, tmp_path):
     """With `missing` or `skew`, a visible bug still fails or needs an assumption."""
@@ -87,7 +95,7 @@ def test_a_legal_run_that_once_needed_an_assumption_passes(seed, tmp_path):
 
 def test_a_legal_run_stays_within_the_bounds():
     """The bounds that label a bug as visible never exclude a value of a legal run."""
-    outside = [seed for seed in range(0, 200, 2) if simulate(seed).visible]
+    outside = [seed for seed in range(0, 400, 2) if simulate(seed).visible]
 
     assert outside == []
 

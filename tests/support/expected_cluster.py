@@ -59,6 +59,14 @@ class ExpectedCluster:
         """Return the checkpoints of a resource."""
         return {checkpoint for checkpoint in self.copies if checkpoint[0] == resource}
 
+    def is_stopped(self, resource):
+        """Return whether a resource is offline or failed."""
+        return self.states[resource] == "stopped"
+
+    def back_up(self):
+        """Remember the stored copies."""
+        self.backup = {**self.copies}
+
     def add(self, checkpoint):
         """Add a checkpoint, whose first copy is the tree on the owner."""
         self.copies[checkpoint] = self.settings[checkpoint] = self.tree(checkpoint)

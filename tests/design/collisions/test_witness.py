@@ -180,7 +180,6 @@ def test_witness_does_not_move_group_to_impossible_owner() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-@pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_container_witness_replaces_keys_across_nodes() -> None:
     """Keys that differ from node to node are replaced, and the stored copy is not."""
     one, other = r"1\P\K", r"1\P\k"

@@ -47,7 +47,6 @@ def summarize_results(
     return {one.status: set(one.listing.sizes) if one.listing else set() for one in possible}
 
 
-@pytest.mark.rule("CKPT-GET-REGISTRY")
 @pytest.mark.parametrize(
     ("size", "status"),
     [

@@ -26,7 +26,6 @@ def test_missing_parent_keys_are_created() -> None:
     assert [path for path, _ in walk(tree)] == [(), ("SOFTWARE",), ("SOFTWARE", "ACME")]
 
 
-@pytest.mark.rule("CKPT-NAMES-CASELESS")
 def test_names_keep_the_case_they_were_created_with() -> None:
     """Lookup is case-insensitive, and using another case does not rename the key."""
     tree = put_key(EMPTY_KEY, ACME, EMPTY_KEY)

@@ -88,7 +88,7 @@ def test_optional_capture_can_still_occur() -> None:
     assert cluster.copied("A", KEY) == "second"
 
 
-@pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN")
+@pytest.mark.rule("CKPT-OFFLINE-OVERWRITTEN")
 def test_no_capture_while_offline() -> None:
     cluster = online(A1="eventual")
     cluster.do(OfflineClusterResource("A"))
@@ -98,7 +98,6 @@ def test_no_capture_while_offline() -> None:
     assert cluster.copied("A", KEY) == "first"
 
 
-@pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_change_on_non_owner_node_is_not_captured() -> None:
     cluster = online()
     cluster.write("N2", KEY, "second")

@@ -64,7 +64,6 @@ def test_the_copy_replaces_the_tree() -> None:
     assert replace_tree(None, copy) == copy
 
 
-@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-CRYPTO-CONTAINERS")
 def test_copy_is_restored_to_its_root_or_container(cluster: Driver) -> None:
     """A tree goes back under its root, and keys into the container of the same name."""
     box, root = listed(cluster)
@@ -77,7 +76,6 @@ def test_copy_is_restored_to_its_root_or_container(cluster: Driver) -> None:
     assert [change.subject for change in transition.changes] == [N2, N2]
 
 
-@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_restoring_copy_of_missing_tree_removes_the_root(cluster: Driver) -> None:
     """Restoring the copy of a tree that did not exist deletes the root (A6)."""
     _, root = listed(cluster)
@@ -112,7 +110,6 @@ def test_missing_copy_is_required_only_when_fatal(cluster: Driver) -> None:
     assert no_restores(cluster.state, A) == frozenset()
 
 
-@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_product_can_skip_restore_on_the_same_node(cluster: Driver) -> None:
     """A product may restore nothing where the resource was last offline (RestoreLocally)."""
     box, root = listed(cluster)

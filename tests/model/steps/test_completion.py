@@ -42,7 +42,6 @@ def test_consistent_nested_copies_have_one_outcome() -> None:
     assert next(iter(ends)).state.resources[fold("A")].state is ResourceState.ONLINE
 
 
-@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_conflicting_nested_copies_have_two_outcomes() -> None:
     """Nested roots with conflicting copies give one outcome for each restore order."""
     cluster = _nested(1)
@@ -107,7 +106,6 @@ def test_a_resource_without_checkpoints_just_comes_online() -> None:
     assert cluster.resource_state("B") is ResourceState.OFFLINE
 
 
-@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_absent_outer_copy_conflicts_with_inner_copy() -> None:
     """An absent outer root and an existing inner root give two outcomes (A6, A22)."""
     cluster = Driver(rules_with({AmbiguityID.A6: "succeeds-empty"}))

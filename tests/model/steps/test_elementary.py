@@ -53,14 +53,12 @@ def test_only_stopped_resource_can_begin_online(cluster: Driver) -> None:
     assert not may_begin_online(crash(Transition(cluster.state), N1).state, A)
 
 
-@pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_online_requires_a_possible_owner() -> None:
     cluster = Driver(PAGE, Resource("A", group="GA", possible_owners=("N2",)))
 
     assert not may_begin_online(cluster.state, A)
 
 
-@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_dll_online_waits_for_every_restore(cluster: Driver) -> None:
     transition = begin_online(Transition(cluster.state), A)
     assert not may_complete_online(PAGE, cluster.state, A)
@@ -115,7 +113,6 @@ def test_crash_takes_resources_on_the_node_offline(cluster: Driver) -> None:
     assert join(here, N1).state.nodes == cluster.state.nodes
 
 
-@pytest.mark.rule("CKPT-MOVE-GROUP")
 def test_host_must_be_active_possible_owner_of_all_resources() -> None:
     bound = Resource("B", group="GA", possible_owners=("N1",))
     cluster = Driver(PAGE, Resource("A", group="GA"), bound)

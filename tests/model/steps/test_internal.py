@@ -67,7 +67,7 @@ def test_events_are_disabled_for_unknown_resource(event: AnyEvent) -> None:
     assert not online().can(event)
 
 
-@pytest.mark.rule("CKPT-ONLINE-STATES", "CKPT-OFFLINE-STATES")
+@pytest.mark.rule("CKPT-ONLINE-STATES")
 @pytest.mark.parametrize("event", [DllOnline("A"), DllOffline("A"), DllTerminate("A")])
 def test_dll_entry_points_are_disabled_while_online(event: AnyEvent) -> None:
     """While a resource is online, neither Online nor Offline nor Terminate ends."""
@@ -194,7 +194,6 @@ def test_a_save_on_a_full_quorum_is_tried_once() -> None:
     assert cluster.can(DllOffline("A"))
 
 
-@pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_delay_does_not_force_an_optional_capture() -> None:
     """An optional capture is still optional after the delay has passed (A24)."""
     cluster = online(A24="either")

@@ -41,7 +41,7 @@ def test_stable_cluster_has_no_internal_events(cluster: Driver) -> None:
     assert cluster.by_itself() == []
 
 
-@pytest.mark.rule("CKPT-FAILOVER", "CKPT-ONLINE-STATES")
+@pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_a_failed_resource_is_restarted_or_fails_over(cluster: Driver) -> None:
     cluster.do(OnlineClusterResource("A"))
     cluster.do(FailClusterResource("A"))
@@ -112,7 +112,6 @@ def test_every_listed_internal_event_has_an_outcome(events: list[tuple[AnyEvent,
             assert step(cluster.state, offered, cluster.rules)
 
 
-@pytest.mark.rule("CKPT-FAILOVER")
 def test_nothing_fails_back_without_a_preference(cluster: Driver) -> None:
     assert cluster.statuses(OnlineClusterResource("A")) >= {Status.ERROR_SUCCESS}
     assert not cluster.can(FailbackClusterGroup("GA"))

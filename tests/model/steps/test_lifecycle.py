@@ -248,7 +248,6 @@ def test_create_requires_group_unused_name_and_active_owner(cluster: Driver) -> 
     assert cluster.statuses(CreateClusterResource("C", "GA")) == {Status.UNSPECIFIED_FAILURE}
 
 
-@pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_service_does_not_start_unknown_or_offline_resource(cluster: Driver) -> None:
     assert not cluster.can(BringOnline("X"))
     assert not cluster.can(BringOnline("A"))

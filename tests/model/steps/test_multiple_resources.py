@@ -26,7 +26,6 @@ def test_only_pending_resources_come_online() -> None:
     assert end.state.resources[B].state is ResourceState.OFFLINE
 
 
-@pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_every_restore_outcome_carries_to_the_next_resource() -> None:
     cluster = Driver(MSCS_PAGE_RULES, *MEMBERS)
     cluster.write("N1", INNER, "outer")
@@ -40,7 +39,7 @@ def test_every_restore_outcome_carries_to_the_next_resource() -> None:
     assert {end.state.resources[B].state for end in ends} == {ResourceState.ONLINE}
 
 
-@pytest.mark.rule("CKPT-KB-SAVE-AT-OFFLINE", "CKPT-OFFLINE-STATES")
+@pytest.mark.rule("CKPT-OFFLINE-STATES")
 def test_running_resources_go_offline_with_required_saves() -> None:
     """Running resources go offline with every save that the reading asks for (A2, A3)."""
     rules = rules_with({AmbiguityID.A2: "saved", AmbiguityID.A3: "either"})

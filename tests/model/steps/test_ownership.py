@@ -195,7 +195,6 @@ def test_failover_requires_a_failure_and_another_active_node(cluster: Driver) ->
     assert not cluster.can(FailoverClusterGroup("GA", "N2"))
 
 
-@pytest.mark.rule("CKPT-FAILOVER")
 def test_pending_resource_blocks_failover_and_failback() -> None:
     cluster = _preferring("N2", "N1")
     cluster.do(OnlineClusterResource("A"), Status.ERROR_IO_PENDING)

@@ -51,7 +51,6 @@ def test_creating_a_key_creates_missing_parents(cluster: Driver) -> None:
     assert find(copy, ("Sub", "Deep")) is not None  # type: ignore[arg-type]
 
 
-@pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_writing_the_same_value_changes_nothing(cluster: Driver) -> None:
     before = cluster.state
 
@@ -120,7 +119,7 @@ def test_generating_the_same_keys_again_changes_nothing() -> None:
     assert len(cluster.do(CryptGenKey("N1", BOX, "k2")).changes) == 1
 
 
-@pytest.mark.rule("CKPT-CRYPTO-CONTAINERS", "CKPT-OFFLINE-OVERWRITTEN")
+@pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_new_keys_before_online_are_overwritten() -> None:
     """Keys generated between the restore and online force another restore (A3)."""
     cluster = Driver(rules_with({AmbiguityID.A3: "overwritten"}))

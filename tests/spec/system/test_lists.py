@@ -97,7 +97,7 @@ def test_deleting_32bit_entry_depends_on_the_choice() -> None:
     assert plain_only[0].step(plain_only[1], deletion) is None
 
 
-@pytest.mark.rule("CKPT-GET-REGISTRY", "CKPT-GET-CRYPTO", "CKPT-ADD-CRYPTO")
+@pytest.mark.rule("CKPT-GET-CRYPTO", "CKPT-ADD-CRYPTO")
 def test_registry_and_crypto_lists_are_independent() -> None:
     """A root and a container with the same name are added, listed and deleted separately."""
     added: Schedule = (("list_root", (R1, PATH)), ("list_container", (R1, PATH)))
