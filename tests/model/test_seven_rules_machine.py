@@ -262,6 +262,7 @@ class SevenRules(RuleBasedStateMachine):
             self.offline_change_is_overwritten(expected, actual)
             self.instances_overwrite_each_other(expected, actual)
             self.setting_survives(expected, actual)
+            self.nothing_is_captured_while_offline(expected, actual)
             for part in ("registries", "copies", "backup"):
                 self.require(NOTHING_ELSE, getattr(actual, part), getattr(expected, part))
         self.unchecked.clear()
@@ -290,6 +291,12 @@ class SevenRules(RuleBasedStateMachine):
             self.require(
                 RuleID.OFFLINE_OVERWRITTEN, actual.tree(expected, own), expected.copies[own]
             )
+
+    def nothing_is_captured_while_offline(self, expected, actual):
+        """Rule 2 also covers a key that was changed on a node before the resource moved there."""
+        for own, tree in sorted(expected.copies.items()):
+            if expected.is_stopped(own[0]) and expected.tree(own) != tree:
+                self.require(RuleID.OFFLINE_OVERWRITTEN, actual.copies.get(own), tree)
 
     def tree_is_restored_before_online(self, expected, actual):
         """Rule 3.
