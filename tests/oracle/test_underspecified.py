@@ -7,7 +7,6 @@ from msgspec.structs import replace
 
 from clusckpt.oracle import Judgement, JudgementKind, judge, underspecified, with_open_choices
 from clusckpt.oracle.judgement import WINDOWS_READINGS
-from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import ClusterResourceControl, OnlineClusterResource
@@ -71,22 +70,25 @@ def test_conforming_trace_is_unaffected_by_open_choices() -> None:
     assert _judged(_trace(TraceLine(2, OnlineClusterResource("A"), 0))) is JudgementKind.CONFORMS
 
 
-def test_search_past_the_line_limit_is_marked_incomplete(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A long trace is not replayed for every choice."""
-    monkeypatch.setattr(underspecified, "MAX_SEARCH_LINES", 0)
+def test_a_search_that_is_cut_short_is_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(underspecified, "MAX_TRIALS", 0)
     judgement = _judgement(MISSING_KEY)
 
-    assert (judgement.kind, judgement.all_tried) == (JudgementKind.VIOLATES, False)
+    assert (judgement.kind, judgement.all_tried) == (JudgementKind.UNDECIDED, False)
 
 
-def test_irrelevant_choice_is_not_tried() -> None:
-    """A6 cannot show in a trace without a control code."""
-    assert AmbiguityID.A6 in _tried(ClusterResourceControl)
-    assert AmbiguityID.A6 not in _tried(OnlineClusterResource)
+def test_a_choice_whose_situation_did_not_occur_is_not_tried(monkeypatch) -> None:
+    monkeypatch.setattr(underspecified, "MAX_TRIALS", 0)
+    lost = Observation(states={"A": "Online"}, registry={"N1": {"Software\\Acme": None}})
+
+    assert _judged(_trace(TraceLine(2, OnlineClusterResource("A"), 0, lost))) == "violates"
 
 
-def _tried(kind: type) -> set[AmbiguityID]:
-    return {found.ambiguity for found, _ in underspecified.variants(MSCS_PAGE_RULES, [kind])}
+def test_two_choices_can_be_needed_for_one_line() -> None:
+    add = ClusterResourceControl("A", ADD, input="Software\\Gone", access="Read")
+    found = _judgement(_trace(TraceLine(2, add, 0))).open_choices
+
+    assert {entry.ambiguity for entry in found} == {AmbiguityID.A6, AmbiguityID.A37}
 
 
 def test_choice_must_explain_the_whole_trace() -> None:

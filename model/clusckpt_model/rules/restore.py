@@ -108,8 +108,8 @@ def apply_restore(
         move=Move("restore", (resource, checkpoint.name)),
     )
     transition = write_stored_copy(transition, node, resource, checkpoint, by.replacement)
-    transition = by.between(transition, node, lambda other: _touches(other, checkpoint))
-    transition = by.recapture(transition, node, lambda other: _touches(other, checkpoint))
+    transition = by.between(transition, node, lambda other: touches(other, checkpoint))
+    transition = by.recapture(transition, node, lambda other: touches(other, checkpoint))
     return transition.to(
         with_restored(transition.state, resource, entry.restored | {checkpoint.name})
     )
@@ -172,7 +172,7 @@ def without_overlapping_restores(
     if resource.state is not ResourceState.ONLINE_PENDING:
         return state
     entries = resource.checkpoints
-    kept = (entry for entry in resource.restored if not _touches(entries[entry], entries[dropped]))
+    kept = (entry for entry in resource.restored if not touches(entries[entry], entries[dropped]))
     return with_restored(state, name, frozenset(kept))
 
 
@@ -186,7 +186,7 @@ def _restore_container(
     return transition.to(transition.state.with_node(node, changed), change)
 
 
-def _touches(other: Checkpoint, restored: Checkpoint) -> bool:
+def touches(other: Checkpoint, restored: Checkpoint) -> bool:
     """Return whether restoring a checkpoint writes to data that another checkpoint covers."""
     if not restored.root or not other.root:
         return other.name.kind is restored.name.kind and (

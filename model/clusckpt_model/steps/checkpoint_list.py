@@ -40,8 +40,10 @@ def add_checkpoint(
         Change(Part.LIST, name, rule),
         move=Move("add_checkpoint", (name, checkpoint.name)),
     )
-    transition = _first_capture(rules, transition, name, checkpoint, executor)
-    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
+    ends = [_first_capture(rules, transition, name, checkpoint, executor)]
+    if rules.of_product and isinstance(ends[0].state.copies.get((name, checkpoint.name)), NoTree):
+        ends.append(transition)  # A product may as well store nothing for a missing key (A6).
+    return frozenset(outcome(Status.ERROR_SUCCESS, end, rule) for end in ends)
 
 
 def _must_refuse(

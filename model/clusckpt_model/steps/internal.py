@@ -35,6 +35,7 @@ from clusckpt_model.steps.elementary import (
 from clusckpt_model.steps.outcome import Outcome, outcome
 from clusckpt_model.steps.ownership import failback_target, failover_targets
 from clusckpt_model.steps.restore import restorable, try_restore
+from clusckpt_model.steps.side_effects import RESEND, resendable
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -116,6 +117,11 @@ def capture_checkpoint(
         for entry in unsaved(rules, state, name)
         if rules.names(event.checkpoint, entry)
     ]
+    captures += [
+        (Transition(state, (Move(RESEND, (name, entry.name)),)), RuleID.CAPTURE_ONLINE)
+        for entry in resendable(rules, state, name)
+        if rules.names(event.checkpoint, entry)
+    ]
     return frozenset(
         outcome(Status.ERROR_SUCCESS, transition, rule) for transition, rule in (*captures, *saves)
     )
@@ -132,6 +138,7 @@ def capturable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
         names &= resource.restored
     if (rules.of_product or rules.captures_any_time) and resource.state is ResourceState.ONLINE:
         names |= _out_of_date(state, name)
+        names |= {entry.name for entry in resendable(rules, state, name)}
     return [entry for entry in sorted_checkpoints(resource) if entry.name in names]
 
 

@@ -114,9 +114,12 @@ def _stop_and_transfer(
     """
     before, members = transition.state, in_dependency_order(transition.state, group)
     transition = all_offline(rules, transition, list(reversed(members)))
-    if rules.has_side_effects:
-        transition = replicate_captures(rules, before, transition)
-    return with_failures_cleared(transfer(transition, group, node), members)
+    ends = replicate_captures(rules, before, transition) if rules.has_side_effects else [transition]
+    return [
+        cleared
+        for end in ends
+        for cleared in with_failures_cleared(transfer(end, group, node), members)
+    ]
 
 
 @clause(RuleID.MOVE_GROUP, RuleID.FAILOVER)

@@ -128,12 +128,17 @@ def _fail_resource(transition: Transition, name: Folded, move: Move) -> Transiti
 def _skip_batch(
     rules: Rulebook, transition: Transition, name: Folded, batch: list[Checkpoint]
 ) -> Transition:
-    """Mark a failed batch as done, so that its other restores are not retried (A26)."""
+    """Mark a failed batch as done, so that its other restores are not retried (A26).
+
+    None of them has succeeded, so all their stored copies are kept if the reading says so (A28).
+    """
     resource = transition.state.resources[name]
     if not rules.survives_failures or resource.state is ResourceState.FAILED:
         return transition
-    restored = resource.restored | {entry.name for entry in batch}
-    return transition.to(with_restored(transition.state, name, restored))
+    names = {entry.name for entry in batch}
+    kept = names if rules.reading.keeps_copy_after_failed_restore else set()
+    skipped = replace(resource, restored=resource.restored | names, failed=resource.failed | kept)
+    return transition.to(transition.state.with_resource(name, skipped))
 
 
 def _clear_failures(transition: Transition, name: Folded, batch: list[Checkpoint]) -> Transition:

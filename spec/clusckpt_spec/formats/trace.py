@@ -75,10 +75,13 @@ class ConformSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True, o
 
     `own_choices` lists, by reading, the choices in which the implementation differs from it.
     `settled` is true if no resource is pending after a line, as the adapter protocol guarantees.
+    `all_choices` is true if the run ruled out every further choice. Releases up to 0.6.0 could miss
+    one, so `clusckpt check` completes their lists.
     """
 
     own_choices: dict[str, tuple[OwnChoice, ...]] = {}
     settled: bool = False
+    all_choices: bool = False
 
 
 class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -4,7 +4,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Final
+from typing import Final, cast, get_args
+
+from msgspec import structs
 
 from clusckpt.checking.options import CheckOptions
 from clusckpt.files.trace_line import is_extended
@@ -24,10 +26,10 @@ from clusckpt.oracle.resource_failures import WithImpliedFailures, assumed_failu
 from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
 from clusckpt.pages.descriptions import log_assumptions
 from clusckpt_spec.formats.check import AssumptionRecord
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats.trace import Header, OwnChoice, TraceLine
 from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
 
-OPEN_CHOICES_SHARE: Final = 0.25
+OPEN_CHOICES_SHARE: Final = 1
 """The budget for trying the open choices on a violation, relative to that of the full pass."""
 
 
@@ -121,6 +123,24 @@ def decide(header: Header, lines: BudgetedLines, options: CheckOptions) -> Decis
         return search.with_open_choices(done) if options.tries_open_choices(header) else done
     found = (*done.assumptions, *_assumptions(done))
     return replace(done, assumptions=tuple(sorted(found, key=lambda record: record.line)))
+
+
+def with_missed_choices(
+    header: Header, lines: BudgetedLines, done: Decision, options: CheckOptions
+) -> Header:
+    """Add the choices that explain a trace to an incomplete list in its header."""
+    saved = header.conform
+    if done.has_passed or options.reading or not saved or saved.all_choices:
+        return header
+    readings = [reading for reading in options.deciding if reading.name in saved.own_choices]
+    with lines.budget():
+        found = with_open_choices(done.judgement, header, lines, readings).open_choices
+    choices = {name: [*own] for name, own in saved.own_choices.items()}
+    for entry in found:
+        if (choice := f"{entry.ambiguity} {entry.choice}") in get_args(OwnChoice):
+            choices[entry.reading].append(cast("OwnChoice", choice))
+    completed = {name: tuple(own) for name, own in choices.items()}
+    return structs.replace(header, conform=structs.replace(saved, own_choices=completed))
 
 
 def _assumptions(done: Decision) -> list[AssumptionRecord]:

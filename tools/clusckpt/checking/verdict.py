@@ -9,7 +9,7 @@ from clusckpt.checking import additions
 from clusckpt.checking.log_defects import log_defects
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
-from clusckpt.checking.search import BudgetedLines, Decision, decide
+from clusckpt.checking.search import BudgetedLines, Decision, decide, with_missed_choices
 from clusckpt.checking.time_outs import time_out_advice
 from clusckpt.checking.unobserved import WriteCoverage
 from clusckpt.files.errors import UnusableInput
@@ -61,6 +61,8 @@ def check_trace(
         effective = without_refused_writes(trace.header, coverage.lines)
         lines = BudgetedLines(effective, options.budget, searching)
         done = done or decide(trace.header, lines, options)
+        if (header := with_missed_choices(trace.header, lines, done, options)) != trace.header:
+            trace, done = replace(trace, header=header), decide(header, lines, options)
         checked = _Additions(trace, lines, done, options).added(progress)
         if done.has_passed and trace.header.conform is None:
             with secondary_output(f"list the untested writes of {trace.path}", requested=False):

@@ -64,8 +64,8 @@ class Judgement:
     """The reports on one trace, by reading name, and their combined verdict.
 
     `deciding` names the readings that determine the verdict. If none of them explains the trace,
-    `open_choices` lists the single choices with which one would, and `all_tried` is whether every
-    such choice was tried.
+    `open_choices` lists the choices with which one would, and `all_tried` is whether every
+    combination was tried.
     """
 
     reports: Mapping[str, Report]

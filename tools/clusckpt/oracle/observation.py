@@ -29,6 +29,7 @@ from clusckpt_model.state import (
     CheckpointName,
     ClusterState,
     Copy,
+    NoTree,
     group_state,
 )
 from clusckpt_model.steps.dependencies import should_auto_start
@@ -242,6 +243,10 @@ def _copy_mismatches(
     name = CheckpointName(CheckpointKind.REGISTRY, fold(root))
     what = f"stored copy of {root} of {resource}"
     mismatch = partial(Mismatch, Part.COPY, fold(resource), name, place=("stored", resource, root))
+    if isinstance(copy, NoTree):  # It can be reported as no copy, or as a copy without keys (A6).
+        if any(key is not None for key in (seen or {}).values()):
+            yield mismatch(what, "a copy", NO_COPY)
+        return
     if seen is None or not isinstance(copy, RegistryKey):
         if (seen is None) != (copy is None):
             got, actual = (NO_COPY, "a copy") if seen is None else ("a copy", NO_COPY)

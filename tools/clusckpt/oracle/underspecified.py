@@ -1,15 +1,15 @@
 """Detect traces that a reading rejects but that the sources do not rule out.
 
 A reading makes one choice wherever the sources disagree or are silent. `OPEN_CHOICES` lists the
-other choices that no source forbids. If one of them explains a rejected trace, the verdict is
-`unspecified`, and `conform` takes it as the implementation's own choice. A reading that the user
+other choices that no source forbids. If some of them explain a rejected trace, the verdict is
+`unspecified`, and `conform` takes them as the implementation's own. A reading that the user
 names is applied as it is.
 """
 
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
-from dataclasses import replace
-from itertools import islice
+from dataclasses import dataclass, replace
+from functools import partial
 from types import UnionType
 from typing import Final
 
@@ -22,7 +22,8 @@ from clusckpt.oracle.judgement import Judgement, JudgementKind, OpenChoice
 from clusckpt.oracle.ordinary.run import Exceptions, OrdinaryRun
 from clusckpt.oracle.passes import binds_every_run, ordinary_report, take_passes
 from clusckpt.oracle.saved_by_conform import rulebook_for
-from clusckpt.oracle.verdict import RuleBroken, VerdictKind
+from clusckpt.oracle.situations import relevant_ambiguities
+from clusckpt.oracle.verdict import Report, RuleBroken, VerdictKind
 from clusckpt_model.rules import Part, Rulebook, rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats import events
@@ -57,11 +58,11 @@ OPEN_CHOICES: Final[tuple[tuple[AmbiguityID, str, type | UnionType], ...]] = (
     (AmbiguityID.A43, "before-2008", _CODE),
     (AmbiguityID.A25, "fatal", events.Hindrance),
     (AmbiguityID.A25, "logged-and-survived", events.Hindrance),
-    (AmbiguityID.A26, "all-or-nothing", events.Hindrance),
+    (AmbiguityID.A26, "all-or-nothing", events.Hindrance | events.LoseStoredCopy),
     (AmbiguityID.A28, "good-copy-kept", events.Hindrance),
     (AmbiguityID.A27, "fatal", events.OnlineClusterResource),
     (AmbiguityID.A30, "at-move", _OWNER_CHANGE),
-    (AmbiguityID.A31, "eager", events.RegistryWrite | _CODE),
+    (AmbiguityID.A31, "eager", events.Event),
     (AmbiguityID.A35, "all-cpt", _BACKUP),
     (AmbiguityID.A35, "all-cpr", _BACKUP),
     (AmbiguityID.A39, "monitored", events.CryptGenKey),
@@ -70,8 +71,8 @@ OPEN_CHOICES: Final[tuple[tuple[AmbiguityID, str, type | UnionType], ...]] = (
 )
 """Choices that no source rules out, each with the event types without which it cannot show."""
 
-MAX_SEARCH_LINES: Final = 2_000
-"""No choice is tried for a violation that comes after this many lines."""
+MAX_TRIALS: Final = 512
+"""The most combinations of choices that are tried on one violation."""
 
 
 class Unspecified(RuleBroken):
@@ -98,7 +99,9 @@ def with_open_choices(
     settled: Container[str] = (),
     minimized: object = None,  # noqa: ARG001
 ) -> Judgement:
-    """Downgrade a violation to unspecified if an open choice explains the trace.
+    """Downgrade a violation to unspecified if open choices explain the trace.
+
+    If the search for them is cut short, the verdict becomes undecided.
 
     Args:
         judgement: the result of `judge` for the trace.
@@ -110,45 +113,119 @@ def with_open_choices(
     """
     if judgement.kind is not JudgementKind.VIOLATES:
         return judgement
-    reports = judgement.reports
-    if judgement.deciding_report.explained >= MAX_SEARCH_LINES:
-        return replace(judgement, all_tried=False)
     lines = tuple(lines) if isinstance(lines, Iterator) else lines
     lines = history_of(header, lines) or lines
-    seen = {type(line.event) for line in islice(lines, MAX_SEARCH_LINES)}
-    found, all_tried = list[OpenChoice](), True
-    rejecting = [
-        (reading, violation.line)
-        for reading in readings
-        if reading.name in reports and (violation := reports[reading.name].violation)
-    ]
-    for reading, line in sorted(rejecting, key=lambda pair: -reports[pair[0].name].explained):
-        for choice, rules in variants(rulebook_for(header, reading), seen, settled):
-            if binds_every_run(OrdinaryRun(header, lines, rules), reports[reading.name]):
-                continue
-            kind = VerdictKind.UNDECIDED if is_out_of_work() else trial(header, lines, rules, line)
-            all_tried &= kind is not VerdictKind.UNDECIDED
-            if kind is VerdictKind.CONFORMS:
-                found.append(choice)
-        if found:
-            break
-    return replace(judgement, open_choices=tuple(found), all_tried=all_tried)
+    reports, all_tried = dict(judgement.reports), True
+    rejecting = [reading for reading in readings if reading.name in reports]
+    for reading in sorted(rejecting, key=lambda reading: -reports[reading.name].explained):
+        rules, report = rulebook_for(header, reading), reports[reading.name]
+        search = ChoiceSearch(rules, partial(_test, header, lines, report), settled)
+        solutions = [*search.solutions(rules, conflict_of(header, lines, rules, report))]
+        if solutions:
+            needed = (pair for other in solutions for pair in differences(other, rules))
+            found = tuple(OpenChoice(reading.name, *pair) for pair in dict.fromkeys(needed))
+            return replace(judgement, open_choices=found, all_tried=search.is_complete)
+        if not search.is_complete:
+            reports[reading.name], all_tried = undecided_by_choices(report), False
+    return replace(judgement, reports=reports, all_tried=all_tried)
 
 
-def variants(
-    rules: Rulebook, seen: Iterable[type], settled: Container[str] = ()
-) -> Iterator[tuple[OpenChoice, Rulebook]]:
-    """Yield each open choice that events of some types can show, and the rulebook that makes it."""
-    name = rules.reading.name
-    for ambiguity, choice, kinds in OPEN_CHOICES:
-        is_open = ambiguity not in settled and rules.reading[ambiguity] != choice
-        if is_open and any(issubclass(kind, kinds) for kind in seen):
-            other = rulebook(replace(with_choice(rules.reading, ambiguity, choice), name=name))
-            yield OpenChoice(name, ambiguity, choice), replace(other, of_product=rules.of_product)
+def undecided_by_choices(report: Report) -> Report:
+    """Restate a violation for which not every open choice could be tried."""
+    wrong = report.violations[0]
+    decisive = (
+        f"line {wrong.line} violates {wrong.rule} ({wrong.comparison}), unless a choice that no "
+        "source forbids explains it. The search for one reached a limit; name a reading to skip it"
+    )
+    return replace(report, kind=VerdictKind.UNDECIDED, violations=(), decisive=decisive)
 
 
-def trial(header: Header, lines: Iterable[TraceLine], rules: Rulebook, line: int) -> VerdictKind:
-    """Return whether a variant explains a trace that its reading rejects at a line.
+@dataclass(frozen=True, slots=True)
+class Conflict:
+    """Choices that together make a line a violation, and how many lines came before it."""
+
+    choices: Mapping[AmbiguityID, str]
+    explained: int
+
+    def excludes(self, rules: Rulebook) -> bool:
+        """Return whether a rulebook makes all these choices."""
+        return all(rules.reading[name] == choice for name, choice in self.choices.items())
+
+
+def conflict_of(
+    header: Header, lines: Iterable[TraceLine], rules: Rulebook, report: Report
+) -> Conflict:
+    """Return the choices of a rulebook on which its violation may depend."""
+    names = relevant_ambiguities(header, lines, report)
+    return Conflict({name: rules.reading[name] for name in names}, report.explained)
+
+
+def differences(rules: Rulebook, other: Rulebook) -> list[tuple[AmbiguityID, str]]:
+    """Return the choices of a rulebook that another one does not make."""
+    return [pair for pair in rules.reading.choices.items() if other.reading[pair[0]] != pair[1]]
+
+
+@dataclass
+class ChoiceSearch:
+    """A best-first search for a combination of open choices.
+
+    A solution must differ from a rejected combination in one of the choices of its `Conflict`, so
+    only those are varied. The combination that explains the most lines is varied first.
+
+    Attributes:
+        base: the reading's own choices, to which the search can return.
+        test: returns why a rulebook is rejected, or else whether it conforms or is undecided.
+        settled: the ambiguities not to vary.
+        is_complete: false if a solution may have been missed.
+    """
+
+    base: Rulebook
+    test: Callable[[Rulebook], Conflict | VerdictKind]
+    settled: Container[str] = ()
+    is_complete: bool = True
+
+    def solutions(self, start: Rulebook, conflict: Conflict) -> Iterator[Rulebook]:
+        """Yield the first solution, and those that differ from it only in its last choice."""
+        rejected, seen, is_solved = [(start, conflict)], {start.reading}, False
+        while rejected and not is_solved:
+            rejected.sort(key=lambda pair: -pair[1].explained)
+            for other in self._neighbours(*rejected.pop(0)):
+                if other.reading in seen:
+                    continue
+                if len(seen) > MAX_TRIALS:
+                    self.is_complete = False
+                    return
+                seen.add(other.reading)
+                result = self.test(other)
+                if isinstance(result, Conflict):
+                    rejected.append((other, result))
+                elif result is VerdictKind.CONFORMS:
+                    is_solved = True
+                    yield other
+                else:
+                    self.is_complete = False
+
+    def _neighbours(self, rules: Rulebook, conflict: Conflict) -> Iterator[Rulebook]:
+        own = differences(self.base, rules)
+        for name, choice in (*own, *(entry[:2] for entry in OPEN_CHOICES)):
+            if name not in self.settled and conflict.choices.get(name, choice) != choice:
+                reading = replace(with_choice(rules.reading, name, choice), name=rules.reading.name)
+                yield replace(rulebook(reading), of_product=rules.of_product)
+
+
+def _test(
+    header: Header, lines: Iterable[TraceLine], first: Report, rules: Rulebook
+) -> Conflict | VerdictKind:
+    if binds_every_run(OrdinaryRun(header, lines, rules), first):
+        return conflict_of(header, lines, rules, first)
+    if is_out_of_work():
+        return VerdictKind.UNDECIDED
+    report = trial(header, lines, rules, first.violations[0].line)
+    return conflict_of(header, lines, rules, report) if report.violation else report.kind
+
+
+def trial(header: Header, lines: Iterable[TraceLine], rules: Rulebook, line: int) -> Report:
+    """Check a trace, which its reading rejects at a line, under a variant of that reading.
 
     If the variant's ordinary run rejects a registry tree at that line too, the cluster must not
     also be slow, because a choice and a slow cluster together can excuse a lost write. What is left
@@ -158,13 +235,13 @@ def trial(header: Header, lines: Iterable[TraceLine], rules: Rulebook, line: int
     ordinary = ordinary_report(run)
     violation = ordinary.violation
     if ordinary.kind is VerdictKind.CONFORMS:
-        return ordinary.kind
+        return ordinary
     mismatch = violation.mismatch if violation and violation.line == line else None
     if mismatch and mismatch.part is Part.REGISTRY:
-        if not any(isinstance(step.event, _FAILURE) for step in islice(lines, MAX_SEARCH_LINES)):
-            return ordinary.kind
+        if not any(isinstance(step.event, _FAILURE) for step in lines):
+            return ordinary
         run = replace(run, header=structs.replace(header, conform=ConformSettings(settled=True)))
-    return take_passes(run, lambda _: nullcontext()).report.kind
+    return take_passes(run, lambda _: nullcontext()).report
 
 
 def count_checkpoints(header: Header, lines: Iterable[TraceLine] = ()) -> int:

@@ -26,6 +26,8 @@ from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.state import STOPPED, ClusterState
 from clusckpt_model.steps import Outcome
+from clusckpt_model.steps.dependencies import should_auto_start
+from clusckpt_model.steps.ownership import failover_targets
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
@@ -195,8 +197,13 @@ class Component(Struct, frozen=True):
         }
         return MoveOrders(groups, seen, _sharing(self.products[0])) if groups else None
 
-    def settled(self) -> "Component":
-        """Drop the states in which a resource is pending, unless all are like that."""
+    def settled(self, event: AnyEvent) -> "Component":
+        """Drop the states in which a resource is pending, unless all are like that.
+
+        If a node can get a tree without a start (A30, A31), its registry does not show whether a
+        failover has ended. It then must have, or every later write could pass as an offline change.
+        """
+        must_recover = isinstance(event, events.NodeCrash) and self.model.rules.has_side_effects
         stable = (ResourceState.ONLINE, *STOPPED)
         products = [
             product
@@ -204,6 +211,7 @@ class Component(Struct, frozen=True):
             if all(
                 resource.state in stable for resource in product.control.state.resources.values()
             )
+            if not (must_recover and _awaits_recovery(product.control.state))
         ]
         return self.with_products(products) if products else self
 
@@ -447,3 +455,16 @@ def _ample(
 def _may_fail_back(state: ClusterState, resource: Folded) -> bool:
     group = state.groups[state.resources[resource].group]
     return any(state.nodes[node].up for node in takewhile(group.owner.__ne__, group.preferred))
+
+
+def _awaits_recovery(state: ClusterState) -> bool:
+    """Return whether a group has yet to leave a crashed node, or to start on its new one."""
+    return any(
+        resource.state is ResourceState.OFFLINE
+        and (
+            should_auto_start(state, name)
+            if state.nodes[state.owner_of(name)].up
+            else failover_targets(state, resource.group)
+        )
+        for name, resource in state.resources.items()
+    )

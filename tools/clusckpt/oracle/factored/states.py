@@ -411,7 +411,8 @@ class LineApplier:
             )
 
         states = states.mapped(self._route.components, closed)
-        return states.mapped(self._route.components if states.settled else (), Component.settled)
+        settled = partial(Component.settled, event=self._line.event)
+        return states.mapped(self._route.components if states.settled else (), settled)
 
     def _stages(self) -> Iterator[Callable[[FactoredStates], _Stage]]:
         """Check single cells first: that usually settles the facts that span cells."""

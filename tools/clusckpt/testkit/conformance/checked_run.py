@@ -60,8 +60,8 @@ def is_undecided(execution: Execution) -> bool:
 _MAX_CHECKPOINTS_FOR_ACTIONS = 8
 """Actions are recorded for clusters with at most this many checkpoints; more add no new ones."""
 
-Reconsider = Callable[[Rulebook, Trace], Rulebook | None]
-"""Given a rulebook that rejects a trace, returns a variant that accepts it, if there is one."""
+Reconsider = Callable[[Rulebook, Trace, Report], Rulebook | Report]
+"""Given a rulebook that rejects a trace, returns a variant that accepts it, or else the verdict."""
 
 
 def _can_be_caused(state: ClusterState, event: AnyEvent, rules: Rulebook) -> bool:
@@ -91,6 +91,7 @@ class CheckedRun:
         self._settled = settled
         self.rulebooks = {rules.reading.name: rules for rules in rulebooks}
         self.followers = {name: self._follower(rules) for name, rules in self.rulebooks.items()}
+        self._verdicts: dict[str, Report] = {}
         self.lines: list[TraceLine] = []
         self.actions: set[str] = set()
         self._refutable = RuleCoverage(program.start)
@@ -151,14 +152,13 @@ class CheckedRun:
         for follower, _ in live:
             follower.follow(line)
         for follower, rules in live:
-            if (
-                follower.has_violations
-                and self._reconsider
-                and (
-                    other := self._reconsider(rules, Trace(self.program.header, tuple(self.lines)))
-                )
-            ):
-                name = rules.reading.name
+            if not (follower.has_violations and self._reconsider):
+                continue
+            name, trace = rules.reading.name, Trace(self.program.header, tuple(self.lines))
+            other = self._reconsider(rules, trace, follower.report())
+            if isinstance(other, Report):
+                self._verdicts[name] = other
+            else:
                 self.rulebooks[name], self.followers[name] = other, self._follower(other)
                 for earlier in self.lines:  # `follow_all` would assume that no line comes later
                     self.followers[name].follow(earlier)
@@ -191,7 +191,7 @@ class CheckedRun:
         """Return the result of the run so far."""
         reports: Mapping[str, Report] = {
             name: follower.report() for name, follower in self.followers.items()
-        }
+        } | self._verdicts
         trace = Trace(self.program.header, tuple(self.lines))
         judgement = Judgement(reports, tuple(reports))
         actions = frozenset(self.actions)

@@ -274,7 +274,8 @@ def _reading_result(result: Result, name: str) -> ReadingResult:
     broken += [finding for reading, finding in result.refuted.items() if reading == name]
     if broken:
         return ReadingResult(name, "violates", broken[0].rule)
-    return ReadingResult(name, "undecided" if result.is_inconclusive else "conforms")
+    is_open = result.is_inconclusive or name in result.with_untried_choices
+    return ReadingResult(name, "undecided" if is_open else "conforms")
 
 
 def _finding_record(finding: Finding, result: Result, check: str) -> FindingRecord:

@@ -114,7 +114,8 @@ class Result:
     `resumed` is true if it continued an earlier run. `traces` are the quick suite's trace files.
     `refusals` has the first message for each refused call. `has_statuses` is true if the Cluster
     service returned any status. `omits_cases` is true if a case that the user named, to run it or
-    to skip it, did not run.
+    to skip it, did not run. `with_untried_choices` are the readings that rejected a program,
+    for which the search for open choices was cut short.
     """
 
     plan: Plan
@@ -145,6 +146,7 @@ class Result:
     resumed: bool = False
     traces: tuple[Path, ...] = ()
     omits_cases: bool = False
+    with_untried_choices: frozenset[str] = frozenset()
 
     @property
     def required_not_tested(self) -> list[RuleID]:
@@ -190,6 +192,7 @@ class Result:
         """
         in_part = self.undecided > self.executions * MAX_PARTLY_CHECKED
         in_part |= any(case.verdict == "undecided" for case in self.cases)
+        in_part |= self.with_untried_choices.issuperset(self.consistent)
         return bool(self.faults) or in_part or self.omits_cases or not self.calls
 
 
@@ -229,6 +232,7 @@ def result_of(
         refuted=refuted,
         faults=(*session.faults, *session.missing_capabilities()),
         undecided=session.undecided,
+        with_untried_choices=frozenset(session.with_untried_choices),
         tested=session.tested,
         tried=session.tried,
         calls=session.calls,

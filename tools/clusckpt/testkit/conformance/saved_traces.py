@@ -61,4 +61,5 @@ def _with_settings(header: Header, capabilities: Capabilities, own_choices: OwnC
         if choices
     }
     settings = {"own_choices": written, "settled": is_black_box(capabilities)}
+    settings["all_choices"] = bool(written)
     return replace(header, conform=msgspec.convert(settings, ConformSettings))

@@ -16,7 +16,6 @@ from clusckpt.files.trace_checks import ClusterNames, event_faults, header_fault
 from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.underspecified import trial
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution, is_undecided
 from clusckpt.testkit.conformance.execution import (
     MoreCalls,
@@ -28,9 +27,10 @@ from clusckpt.testkit.conformance.execution import (
 )
 from clusckpt.testkit.conformance.feature_coverage import CoverageItem, covered_items
 from clusckpt.testkit.conformance.observations import observation_request
+from clusckpt.testkit.conformance.own_choices import OwnChoices
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
-from clusckpt.testkit.conformance.tolerances import alternatives, tolerant_rulebook
+from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -93,8 +93,11 @@ class Session:
         With `sparing`, only what the oracle cannot predict is observed. With `own_choices`, the
         system may differ from a reading wherever no document decides.
         """
-        self._sparing, self._may_choose = sparing, own_choices
-        self._sandbox = sandbox
+        self._sparing, self._sandbox = sparing, sandbox
+        self._choices = {
+            reading.name: OwnChoices(reading, self.replay) for reading in readings if own_choices
+        }
+        self.with_untried_choices: set[str] = set()
         self.answered: set[str] = set()
         self.with_status: set[str] = set()
         self.system, self.capabilities = system, capabilities
@@ -194,6 +197,8 @@ class Session:
         self.tested.update(execution.tested)
         self.tried.update(covered_items(execution.program.start, execution.trace.lines))
         self.undecided += is_undecided(execution)
+        for name in self._choices.keys() & execution.judgement.consistent:
+            self._choices[name].add_passed(execution.trace)
         self._note_observed(execution)
         self._note_fault(execution)
         return execution
@@ -261,16 +266,18 @@ class Session:
             reconsider=self._reconsider,
         )
 
-    def _reconsider(self, rules: Rulebook, trace: Trace) -> Rulebook | None:
-        """Adopt an open choice that explains a trace, for the rest of the session."""
-        base = next(reading for reading in self.readings if reading.name == rules.reading.name)
-        is_open = self._may_choose and base.name not in self.refuted
-        header = settled_header(trace.header, self.capabilities)
-        for other in alternatives(rules, base, trace.lines) if is_open else ():
-            if trial(header, trace.lines, other, trace.lines[-1].number) is VerdictKind.CONFORMS:
-                self.rulebooks[base.name] = other
-                return other
-        return None
+    def _reconsider(self, rules: Rulebook, trace: Trace, report: Report) -> Rulebook | Report:
+        """Adopt open choices that explain a trace, until a later one needs others."""
+        name = rules.reading.name
+        if name not in self._choices or name in self.refuted:
+            return report
+        settled = Trace(settled_header(trace.header, self.capabilities), trace.lines)
+        result = self._choices[name].reconsider(rules, settled, report)
+        if isinstance(result, Rulebook):
+            self.rulebooks[name] = result
+        elif result.kind is VerdictKind.UNDECIDED:
+            self.with_untried_choices.add(name)
+        return result
 
     def _check_refuted_readings(self, execution: Execution) -> Execution:
         """If a trace violates all remaining readings, check it under the refuted ones too."""

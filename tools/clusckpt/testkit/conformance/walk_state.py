@@ -101,9 +101,13 @@ class KnownCluster:
                 self.down.append(node)
                 if len(self.up) == 1:
                     self.owners = dict.fromkeys(self.owners, self.up[0])
-            case events.ClusterResourceControl(input=str(key)) if event.resource in self.roots:
+            case events.ClusterResourceControl(input=str(text)) if event.resource in self.roots:
+                key = SEPARATOR.join(filter(None, text.split(SEPARATOR)))  # A8 may accept it
                 others = [root for root in self.roots[event.resource] if fold(root) != fold(key)]
-                changed = {"add_checkpoint": [*others, key], "remove_checkpoint": others}
+                changed = {
+                    "add_checkpoint": [*others, key] if key else others,
+                    "remove_checkpoint": others,
+                }
                 self.roots[event.resource] = changed.get(
                     method_of(event), self.roots[event.resource]
                 )

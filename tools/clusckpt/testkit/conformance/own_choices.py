@@ -1,0 +1,80 @@
+"""The open choices of an implementation, which must explain every program of its run."""
+
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from typing import Final
+
+from clusckpt.oracle import Report, VerdictKind
+from clusckpt.oracle.saved_by_conform import tolerant_rulebook
+from clusckpt.oracle.underspecified import (
+    OPEN_CHOICES,
+    ChoiceSearch,
+    Conflict,
+    conflict_of,
+    differences,
+    trial,
+    undecided_by_choices,
+)
+from clusckpt_model.rules import Rulebook
+from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.readings import Reading
+
+MAX_EARLIER_TRACES: Final = 500
+"""A new choice is compared with this many programs, the first of the run. That bounds memory."""
+
+_NEVER_NEEDED: Final = (AmbiguityID.A39, AmbiguityID.A42)
+"""A tolerant rulebook allows both choices for A39. A42 cannot show once a call has returned."""
+
+
+class OwnChoices:
+    """The choices under one reading. A later program can revise those that earlier ones needed."""
+
+    def __init__(self, reading: Reading, replay: Callable[[Trace, Rulebook], Report]) -> None:
+        """Start with the reading's own choices. `replay` checks a trace as the run does."""
+        self._base, self._replay = tolerant_rulebook(reading), replay
+        self._passed: list[Trace] = []
+        self._contradictions: list[Conflict] = []
+
+    def add_passed(self, trace: Trace) -> None:
+        """Record a trace that any later choices must explain too."""
+        if len(self._passed) < MAX_EARLIER_TRACES:
+            self._passed.append(trace)
+
+    def reconsider(self, rules: Rulebook, trace: Trace, report: Report) -> Rulebook | Report:
+        """Return choices that explain a rejected trace and all earlier ones, or else its verdict.
+
+        If only an earlier trace stands in the way, the report's `decisive` says so.
+        """
+        header, lines, contradicted = trace.header, trace.lines, list[str]()
+
+        def test(other: Rulebook) -> Conflict | VerdictKind:
+            result = trial(header, lines, other, lines[-1].number)
+            if result.violation:
+                return conflict_of(header, lines, other, result)
+            conflict = next(self._earlier_conflicts(rules, other), None)
+            if conflict and result.kind is VerdictKind.CONFORMS:
+                contradicted.append(" with ".join(map(" ".join, differences(other, rules))))
+            return conflict or result.kind
+
+        search = ChoiceSearch(self._base, test, _NEVER_NEEDED)
+        for other in search.solutions(rules, conflict_of(header, lines, rules, report)):
+            return other
+        if not search.is_complete:
+            return undecided_by_choices(report)
+        for choices in contradicted:
+            note = f"The choice {choices} would allow this, but an earlier program contradicts it."
+            return replace(report, decisive=note)
+        return report
+
+    def _earlier_conflicts(self, rules: Rulebook, other: Rulebook) -> Iterator[Conflict]:
+        """Yield why earlier traces, which `rules` explains, rule another rulebook out."""
+        yield from (known for known in self._contradictions if known.excludes(other))
+        changed = dict(differences(other, rules))
+        kinds = tuple(kind for name, _, kind in OPEN_CHOICES if name in changed)
+        for trace in self._passed:
+            can_show = any(isinstance(line.event, kinds) for line in trace.lines)
+            if can_show and (report := self._replay(trace, other)).violation:
+                own = conflict_of(trace.header, trace.lines, other, report).choices
+                self._contradictions.append(Conflict({**own, **changed}, 0))
+                yield self._contradictions[-1]
