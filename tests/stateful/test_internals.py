@@ -10,6 +10,7 @@ import hypothesis.reporting
 import hypothesis.stateful
 import pytest
 from hypothesis import Phase, settings
+from hypothesis.internal.conjecture.shrinker import Shrinker
 from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
 
 import clusckpt
@@ -103,3 +104,33 @@ def test_only_one_module_uses_the_private_interface():
     assert [path for path in sources if PRIVATE.search(path.read_text("utf-8"))] == [
         Path(internals.__file__)
     ]
+
+
+def test_every_private_name_resolves():
+    """The fallbacks would otherwise hide that a name has gone."""
+    seen = []
+
+    class Machine(internals.PrintingMachine):
+        def __init__(self):
+            super().__init__()
+            assert isinstance(vars(self)["_initialize_rules_to_run"], list)
+
+        @hypothesis.stateful.rule(number=hypothesis.strategies.integers())
+        def step(self, number):
+            self._printed = ["own text"]
+            with internals.withheld_output() as output:
+                hypothesis.note("withheld")
+            assert internals.current_draws()
+            assert internals.current_test()
+            seen.append((internals.is_final_example(), output, internals.Engine()))
+            seen[-1][2].stop()
+            raise ZeroDivisionError(number)
+
+    with pytest.raises(ZeroDivisionError) as failure:
+        run_state_machine_as_test(Machine, settings=bounded(100, 5))
+
+    assert [entry[:2] for entry in seen] == [(False, []), (True, ["withheld"])]
+    assert seen[0][2].has_stopped
+    assert "own text" in failure.value.__notes__
+    assert internals.has_one_rule(Machine)
+    assert Shrinker.explain.__qualname__ == "Shrinker.explain"

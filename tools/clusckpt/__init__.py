@@ -41,6 +41,7 @@ if TYPE_CHECKING:
     from clusckpt.oracle import Report, VerdictKind
     from clusckpt.oracle.api import initial_state, replay, rulebook, step
     from clusckpt.testkit.api import conform
+    from clusckpt.testkit.systems.copier import Copier
     from clusckpt_model.rules import (
         KB174070_RULES,
         MS_CMRP_RULES,
@@ -57,6 +58,7 @@ __all__ = [
     "MS_CMRP_RULES",
     "WINDOWS_OBSERVED_RULES",
     "ClusterState",
+    "Copier",
     "Outcome",
     "Report",
     "Rulebook",
@@ -80,6 +82,7 @@ _MODULE_EXPORTS = {
     "clusckpt_model.steps": ("Outcome",),
     "clusckpt.design.api": ("collision_graph", "review", "review_html"),
     "clusckpt.testkit.api": ("conform",),
+    "clusckpt.testkit.systems.copier": ("Copier",),
     "clusckpt.files.cluster_file": ("load_cluster",),
     "clusckpt.files.trace_file": ("load_trace",),
     "clusckpt.oracle": ("Report", "VerdictKind"),

@@ -26,18 +26,24 @@ from clusckpt_model.steps.restore import (
     restore_blocker,
 )
 from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.formats.events import AnyEvent, RegistryWrite
 from clusckpt_spec.register.record import RuleID
 
 RESEND = "resend"
 """The step in which a product replicates a stored copy that has not changed."""
 
 
-def with_side_effects(rules: Rulebook, before: ClusterState, outcome: Outcome) -> Iterator[Outcome]:
+def with_side_effects(
+    rules: Rulebook, before: ClusterState, event: AnyEvent, outcome: Outcome
+) -> Iterator[Outcome]:
     """Yield the outcome with the side effects of the reading, once for each of their results."""
     transition = Transition(outcome.state, outcome.moves, outcome.changes, outcome.logged)
     ends = [transition]
     if outcome.rule is not RuleID.RESTORE_DATABASE:
         ends = replicate_captures(rules, before, transition)
+    if isinstance(event, RegistryWrite):
+        # A write has one outcome, which skips blocked nodes. `resendable` allows the others.
+        ends = [min(ends, key=lambda end: len(end.moves))]
     if rules.restores_at_move and (moved := _moved_resources(before, outcome.state)):
         ends = [end for start in ends for end in _restore_at_move(rules, start, moved)]
     for end in ends:
@@ -114,9 +120,9 @@ def _replicate(
     state = transition.state
     entry = state.resources[name].checkpoints[checkpoint]
     written = write_stored_copy(transition, node, name, entry, rules.replacing(state, name, entry))
-    yield written.to(written.state, move=Move("replicate", (name, checkpoint, node)))
     if rules.of_product and restore_blocker(rules, state, name, node, entry) is not None:
         yield transition
+    yield written.to(written.state, move=Move("replicate", (name, checkpoint, node)))
 
 
 _Restore = tuple[Folded, Checkpoint]

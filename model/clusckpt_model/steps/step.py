@@ -93,7 +93,7 @@ def step(
         outcomes |= unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     if rules.has_side_effects:
         outcomes = frozenset(
-            end for outcome in outcomes for end in with_side_effects(rules, state, outcome)
+            end for outcome in outcomes for end in with_side_effects(rules, state, event, outcome)
         )
     return outcomes
 

@@ -48,12 +48,31 @@ class InitializeParams(msgspec.Struct, frozen=True):
     kit: str
 
 
+InputKind = Literal[
+    "non-ascii-names",
+    "punctuation-in-names",
+    "control-characters-in-names",
+    "long-names",
+    "unnamed-values",
+    "non-ascii-text",
+    "punctuation-in-text",
+    "control-characters-in-text",
+    "nuls",
+    "empty-values",
+    "large-values",
+    "rare-types",
+    "empty-keys",
+    "large-trees",
+]
+"""A kind of test input that can be left out."""
+
+
 class Capabilities(msgspec.Struct, frozen=True, omit_defaults=True):
     """The result of `initialize`.
 
     `calls` lists the calls that the adapter implements, and `observes` the observation fields that
     it can fill. The conformance kit requests no others. If `nodes` or `platform` is set, every test
-    cluster has that number of nodes or that platform.
+    cluster has that number of nodes or that platform. `excluded_inputs` are never sent.
     """
 
     protocol: Literal["clusckpt-adapter/1"]
@@ -62,6 +81,7 @@ class Capabilities(msgspec.Struct, frozen=True, omit_defaults=True):
     observes: tuple[Observable, ...] = ()
     nodes: Annotated[int, msgspec.Meta(ge=2, le=64)] | None = None
     platform: Platform | None = None
+    excluded_inputs: tuple[InputKind, ...] = ()
 
 
 class ResetParams(msgspec.Struct, frozen=True, omit_defaults=True):

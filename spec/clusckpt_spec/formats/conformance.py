@@ -65,13 +65,17 @@ class ReadingResult(_Part, frozen=True):
 
 
 class FaultRecord(_Part, frozen=True):
-    """An adapter fault: its `method`, a `detail`, `advice`, and how many `times` it happened."""
+    """An adapter fault: its `method`, a `detail`, `advice`, and how many `times` it happened.
+
+    `story` has the program that causes it, and the traceback or standard error.
+    """
 
     kind: str
     method: str
     detail: str
     advice: str
     times: int = 1
+    story: tuple[str, ...] = ()
 
 
 class TriedRecord(_Part, frozen=True):
@@ -128,7 +132,8 @@ class ConformanceReport(_Part, Result, frozen=True):
     each. `always_refused` calls never succeeded, and those `without_status` never returned one.
     `actions` lists the actions of the transition system that were taken, `tried` the kinds of data,
     and `pairs_covered`, `pairs_not_covered` and `features_not_supported` the pairwise coverage.
-    `required_not_tested` lists the rules of `--require` that were not tested.
+    `required_not_tested` lists the rules of `--require` that were not tested, and
+    `excluded_inputs` the kinds of input that were left out.
 
     `suite` is the version of a fixed suite, `cases` has its results, and `decided` the ambiguities
     that it probed. `resumed` is true if some results come from an earlier, unfinished run. `check`
@@ -174,6 +179,7 @@ class ConformanceReport(_Part, Result, frozen=True):
     check: str = ""
     errors: tuple[str, ...] = ()
     refusals: dict[str, str] = {}
+    excluded_inputs: tuple[str, ...] = ()
 
     _renderer: ClassVar[str] = f"{_TEXT_MODULE}:as_text"
 

@@ -1,12 +1,9 @@
 """A minimal replicator, a faulty one, and the state machine that tests them."""
 
-import runpy
-from pathlib import Path
-
 from clusckpt.stateful import CheckpointMachine
+from tests.support.stateful.plain_replicator import Replicator, is_under
 
-EXAMPLE = runpy.run_path(str(Path(__file__).parents[3] / "docs/examples/replicator.py"))
-Replicator, is_under = EXAMPLE["Replicator"], EXAMPLE["is_under"]
+__all__ = ["NeverSaves", "Replicator", "is_under", "machine_for"]
 
 
 class NeverSaves(Replicator):

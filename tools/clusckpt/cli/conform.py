@@ -171,6 +171,16 @@ SkipOption = Annotated[
         rich_help_panel=_PROGRAMS,
     ),
 ]
+ExcludeOption = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--exclude",
+        metavar="KIND",
+        help="Leave out a kind of input to get past a known defect, such as non-ascii-names, nuls "
+        "or large-trees. Repeatable.",
+        rich_help_panel=_PROGRAMS,
+    ),
+]
 TimeoutOption = Annotated[
     float,
     typer.Option(
@@ -259,6 +269,7 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     max_shrinks: MaxShrinksOption = None,
     case: CaseOption = None,
     skip: SkipOption = None,
+    exclude: ExcludeOption = None,
     key_prefix: KeyPrefixOption = None,
     dry_run: DryRunOption = False,
     require: RequireOption = None,
@@ -311,5 +322,6 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         max_shrinks=max_shrinks,
         cases=frozenset(case or ()),
         skip=frozenset(skip or ()),
+        exclude=tuple(exclude or ()),
     )
     raise typer.Exit(run_conformance(options))

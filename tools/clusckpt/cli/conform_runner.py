@@ -45,6 +45,8 @@ from clusckpt.testkit.conformance.run import run
 from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS, Sandbox
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
 from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.exclusions import input_kinds
+from clusckpt.testkit.signals import sigterm_as_interrupt
 from clusckpt.testkit.systems.console import ConsoleSystem
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
@@ -93,6 +95,7 @@ class RunOptions:
     max_shrinks: int | None = None
     cases: frozenset[str] = frozenset()
     skip: frozenset[str] = frozenset()
+    exclude: tuple[str, ...] = ()
 
     @property
     def quick_options(self) -> QuickOptions:
@@ -103,6 +106,7 @@ class RunOptions:
         )
 
 
+@sigterm_as_interrupt()
 def run_conformance(options: RunOptions) -> int:
     """Test an implementation, write the report and return the exit status.
 
@@ -230,6 +234,7 @@ def _plan(options: RunOptions) -> Plan:
         required=frozenset(rule(name).id for name in options.required),
         shrink=options.shrink is not False,
         max_shrinks=MAX_SHRINKS if options.max_shrinks is None else options.max_shrinks,
+        excluded_inputs=input_kinds(options.exclude, "--exclude"),
     )
 
 

@@ -1,31 +1,21 @@
-"""The system that the demo tests: a replicator of one resource, with one planted bug."""
-
-from copy import deepcopy
+"""The system that the demo tests: a replicator with one planted bug."""
 
 from clusckpt.stateful import CheckpointMachine
+from clusckpt.testkit.systems.copier import Copier
+from clusckpt_model.names import is_under
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 
 Values = dict[str, WrittenValue]
 
 
-class MergingReplicator:
+class MergingReplicator(Copier):
     """Merges the stored copy into the key when it restores, instead of replacing the key."""
 
     def __init__(self, cluster: Cluster, registry: dict[str, WrittenTree]) -> None:
-        """Start offline, with a stored copy of the owner's tree."""
+        """Create an empty registry for each node."""
         self.keys: dict[str, dict[str, Values]] = {node: {} for node in cluster.nodes}
-        self.root = cluster.resources[0].registry_checkpoints[0].key.lower()
-        self.owner, self.is_online = cluster.groups[0].owner or "", False
-        for node, tree in registry.items():
-            for key, values in tree.items():
-                for name, value in values.items():
-                    self.set_value(node, key, name, value)
-        self.copy = self._tree()
-
-    def _tree(self) -> dict[str, Values]:
-        keys = self.keys[self.owner]
-        return {key: deepcopy(keys[key]) for key in keys if f"{key}\\".startswith(f"{self.root}\\")}
+        super().__init__(cluster, registry)
 
     def set_value(self, node: str, key: str, name: str, value: WrittenValue) -> None:
         """Set a value, creating the key and its parents."""
@@ -39,31 +29,15 @@ class MergingReplicator:
         """Return the values of a key."""
         return self.keys[node].get(key.lower())
 
-    def online(self, _resource: str) -> None:
-        """Restore the stored copy, and start."""
-        if not self.is_online:
-            self.restore(self.keys[self.owner])
-        self.is_online = True
+    def capture(self, node: str, root: str) -> dict[str, Values]:
+        """Return a copy of a tree."""
+        return {key: {**values} for key, values in self.keys[node].items() if is_under(root, key)}
 
-    def restore(self, keys: dict[str, Values]) -> None:
-        """Write the stored copy. The bug: the old tree is not deleted first."""
-        for key, values in self.copy.items():
-            keys.setdefault(key, {}).update(values)
-
-    def offline(self, _resource: str) -> None:
-        """Stop, and save the tree."""
-        if self.is_online:
-            self.copy = self._tree()
-        self.is_online = False
-
-    def move(self, group: str, node: str) -> None:
-        """Move the resource, and start it again if it was online."""
-        if node != self.owner:
-            was_online = self.is_online
-            self.offline(group)
-            self.owner = node
-            if was_online:
-                self.online(group)
+    def restore(self, node: str, _root: str, copy: dict[str, Values]) -> None:
+        """Write a copy. The bug: the old tree is not deleted first."""
+        for key, values in copy.items():
+            for name, value in values.items():
+                self.set_value(node, key, name, value)
 
 
 class ReplicatorMachine(CheckpointMachine):

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from itertools import product
 from typing import Final
 
+from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.line import call_failed
 from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_model.initial import initial_state
@@ -17,6 +18,7 @@ from clusckpt_model.steps.codes.call import container_text, input_bytes, registr
 from clusckpt_model.steps.dependencies import transitive_dependencies
 from clusckpt_spec.ambiguities import AmbiguityID as A
 from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
@@ -29,7 +31,6 @@ _TRANSFER: Final = (
 )
 
 _LASTING: Final = (
-    (events.Hindrance, (A.A25, A.A26, A.A28)),
     (events.LoseStoredCopy, (A.A26, A.A27)),
     (events.CryptGenKey, (A.A39,)),
     (events.DeleteClusterResource, (A.A42,)),
@@ -67,6 +68,8 @@ def relevant_ambiguities(header: Header, lines: Iterable[TraceLine], report: Rep
     seen = last.observed or Observation()
     if call_failed(last) or "Failed" in (*seen.states.values(), *seen.groups.values()):
         found |= {A.A26, A.A27}
+    if places.had_blocked_start:
+        found |= {A.A25, A.A26, A.A28}
     return found | {*places.early_restores(violation, seen)}
 
 
@@ -109,7 +112,9 @@ class _Places:
         self._arrived: set[tuple[Folded, Folded]] = set()
         # Normally a start overwrites an earlier restore, and the header has all roots.
         self._is_plain = True
-        self._has_moved = False
+        self._is_settled = header.conform is not None
+        self._has_moved = self._may_be_pending = self.had_blocked_start = False
+        self._blocked: set[Folded] = set()
         self.has_views = any(
             root.view != "native"
             for resource in header.cluster.resources
@@ -127,29 +132,56 @@ class _Places:
             code = control_code(event.code)
             self._is_plain &= not code.needs_all_access
             self.has_views |= code.name.endswith("BIT")
-        elif isinstance(event, events.Hindrance | events.LoseStoredCopy):
+        elif isinstance(event, events.LoseStoredCopy):
             self._is_plain = False
         for resource, state in seen.states.items():
             (self._started.add if state == "Online" else self._started.discard)(fold(resource))
         self._follow_owners(line, name)
+        self._follow_blocks(line, name)
         self._owners |= {fold(group): fold(node) for group, node in seen.owners.items()}
         self._arrived = {place for place in self._arrived if not self._runs_on(*place)}
+
+    def _follow_blocks(self, line: TraceLine, resource: Folded) -> None:
+        """Note whether a restore may have been due on a node that has had a blocked key."""
+        event, node = line.event, fold(getattr(line.event, "node", None) or "")
+        if isinstance(event, events.Hindrance):
+            self._blocked.add(node)
+            self.had_blocked_start |= self._may_be_pending
+        elif isinstance(event, _START | _TRANSFER | _FAILURE) or event.traits.starts != "none":
+            owner = self._owners.get(self._groups.get(resource, fold(getattr(event, "group", ""))))
+            down = {node} if isinstance(event, events.NodeCrash) else set()
+            self.had_blocked_start |= (
+                owner in self._blocked if owner else bool(self._blocked - down)
+            )
+            self._may_be_pending |= not self._is_settled and not has_status(
+                line, Status.ERROR_SUCCESS
+            )
 
     def _follow_owners(self, line: TraceLine, resource: Folded) -> None:
         event, node = line.event, fold(getattr(line.event, "node", None) or "")
         if isinstance(event, _TRANSFER):
             self._arrive({fold(event.group)}, None if call_failed(line) else node)
         elif isinstance(event, _FAILURE):
-            self._arrive({self._groups.get(resource, resource)})
+            self._arrive({self._groups.get(resource, resource)}, may_go_on=True)
         elif isinstance(event, events.NodeCrash):
             self._arrive({g for g in self._start.groups if self._owners.get(g, node) == node})
         elif event.traits.reach == "cluster" and event.traits.starts != "none":
             self._arrive({*self._start.groups})
 
-    def _arrive(self, groups: set[Folded], node: Folded | None = None) -> None:
-        """Record that groups have gone to a node, or may have gone to any."""
+    def _arrive(
+        self, groups: set[Folded], node: Folded | None = None, *, may_go_on: bool = False
+    ) -> None:
+        """Record that groups have gone to a node, or may have gone to any.
+
+        After a failure, or with a preferred owner, a group may go on before anything starts.
+        """
         self._has_moved = True
-        stopped = {name for name, group in self._groups.items() if group in groups} - self._started
+        stopped = {
+            name
+            for name, group in self._groups.items()
+            if group in groups
+            if may_go_on or self._start.groups[group].preferred or name not in self._started
+        }
         self._arrived.update(product(stopped, [node] if node else self._start.nodes))
         self._owners = {name: owner for name, owner in self._owners.items() if name not in groups}
         self._owners |= dict.fromkeys(groups, node) if node else {}
@@ -171,7 +203,7 @@ class _Places:
             if not isinstance(key, tuple) or (entry.root and overlap(entry.folded_root, key))
         ]
         places = {*product(resources, [wrong.subject] if wrong and key else nodes)}
-        is_unknown = bool(nodes) and not self._is_plain
+        is_unknown = bool(nodes) and (self.had_blocked_start or not self._is_plain)
         is_stopped = not self._started.issuperset(name for name, _ in places)
         if places & self._arrived or (self._has_moved and (is_unknown or is_stopped)):
             yield A.A30

@@ -107,7 +107,8 @@ def with_open_choices(
         judgement: the result of `judge` for the trace.
         header: the cluster at the start.
         lines: the same lines again.
-        readings: the deciding readings. The one that explains the most lines is varied first.
+        readings: the deciding readings. The one that explains the most lines is varied first, and one
+    that repeats a known conflict needs no test.
         settled: ambiguities not to vary, because the actual behaviour has been observed.
         minimized: ignored; accepted for compatibility with earlier releases.
     """
@@ -146,6 +147,11 @@ class Conflict:
 
     choices: Mapping[AmbiguityID, str]
     explained: int
+
+    def blaming(self, changes: Sequence[tuple[AmbiguityID, str]]) -> "Conflict":
+        """Add some choices, unless the conflict already has one of them."""
+        has_one = any(name in self.choices for name, _ in changes)
+        return self if has_one else Conflict({**self.choices, **dict(changes)}, self.explained)
 
     def excludes(self, rules: Rulebook) -> bool:
         """Return whether a rulebook makes all these choices."""
@@ -187,6 +193,7 @@ class ChoiceSearch:
     def solutions(self, start: Rulebook, conflict: Conflict) -> Iterator[Rulebook]:
         """Yield the first solution, and those that differ from it only in its last choice."""
         rejected, seen, is_solved = [(start, conflict)], {start.reading}, False
+        known = [conflict]
         while rejected and not is_solved:
             rejected.sort(key=lambda pair: -pair[1].explained)
             for other in self._neighbours(*rejected.pop(0)):
@@ -196,9 +203,13 @@ class ChoiceSearch:
                     self.is_complete = False
                     return
                 seen.add(other.reading)
-                result = self.test(other)
+                result = next((c for c in known if c.excludes(other)), None) or self.test(other)
                 if isinstance(result, Conflict):
+                    if result.explained < conflict.explained:
+                        # `start` explains that line, so one of the changes must bear on it.
+                        result = result.blaming(differences(other, start))
                     rejected.append((other, result))
+                    known.append(result)
                 elif result is VerdictKind.CONFORMS:
                     is_solved = True
                     yield other

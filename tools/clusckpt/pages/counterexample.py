@@ -22,7 +22,7 @@ from clusckpt_model.registry import describe_value
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Cluster, Resource
-from clusckpt_spec.formats.trace import Trace, TraceLine
+from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Trace, TraceLine
 
 MAX_LINES: Final = 38
 MAX_WIDTH: Final = 200
@@ -53,6 +53,16 @@ def counterexample_lines(trace: Trace, violation: Violation) -> tuple[str, ...]:
     if attempt.failed:
         return (f"error: {attempt.error}", *_violation_lines(violation, condensed=True))
     return lines
+
+
+def program_lines(start: ResetParams, calls: Sequence[events.AnyEvent]) -> list[str]:
+    """Describe an initial state and numbered calls. Of many calls, only the last are shown."""
+    setup = [_INDENT + line for line in describe_setup(start)]
+    lines = tuple(TraceLine(number, call) for number, call in enumerate(calls, 2))
+    shown = range(len(calls))[_MAX_SETUP_LINES - MAX_LINES :]
+    more = [f"{_INDENT}(not shown: the rest of the setup)"] * (len(setup) > _MAX_SETUP_LINES)
+    trace = Trace(Header(TRACE_FORMAT, start.cluster), lines)
+    return [*setup[:_MAX_SETUP_LINES], *more, *_step_lines(trace, shown)]
 
 
 def _complete(trace: Trace, violation: Violation) -> tuple[str, ...]:

@@ -123,6 +123,7 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
         strict=_is_on(request.config, "clusckpt_strict"),
     )
     _ORACLES[request.node] = oracle
+    request.addfinalizer(oracle.close)  # noqa: PT021 - the released return type stays
     with suppress(pytest.FixtureLookupError):  # -p no:tmpdir
         _TEMP_FOLDERS[request.node] = request.getfixturevalue("tmp_path_factory")
     return oracle

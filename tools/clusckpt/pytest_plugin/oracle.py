@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from os import PathLike, fspath
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.search import BudgetedLines, Decision, decide
@@ -37,6 +37,10 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
 from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
+
+if TYPE_CHECKING:
+    from clusckpt.pytest_plugin.watched import WatchedSystem
+    from clusckpt.testkit.systems.objects import Factory
 
 Verdict = tuple[JudgementKind, tuple[RuleID, ...]]
 """The verdict on one trace, and the rules that the trace exercised."""
@@ -115,6 +119,7 @@ class CheckpointOracle:
         self._earlier: list[Verdict] = []
         self._earlier_undecided = ""
         self._has_results = False
+        self._watched: list[WatchedSystem] = []
         self._tested: set[RuleID] = set()
 
     def begin(self, cluster: SmallCluster | Header | Cluster | str | PathLike[str]) -> None:
@@ -139,6 +144,28 @@ class CheckpointOracle:
         self._decisions, self._values = {}, ValueNames(header)
         self._is_history = header.skew is not None
         self._start_followers(header)
+
+    def watch(
+        self,
+        system: "Factory",
+        cluster: SmallCluster | Header | Cluster | str | PathLike[str] | None = None,
+    ) -> "WatchedSystem":
+        """Begin a trace, and return an object of a class. Each of its calls is then checked.
+
+        Args:
+            system: a `Copier`, or any class that `CheckpointMachine` can test.
+            cluster: as for `begin`. The default is `SmallCluster()`.
+        """
+        from clusckpt.pytest_plugin.watched import WatchedSystem  # noqa: PLC0415 - slow to import
+
+        self._watched.append(WatchedSystem(system, _header_of(cluster or SmallCluster()), self.saw))
+        self.begin(self._watched[-1].header)
+        return self._watched[-1]
+
+    def close(self) -> None:
+        """Close the objects that `watch` created."""
+        while self._watched:
+            self._watched.pop().close()
 
     def _start_followers(self, header: Header) -> None:
         self._spent = 0

@@ -49,6 +49,7 @@ class Coverage:
     reached: set[str] = field(default_factory=set)  # operations and situations
     lacking: Sequence[str] = ()
     disabled: Sequence[str] = ()
+    excluded: Sequence[str] = ()
     has_failed: bool = False
     warned: set[str] = field(default_factory=set)
 
@@ -83,6 +84,7 @@ class Coverage:
             "Set `cluster = clusters(dependencies=False)`, or run more examples": _SITUATIONS,
             "Implement each in your system": self.lacking,
             "Remove each from `left_out`": self.disabled,
+            "These kinds of input are excluded": self.excluded,
             "Run more examples or steps": present,
         }
         return first + "".join(

@@ -4,19 +4,20 @@ import os
 from collections.abc import Sequence
 from dataclasses import dataclass
 from hashlib import sha256
-from itertools import count, starmap
+from itertools import count
 from pathlib import Path
+from traceback import walk_tb
 from typing import Final
 
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut, escaped, printable, shell_command
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.stateful.printing import call_text
+from clusckpt.oracle.verdict import RuleBroken
+from clusckpt.stateful.printing import event_text
+from clusckpt.stateful.reduction import Case
+from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.trace import Trace
-
-Call = tuple[str, dict[str, object]]
-"""The name of a method of the machine, and its arguments."""
 
 _MAX_LINES: Final = 16
 _MAX_CHARACTERS: Final = 2000
@@ -25,17 +26,27 @@ _CUT_WIDTH: Final = 100
 
 @dataclass(frozen=True)
 class Failure:
-    """An error, with what led to it. `start` and `calls` lack the steps of a subclass's rules."""
+    """An error, with what led to it. `case` and `start` lack the steps of a subclass's rules."""
 
     error: Exception
     trace: Trace
+    case: Case
     start: Sequence[str]
-    calls: Sequence[Call]
 
     def steps(self, machine: str) -> list[str]:
         """Return Python source that reproduces the error."""
-        calls = starmap(call_text, self.calls)
+        calls = map(event_text, self.case.events)
         return [f"state = {machine}()", *self.start, *calls, "state.teardown()"]
+
+    @property
+    def cause(self) -> object:
+        """What a simpler failure must have in common with this one."""
+        if isinstance(self.error, RuleBroken):
+            return type(self.error)
+        if isinstance(self.error, SystemFault):
+            return self.error.fault.kind
+        frames = [(frame.f_code, line) for frame, line in walk_tb(self.error.__traceback__)]
+        return type(self.error), frames[-1:]
 
 
 @dataclass(frozen=True)

@@ -8,7 +8,10 @@
 | `current_build_context`, `choices` | Hypothesis reports an intermittent violation as flaky. |
 | `wrapped_test` | The same, and the runs of one machine in one test share a coverage report. |
 | `is_final`, `with_reporter` | A failure is not shortened, and its trace is not saved. |
-| `ConjectureRunner` | Only Hypothesis's own limits end shrinking. |
+| `ConjectureRunner.test_function`, `exit_with`, `ExitReason` | Hypothesis shrinks first, slowly. |
+| `Shrinker.explain` | With a subclass's own rules, shrinking always runs to its limit. |
+
+`tests/stateful/test_internals.py` checks that each name resolves.
 """
 
 import sys
@@ -98,18 +101,12 @@ class Engine:
     def __init__(self) -> None:
         """Find it on the stack."""
         self.has_stopped = False
-        self._runner: Any = None
-        for frame, _ in walk_stack(sys._getframe()):  # noqa: SLF001 - documented
-            if frame.f_code.co_name == "test_function":
-                runner = frame.f_locals.get("self")
-                if type(runner).__name__ == "ConjectureRunner":
-                    self._runner = runner
-                    break
+        self._runner = _caller("ConjectureRunner", "test_function")
 
     @property
     def is_explaining(self) -> bool:
         """Whether it has finished shrinking, and only varies arguments to comment on them."""
-        return getattr(self._runner, "_current_phase", None) == "explain"
+        return _caller("Shrinker", "explain") is not None
 
     def stop(self) -> None:
         """Make it report its best failure in place of running another example."""
@@ -123,16 +120,13 @@ class Engine:
 
             self._runner.test_function = leave
 
-    def resume_in_next_run(self) -> bool:
-        """Mark its saved failures as not fully shrunk. Return whether any are saved."""
-        with suppress(Exception):
-            runner = self._runner
-            database, key = runner.settings.database, runner.database_key
-            saved = list(database.fetch(key)) if key else []
-            for entry in saved:
-                database.move(key, runner.secondary_key, entry)
-            return bool(saved)
-        return False
+
+def _caller(kind: str, method: str) -> Any:  # noqa: ANN401 - a private type
+    """Return the object whose method is on the stack, or None."""
+    for frame, _ in walk_stack(sys._getframe()):  # noqa: SLF001 - documented
+        if frame.f_code.co_qualname == f"{kind}.{method}":
+            return frame.f_locals.get("self")
+    return None
 
 
 def _context() -> Any:  # noqa: ANN401 - a private type

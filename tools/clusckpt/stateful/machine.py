@@ -1,12 +1,10 @@
 """The state machine: Hypothesis draws the steps of a walk, and the oracle checks each result."""
 
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, suppress
-from functools import cache, lru_cache
-from inspect import signature
-from itertools import starmap
+from contextlib import ExitStack
+from functools import lru_cache
 from pathlib import Path
 from random import Random
 from typing import Any, Final
@@ -31,7 +29,7 @@ from clusckpt.stateful.coverage import (
     missing_for_capture,
     started_examples,
 )
-from clusckpt.stateful.failures import Artifacts, Call, Failure
+from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.internals import (
     NO_CALL,
     PrintingMachine,
@@ -41,7 +39,9 @@ from clusckpt.stateful.internals import (
     withheld_output,
 )
 from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree, large_tree
-from clusckpt.stateful.printing import call_text, cluster_notes
+from clusckpt.stateful.operations import Operations
+from clusckpt.stateful.printing import call_text, cluster_notes, event_text
+from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.stateful.strategies import registry_values, roots_of
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
@@ -51,6 +51,8 @@ from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import Sandbox
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
 from clusckpt.testkit.conformance.walk import DEFAULT_ROOT, STEP_BYTES, SWARM_BYTES, Walk
+from clusckpt.testkit.exclusions import calls_without, excluding, input_kinds, start_without
+from clusckpt.testkit.signals import sigterm_as_interrupt
 from clusckpt.testkit.systems.objects import (
     OPERATIONS,
     CheckpointSystem,
@@ -59,7 +61,7 @@ from clusckpt.testkit.systems.objects import (
     operations_of,
 )
 from clusckpt.testkit.systems.process import ProcessSystem
-from clusckpt_spec.formats import events
+from clusckpt.testkit.systems.system import error_output, output_lines
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -70,7 +72,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Trace
-from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
+from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
 _OWN_VALUES: Final = st.runner().flatmap(
@@ -83,7 +85,7 @@ def _random_bytes(size: int) -> st.SearchStrategy[bytes]:
     return st.binary(min_size=size, max_size=size)
 
 
-class CheckpointMachine(PrintingMachine):
+class CheckpointMachine(Operations, PrintingMachine):
     """Tests an implementation against the checkpoint rules. Define `create_system` or `command`.
 
     Attributes:
@@ -92,6 +94,7 @@ class CheckpointMachine(PrintingMachine):
         reading: the reading that the oracle applies.
         values: the strategy for values to write. The default also allows near-copies of them.
         large_trees: whether some examples start with a large tree.
+        excluded_inputs: the kinds of input to leave out, as for `clusckpt conform --exclude`.
         command: an adapter command to test instead of an object.
         key_prefix: as `clusckpt conform --key-prefix`.
         timeout: seconds for each answer of the adapter.
@@ -110,6 +113,7 @@ class CheckpointMachine(PrintingMachine):
     reading: str | Reading = WINDOWS_OBSERVED
     values: st.SearchStrategy[WrittenValue] = registry_values()
     large_trees: bool = True
+    excluded_inputs: Sequence[str] = ()
     command: Sequence[str] = ()
     key_prefix: str | None = None
     timeout: float = 60.0
@@ -128,8 +132,9 @@ class CheckpointMachine(PrintingMachine):
         self._clusters: st.SearchStrategy[Cluster | None] = st.none()
         self._release_initializers = postpone_initializers(self, "_begin_example")
         self._invariant_checks = self._own_steps = self._resets = 0
-        self._start_lines: list[str] = []
-        self._calls: list[Call] = []
+        self._calls: list[AnyEvent] = []
+        self._excluded = input_kinds(self.excluded_inputs, "excluded_inputs")
+        self._signals = ExitStack()
         self._withholding, self._output = ExitStack(), list[str]()
         if self.max_shrinks is not None and not (
             type(self.max_shrinks) is int and self.max_shrinks >= 0
@@ -140,6 +145,10 @@ class CheckpointMachine(PrintingMachine):
             raise ValueError(message)
         if isinstance(self.cluster, st.SearchStrategy):
             self._clusters, self.cluster = self.cluster, _simplest(self.cluster)
+        if isinstance(self.cluster, Mapping):
+            self.cluster = msgspec.convert(self.cluster, Cluster)
+        self._simplest = self.cluster
+        self._case = Case(self.cluster, {}, ())
         require_iterable(
             "command", self.command, "a list of arguments", 'use ["python", "adapter.py"]'
         )
@@ -176,7 +185,8 @@ class CheckpointMachine(PrintingMachine):
         header = checked_header(
             type(self).__name__, Program(ResetParams(cluster, registry), ()).header
         )
-        program = self._confined(Program(ResetParams(header.cluster, header.registry), ()))
+        start = start_without(self._excluded, ResetParams(header.cluster, header.registry))
+        program = self._confined(Program(start, ()))
         self.cluster, adapter = program.start.cluster, self._adapter
         self._resets += 1
         if isinstance(adapter, ObjectSystem):
@@ -189,6 +199,8 @@ class CheckpointMachine(PrintingMachine):
             adapter.reset(program.start)
             supported = operations_of(self._capabilities)
             self.left_out = tuple(name for name in OPERATIONS if name not in supported)
+        self._capabilities = excluding(self._capabilities, self._excluded)
+        self._excluded = self._capabilities.excluded_inputs
         self.left_out = tuple(dict.fromkeys((*type(self).left_out, *self.left_out)))
         if not {"registry", "stored"} & set(self._capabilities.observes):
             message = (
@@ -257,7 +269,8 @@ class CheckpointMachine(PrintingMachine):
         if execution.violation and (broken := execution.violation.violation):
             head = f"{broken.rule} is violated{or_other_rule(broken)}"
             lines = (head, *counterexample_lines(execution.trace, broken))
-            text = "\n".join((*lines, *cluster_notes(self.cluster)))
+            errors = output_lines("stderr", error_output(self._adapter))
+            text = "\n".join((*lines, *cluster_notes(self.cluster), *errors))
             error = failure_of(self._judgement(execution), broken.rule, text)
             if self._examples is None:
                 for note in self._artifacts().trace_notes(self._trace()):
@@ -305,16 +318,17 @@ class CheckpointMachine(PrintingMachine):
         limit = default if self.max_shrinks is None else self.max_shrinks
         self._swarm, self._examples = swarm, current_examples(type(self), limit, self._artifacts())
         self._own_steps += 1
+        self._signals.enter_context(sigterm_as_interrupt())
         if is_final_example():
             self._output = self._withholding.enter_context(withheld_output())
         self._release_initializers()
         # The effects of a subclass's own rules cannot be skipped.
         self._is_skipped = self._examples.is_mutation(swarm) and has_one_rule(type(self))
-        self._printed = lines = self._start_lines
         # A reset would undo the work of an `@initialize` rule that could not be postponed.
-        if self._invariant_checks <= 1:
-            self._start(cluster, b"" if self._is_skipped else tree, lines)
-        lines.append(f"# skipped operations: {', '.join(self.left_out) or 'none'}")
+        case = self._drawn_case(cluster, b"" if self._is_skipped else tree)
+        if self._invariant_checks <= 1 and case != self._case:
+            self._start(case)
+        self._printed = self._start_lines()
         missing = missing_for_capture(
             self.left_out,
             needs_wait=self._rules.delays_captures,
@@ -328,20 +342,33 @@ class CheckpointMachine(PrintingMachine):
         own = type(self)
         return own.__init__ is CheckpointMachine.__init__ and own.reset is CheckpointMachine.reset
 
-    def _start(self, cluster: Cluster | None, tree: bytes, lines: list[str]) -> None:
-        """Reset the system to a drawn cluster and tree, and append those calls to `lines`."""
-        has_tree = tree and self.large_trees and self._can_reset()
-        large = drawn_tree(cluster or self.cluster, tree) if has_tree else {}
+    def _drawn_case(self, cluster: Cluster | None, tree: bytes) -> Case:
+        has_tree = tree and self.large_trees and "large-trees" not in self._excluded
+        large = drawn_tree(cluster or self.cluster, tree) if has_tree and self._can_reset() else {}
         if self.values is not registry_values():
             large = {name: large[name] for name in large if name not in {"values", "data_bytes"}}
-        if cluster is not None:
-            lines.append(call_text("reset", {"cluster": cluster}))
-            self.cluster = cluster
-        if large:
-            lines.append(call_text("reset_with_large_tree", large))
-            self.reset_with_large_tree(**large)
-        elif cluster is not None:
-            self.reset(cluster)
+        return Case(cluster or self._simplest, large, ())
+
+    def _start(self, case: Case) -> None:
+        """Reset the system to a cluster and a tree. An exception is the example's failure."""
+        self._case, self.cluster, self._failure, self._calls = case, case.cluster, None, []
+        try:
+            if case.large_tree:
+                self.reset_with_large_tree(**case.large_tree)
+            else:
+                self.reset(case.cluster)
+        except Exception as error:
+            if not has_one_rule(type(self)):  # A subclass's rules need a system.
+                raise
+            self._failure = error
+
+    def _start_lines(self) -> list[str]:
+        cluster, large = self._case.cluster, self._case.large_tree
+        return [
+            *([call_text("reset", {"cluster": cluster})] if cluster != self._simplest else []),
+            *([call_text("reset_with_large_tree", large)] if large else []),
+            f"# skipped operations: {', '.join(self.left_out) or 'none'}",
+        ]
 
     @rule(choices=_random_bytes(STEP_BYTES), value=_OWN_VALUES)
     def _take_step(self, choices: bytes, value: WrittenValue | None) -> None:
@@ -350,8 +377,7 @@ class CheckpointMachine(PrintingMachine):
         Hypothesis requires an example to draw the same every time, whenever a failure shows. A
         failure therefore only turns the remaining steps into no-ops, and `teardown` raises it.
         """
-        calls: list[Call] = []
-        self._printed, run = starmap(call_text, calls), self._run
+        self._printed, run, first = (), self._run, len(self._calls)
         self._own_steps += 1
         # The last step goes past the limit.
         is_long = len(run.lines) >= 0.8 * hypothesis.settings().stateful_step_count
@@ -360,22 +386,26 @@ class CheckpointMachine(PrintingMachine):
             return
         operations = [name for name in OPERATIONS if name not in self.left_out]
         self._walk = self._walk or Walk(run, operations, self._swarm)
+        self._make_calls(self._walk.step(choices, value))
+        self._printed = map(event_text, self._calls[first:])
+
+    def _make_calls(self, bursts: Iterable[Sequence[AnyEvent]]) -> None:
+        """Call the named operations, which a subclass may override, until one fails."""
+        __tracebackhide__ = True
         try:
-            for burst in self._walk.step(choices, value):
-                confined = self._confined(Program(run.program.start, tuple(burst))).events
+            for burst in bursts:
+                allowed = tuple(calls_without(self._excluded, burst))
+                confined = self._confined(Program(self._run.program.start, allowed)).events
                 for index, event in enumerate(confined):
-                    if self._failure or run.has_ended:
+                    if self._failure or self._run.has_ended:
                         return
-                    name = method_of(event)
-                    arguments = [getattr(event, field) for field in OPERATIONS[name][1]]
-                    calls.append((name, dict(zip(_parameters(name), arguments, strict=True))))
-                    self._is_in_burst = continues_burst(confined, index)
-                    getattr(self, name)(*arguments)
+                    self._calls.append(event)
+                    self._is_in_burst, name = continues_burst(confined, index), method_of(event)
+                    getattr(self, name)(*(getattr(event, field) for field in OPERATIONS[name][1]))
         except Exception as error:  # noqa: BLE001 - raised again in `teardown`
             self._failure = error
         finally:
             self._is_in_burst = False
-            self._calls += calls
 
     def teardown(self) -> None:
         """Close the system, record what the example covered, and raise its failure, if any."""
@@ -398,7 +428,7 @@ class CheckpointMachine(PrintingMachine):
         if raised is None and (self._run.has_ended or self._is_skipped):
             hypothesis.reject()  # undecided or skipped is not a pass: the example does not count
         coverage.add(self.cluster, self._run)
-        coverage.disabled = type(self).left_out
+        coverage.disabled, coverage.excluded = type(self).left_out, self._excluded
         coverage.lacking = [name for name in self.left_out if name not in coverage.disabled]
         for tested in self._run.tested:
             hypothesis.event(f"could have refuted {tested}")
@@ -424,13 +454,14 @@ class CheckpointMachine(PrintingMachine):
         examples.coverage.has_failed |= known is not None
         # The steps of a subclass's own rules are unknown, so they cannot be made again.
         can_replay = self._can_reset() and self._invariant_checks == self._own_steps + 1
-        can_replay &= failure is not None and isinstance(failure.error, RuleBroken)
+        can_replay &= failure is not None
         if not is_final_example() or isinstance(raised, KeyboardInterrupt):
             examples.shrinking.add_example(self._resets, known, can_replay=can_replay)
             return failure
         steps = [line for line in self._output if line != NO_CALL]
         if failure is not None and can_replay:
-            shortest = examples.shrinking.without_needless_calls(failure, self._replay)
+            own = None if self.values is registry_values() else _simplest(self.values)
+            shortest = examples.shrinking.reduced(failure, self._replay, self._simplest, own)
             if shortest is not failure:
                 known = failure = shortest
                 steps = steps and shortest.steps(type(self).__name__)[1:]
@@ -440,17 +471,16 @@ class CheckpointMachine(PrintingMachine):
     def _failed(self, error: BaseException | None) -> Failure | None:
         if not isinstance(error, Exception):
             return None
-        return Failure(error, self._trace(), self._start_lines, tuple(self._calls))
+        case = msgspec.structs.replace(self._case, events=tuple(self._calls))
+        return Failure(error, self._trace(), case, self._start_lines())
 
-    def _replay(self, calls: Sequence[Call]) -> Failure | None:
-        """Make calls from the initial state of this example, as a user who pastes them does."""
-        start, self._failure, self._calls = self._run.program.start, None, []
-        with suppress(Exception):  # only a violation is replayed, so another error is a miss
-            self.reset(start.cluster, start.registry)
-            for name, arguments in calls:
-                if self._failure is None:
-                    self._calls.append((name, arguments))
-                    getattr(self, name)(*arguments.values())
+    def _replay(self, case: Case) -> Failure | None:
+        """Run a case, as a user who pastes its steps does."""
+        try:
+            self._start(case)
+        except Exception:  # noqa: BLE001 - the system cannot run this case
+            return None
+        self._make_calls([case.events])
         return self._failed(self._failure)
 
     def _close(self, raised: BaseException | None) -> None:
@@ -459,6 +489,7 @@ class CheckpointMachine(PrintingMachine):
             examples := self._examples or started_examples()
         ):
             examples.shrinking.report_interruption()
+        self._signals.close()
         try:
             self._adapter.close()
         except Exception as error:
@@ -471,78 +502,6 @@ class CheckpointMachine(PrintingMachine):
             return Sandbox.under(self.key_prefix).confine(program, type(self).__name__)
         return program
 
-    def set_value(
-        self, node: str, key: str, name: str, value: WrittenValue | Mapping[str, str]
-    ) -> None:
-        """Set a registry value. A mapping has the fields of a `RawValue`."""
-        if isinstance(value, Mapping):
-            value = msgspec.convert(value, RawValue)
-        self.perform(events.RegSetValueEx(node, key, name, value))
-
-    def delete_value(self, node: str, key: str, name: str) -> None:
-        """Delete a registry value."""
-        self.perform(events.RegDeleteValue(node, key, name))
-
-    def delete_key(self, node: str, subkey: str) -> None:
-        """Delete a key below a root."""
-        self.perform(events.RegDeleteTree(node, subkey))
-
-    def online(self, resource: str) -> None:
-        """Bring a resource online."""
-        self.perform(events.OnlineClusterResource(resource))
-
-    def offline(self, resource: str) -> None:
-        """Take a resource offline."""
-        self.perform(events.OfflineClusterResource(resource))
-
-    def move(self, group: str, node: str) -> None:
-        """Move a group."""
-        self.perform(events.MoveClusterGroup(group, node))
-
-    def wait(self) -> None:
-        """Wait until every change has been captured."""
-        self.perform(events.CaptureDelayPasses())
-
-    def fail(self, resource: str) -> None:
-        """Fail a resource."""
-        self.perform(events.FailClusterResource(resource))
-
-    def crash(self, node: str) -> None:
-        """Crash a node."""
-        self.perform(events.NodeCrash(node))
-
-    def join(self, node: str) -> None:
-        """Restart a crashed node."""
-        self.perform(events.NodeJoin(node))
-
-    def open_handle(self, node: str, key: str) -> None:
-        """Open a key and keep it open."""
-        self.perform(events.RegOpenKeyEx(node, key))
-
-    def close_handles(self, node: str, key: str) -> None:
-        """Close every handle to a key."""
-        self.perform(events.RegCloseKey(node, key))
-
-    def set_writable(self, node: str, key: str, writable: bool) -> None:  # noqa: FBT001 - as the event
-        """Allow or deny the Cluster service write access to a key."""
-        self.perform(events.RegSetKeySecurity(node, key, writable))
-
-    def add_checkpoint(self, resource: str, root: str) -> None:
-        """Add a registry checkpoint."""
-        self.perform(
-            events.ClusterResourceControl(
-                resource, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", root
-            )
-        )
-
-    def remove_checkpoint(self, resource: str, root: str) -> None:
-        """Remove a registry checkpoint."""
-        self.perform(
-            events.ClusterResourceControl(
-                resource, "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT", root
-            )
-        )
-
 
 def _first_registry(cluster: Cluster) -> dict[str, WrittenTree]:
     return {
@@ -552,7 +511,7 @@ def _first_registry(cluster: Cluster) -> dict[str, WrittenTree]:
 
 
 @lru_cache(maxsize=16)
-def _simplest(clusters: st.SearchStrategy[Cluster]) -> Cluster:
+def _simplest(strategy: st.SearchStrategy[Any]) -> Any:  # noqa: ANN401 - what it draws
     """Return a strategy's simplest value. It takes a thread, because tests must not be nested."""
     how = hypothesis.settings(
         database=None,
@@ -564,13 +523,8 @@ def _simplest(clusters: st.SearchStrategy[Cluster]) -> Cluster:
     with ThreadPoolExecutor(1) as pool:
         # With `derandomize`, Hypothesis would warn that `--hypothesis-seed` has no effect.
         random = Random(0)  # noqa: S311 - not used for security
-        find = pool.submit(hypothesis.find, clusters, lambda _: True, settings=how, random=random)
+        find = pool.submit(hypothesis.find, strategy, lambda _: True, settings=how, random=random)
         return find.result()
-
-
-@cache
-def _parameters(method: str) -> list[str]:
-    return list(signature(getattr(CheckpointMachine, method)).parameters)[1:]
 
 
 def _report(shrinking: Shrinking, failure: Failure | None, steps: Sequence[str]) -> None:

@@ -8,7 +8,9 @@ from traceback import walk_stack
 
 import msgspec
 
+from clusckpt.testkit.systems.objects import OPERATIONS, method_of
 from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.events import AnyEvent
 
 
 def print_uncaptured(text: str) -> None:
@@ -43,6 +45,13 @@ def cluster_notes(cluster: Cluster) -> Iterator[str]:
     if notes:
         notes.append("If your system does not support that, use clusters(dependencies=False).")
     return (f"   note     {note}" for note in notes)
+
+
+def event_text(event: AnyEvent) -> str:
+    """Return the call of the machine's method for an event."""
+    name = method_of(event)
+    renamed = {"key": "subkey"} if name == "delete_key" else {"input": "root"}
+    return call_text(name, {renamed.get(f, f): getattr(event, f) for f in OPERATIONS[name][1]})
 
 
 def call_text(name: str, arguments: Mapping[str, object]) -> str:

@@ -1,18 +1,25 @@
 """The progress of a run, its limit on shrinking, and its report after Ctrl-C."""
 
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
+from hashlib import sha256
 from time import monotonic
 from traceback import format_exception_only
 from typing import Final
 
+import msgspec
 from hypothesis import Phase, Verbosity, settings
+from hypothesis.database import InMemoryExampleDatabase
 
 from clusckpt.files.messages import counted, printable
 from clusckpt.oracle.verdict import RuleBroken
-from clusckpt.stateful.failures import Artifacts, Call, Failure
+from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.internals import Engine
 from clusckpt.stateful.printing import print_uncaptured
+from clusckpt.stateful.reduction import Case, reduce_case
+from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.values import WrittenValue
 
 SEARCH_PROGRESS_S: Final = 60.0
 SHRINK_PROGRESS_S: Final = 10.0
@@ -20,8 +27,9 @@ SHRINK_PROGRESS_S: Final = 10.0
 _RESETS_PER_EXAMPLE: Final = 2
 """One in `__init__`, and one for a drawn cluster or tree."""
 
-_RESETS_FOR_CALLS: Final = 100
-"""The most resets that are kept for `without_needless_calls`."""
+
+class _LimitReached(Exception):
+    """Shrinking has used up its resets."""
 
 
 @dataclass
@@ -34,15 +42,15 @@ class Shrinking:
     resets: int = 0
     best: Failure | None = None
     is_reported: bool = False
-    _kept: int = 0
+    _can_replay: bool = False
     _is_cut_short: bool = False
     _engine: Engine = field(default_factory=Engine)
     _printed_at: float = field(default_factory=monotonic)
 
     def add_example(self, resets: int, failure: Failure | None, *, can_replay: bool) -> None:
-        """Record an example, and stop Hypothesis if another one could exceed its share.
+        """Record an example, and stop Hypothesis if another one could exceed the limit.
 
-        With `can_replay`, some resets are kept for `without_needless_calls`.
+        With `can_replay`, it stops at once, because `reduced` is much faster.
         """
         if self.best is not None:
             self._count(resets, failure)
@@ -54,39 +62,64 @@ class Shrinking:
                     f"found {found}; shrinking it with at most {self._limit}. "
                     "Ctrl-C prints the shortest failure so far."
                 )
-        if can_replay:
-            self._kept = min(self.max_resets // 2, _RESETS_FOR_CALLS)
-        is_spent = self.resets + _RESETS_PER_EXAMPLE + self._kept > self.max_resets
+        self._can_replay |= can_replay
+        is_spent = can_replay or self.resets + _RESETS_PER_EXAMPLE > self.max_resets
         is_spent |= self._engine.is_explaining  # the machine prints no drawn arguments
         if self.best is not None and is_spent and Phase.shrink in settings().phases:
             self._engine.stop()
 
-    def without_needless_calls(
-        self, failure: Failure, replay: Callable[[list[Call]], Failure | None]
+    def reduced(
+        self,
+        failure: Failure,
+        replay: Callable[[Case], Failure | None],
+        simplest: Cluster,
+        own_value: WrittenValue | None,
     ) -> Failure:
-        """Remove calls from a failure. Hypothesis can only remove or change a whole step."""
-        size = max(1, len(failure.calls) // 2) if self._is_on else 0
-        while size:
-            before = end = len(failure.calls)
-            while end > 0:
-                calls = [*failure.calls[: max(0, end - size)], *failure.calls[end:]]
-                if calls and self.resets >= self.max_resets:
-                    self._is_cut_short = True
-                    return failure
-                shorter = replay(calls) if calls else None
-                if shorter is not None and type(shorter.error) is type(failure.error):
-                    failure = shorter
-                self._count(bool(calls), failure)
-                end = min(end - size, len(failure.calls))
-            # One removal can make another possible, so single calls are tried until none goes.
-            size = size // 2 or int(len(failure.calls) < before)
+        """Return the simplest failure with the same cause. The rest is as for `reduce_case`."""
+        if Phase.shrink not in settings().phases:
+            return failure
+        rejected, cause = set[bytes](), failure.cause
+
+        def fails(case: Case) -> bool:
+            nonlocal failure
+            if (digest := _digest(case)) in rejected:
+                return False
+            if self.resets >= self.max_resets:
+                raise _LimitReached
+            if (found := replay(case)) and found.cause == cause:
+                failure = found
+            else:
+                rejected.add(digest)
+            self._count(1, failure)
+            return digest not in rejected
+
+        # Hypothesis replays the original example in the next run, which then goes on from here.
+        database, key = settings().database or InMemoryExampleDatabase(), _digest(failure.case)
+        saved = [*database.fetch(key)]
+        try:
+            for entry in saved:
+                with suppress(msgspec.DecodeError):
+                    fails(msgspec.json.decode(entry, type=Case))
+            reduce_case(failure.case, fails, simplest, own_value)
+        except _LimitReached:
+            self._is_cut_short = True
+        finally:
+            for entry in saved:
+                database.delete(key, entry)
+            database.save(key, msgspec.json.encode(failure.case))
         return failure
+
+    @property
+    def _can_resume(self) -> bool:
+        return self._can_replay and settings().database is not None
 
     def limit_notes(self) -> list[str]:
         """Return how to go on, if the limit ended shrinking."""
-        if not (self._is_cut_short or self._engine.has_stopped):
+        if not (self._is_cut_short or (self._engine.has_stopped and not self._can_replay)):
             return []
-        again = ", or run the test again" if self._engine.resume_in_next_run() else ""
+        again = ", or run the test again" if self._can_resume else ""
+        if not again and settings().database is not None:
+            again = " and set `database=None`, because Hypothesis takes a saved example as shrunk"
         stopped = f"Shrinking stopped at its limit of {self._limit}, so a simpler failure may exist"
         return [f"{stopped}. To go on, raise `max_shrinks` in {self.machine}{again}."]
 
@@ -106,7 +139,7 @@ class Shrinking:
             *self.artifacts.trace_notes(self.best.trace),
             *self.artifacts.short_steps(self.best.steps(self.machine)),
         ]
-        if self._engine.resume_in_next_run():
+        if self._can_resume:
             lines.append("To go on shrinking, run the test again.")
         print_uncaptured("\n".join(lines))
 
@@ -135,3 +168,7 @@ class Shrinking:
 def _rank(failure: Failure) -> tuple[bool, int]:
     """An error of the system ends a trace early, but must not hide a violation."""
     return not isinstance(failure.error, RuleBroken), len(failure.trace.lines)
+
+
+def _digest(case: Case) -> bytes:
+    return sha256(msgspec.json.encode(case)).digest()

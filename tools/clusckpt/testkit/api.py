@@ -17,7 +17,9 @@ from clusckpt.testkit.conformance import Plan, run, search
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.report import report
 from clusckpt.testkit.conformance.sandbox import Sandbox
-from clusckpt.testkit.systems.objects import Factory, ObjectSystem
+from clusckpt.testkit.exclusions import input_kinds
+from clusckpt.testkit.signals import sigterm_as_interrupt
+from clusckpt.testkit.systems.objects import Factory, ReportingSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import SystemUnderTest
 from clusckpt_spec.formats.conformance import ConformanceReport
@@ -43,6 +45,7 @@ def conform(  # noqa: PLR0913 - the options of the command
     max_shrinks: int | None = None,
     cases: Iterable[str] = (),
     skip: Iterable[str] = (),
+    exclude: Iterable[str] = (),
 ) -> ConformanceReport:
     """Test an implementation and return the report. The options are those of `clusckpt conform`.
 
@@ -86,14 +89,17 @@ def conform(  # noqa: PLR0913 - the options of the command
         required=frozenset(rule(name).id for name in require),
         shrink=shrink is not False,
         max_shrinks=max_shrinks,
+        excluded_inputs=input_kinds(exclude, "conform"),
     )
-    with failed_outputs(), closing(_open_system(system, timeout)) as opened:
+    with sigterm_as_interrupt(), failed_outputs(), closing(_open_system(system, timeout)) as opened:
         if suite == "quick":
             result = run_quick(opened, opened.initialize(), plan, options)
         else:
             result = run(opened, opened.initialize(), plan)
         if result.interrupted:
-            raise KeyboardInterrupt
+            interrupt = KeyboardInterrupt()
+            interrupt.add_note(str(report(result)))
+            raise interrupt
         return report(result)
 
 
@@ -101,7 +107,7 @@ def _open_system(
     system: Factory | SystemUnderTest | Sequence[str], timeout: float
 ) -> SystemUnderTest:
     if callable(system):
-        return ObjectSystem(system, plain_clusters=True)
+        return ReportingSystem(system, plain_clusters=True)
     if isinstance(system, Sequence) or not hasattr(system, "initialize"):
         require_iterable(
             "conform",

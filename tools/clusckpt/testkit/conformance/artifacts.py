@@ -18,7 +18,7 @@ from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.result import Finding, Result, shortest_by_rule
 from clusckpt.testkit.conformance.saved_traces import saved_trace
-from clusckpt.testkit.conformance.shrinking import progress_lines
+from clusckpt.testkit.progress import progress_lines
 from clusckpt.testkit.regression_files import write_slice
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.adapter import ADAPTER_PROTOCOL, Capabilities

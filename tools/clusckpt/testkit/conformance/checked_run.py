@@ -31,7 +31,8 @@ class Execution:
     the transition system's actions that explain some outcome of a call. `tested` are the rules that
     a different result would have violated. `skipped` counts calls that were impossible in the state
     reached, and `unsupported` counts by name those that the system refused as unsupported.
-    `refusals` has the system's first message for each of those names.
+    `refusals` has the system's first message for each of those names. `sent` has the calls that
+    were made, with any that caused the fault. `errors` is the standard error of a violation.
     """
 
     program: Program
@@ -43,6 +44,8 @@ class Execution:
     unsupported: Counter[str] = field(default_factory=Counter)
     tested: frozenset[RuleID] = field(default_factory=frozenset)
     refusals: Mapping[str, str] = field(default_factory=dict)
+    sent: tuple[AnyEvent, ...] = ()
+    errors: tuple[str, ...] = ()
 
     @property
     def violation(self) -> Report | None:
@@ -93,6 +96,8 @@ class CheckedRun:
         self.followers = {name: self._follower(rules) for name, rules in self.rulebooks.items()}
         self._verdicts: dict[str, Report] = {}
         self.lines: list[TraceLine] = []
+        self.sent: list[AnyEvent] = []
+        self.show_progress: Callable[[str], None] = lambda _: None
         self.actions: set[str] = set()
         self._refutable = RuleCoverage(program.start)
         self._kinds: set[object] = set()
@@ -205,4 +210,5 @@ class CheckedRun:
             unsupported=+self.unsupported,
             tested=self.tested,
             refusals=self.refusals,
+            sent=tuple(self.sent),
         )

@@ -1,5 +1,6 @@
 """Run one program on a system under test, and check the result of each call."""
 
+import dataclasses
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
@@ -13,7 +14,15 @@ from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution, Reco
 from clusckpt.testkit.conformance.observations import decisive_parts, observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
-from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
+from clusckpt.testkit.exclusions import calls_without, start_without
+from clusckpt.testkit.progress import progress_lines
+from clusckpt.testkit.systems.system import (
+    Fault,
+    FaultKind,
+    SystemFault,
+    SystemUnderTest,
+    error_output,
+)
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.api.control_codes import control_code
@@ -57,6 +66,8 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     judged = partial(
         CheckedRun, rulebooks=rulebooks, settled=is_black_box(capabilities), reconsider=reconsider
     )
+    excluded = capabilities.excluded_inputs if reset else ()
+    program = Program(start_without(excluded, program.start), program.events)
     confined, fault, refused = sandbox.confine(program), None, list[Fault]()
     run = None
     try:
@@ -67,6 +78,7 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
             refused.append(refusal)
         if run is not None:
             names = ClusterNames.of(start.cluster)
+            run.show_progress = run.show_progress if sparing else progress_lines()
             extend_run(system, capabilities, run, confined.events, names, sparing=sparing)
             for calls in () if run.has_ended else more(run):
                 extend_run(system, capabilities, run, sandbox.calls(calls), names)
@@ -77,7 +89,9 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     run = run or judged(confined if fault else Program(confined.start, ()))
     run.refuse("reset", refused)
     run.unsupported["calls outside the test keys"] += len(program.events) - len(confined.events)
-    return run.execution(fault)
+    execution = run.execution(fault)
+    is_rejected = any(report.violation for report in execution.judgement.reports.values())
+    return dataclasses.replace(execution, errors=error_output(system) if is_rejected else ())
 
 
 def extend_run(
@@ -94,6 +108,7 @@ def extend_run(
 
     With `in_burst`, more writes follow, so nothing is observed yet.
     """
+    calls = [*calls_without(capabilities.excluded_inputs, calls)]
     run.program = Program(run.program.start, (*run.program.events, *calls))
     asked = ObserveParams() if in_burst else observation_request(run.program, capabilities.observes)
     for line in _make_calls(system, run, calls, asked, names, sparing=sparing):
@@ -175,8 +190,12 @@ def _make_calls(
         if next(event_faults(event, names), None) or not run.can_happen(event):
             run.skipped += 1
         else:
+            run.sent.append(event)
+            run.show_progress(f"this program is at call {len(run.sent)} ({call_name(event)})")
             with _catch_unsupported() as refusals:
                 answered.append((event, system.call(event)))
+            if refusals:
+                run.sent.pop()
             run.refuse(call_name(event), refusals)
         # Checking takes time, so it is postponed until a burst of writes has ended.
         if not answered or continues_burst(calls, index):

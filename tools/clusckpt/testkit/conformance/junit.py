@@ -1,5 +1,6 @@
 """Format a conformance report as JUnit XML."""
 
+from itertools import chain
 from xml.etree import ElementTree as ET
 
 from clusckpt.pages.junit import replace_invalid_xml
@@ -34,7 +35,7 @@ def junit(document: ConformanceReport) -> str:
         ]
         ET.SubElement(
             case, "error", message=replace_invalid_xml(lines[0])
-        ).text = replace_invalid_xml("\n".join(lines))
+        ).text = replace_invalid_xml("\n".join(chain(lines, *(f.story for f in document.faults))))
     if notes := caveats(document):
         ET.SubElement(suite, "system-out").text = replace_invalid_xml("\n".join(notes))
     for count, tag in (

@@ -1,10 +1,12 @@
 """The open choices of an implementation, which must explain every program of its run."""
 
 from collections.abc import Callable, Iterator
+from contextlib import nullcontext
 from dataclasses import replace
 from typing import Final
 
 from clusckpt.oracle import Report, VerdictKind
+from clusckpt.oracle.budget import default_budget, work_budget
 from clusckpt.oracle.saved_by_conform import tolerant_rulebook
 from clusckpt.oracle.underspecified import (
     OPEN_CHOICES,
@@ -15,8 +17,10 @@ from clusckpt.oracle.underspecified import (
     trial,
     undecided_by_choices,
 )
+from clusckpt.testkit.exclusions import MAX_ROOTS
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading
 
@@ -25,6 +29,13 @@ MAX_EARLIER_TRACES: Final = 500
 
 _NEVER_NEEDED: Final = (AmbiguityID.A39, AmbiguityID.A42)
 """A tolerant rulebook allows both choices for A39. A42 cannot show once a call has returned."""
+
+_SLOW_SHARE: Final = 0.1
+
+
+def has_many_roots(cluster: Cluster) -> bool:
+    """Return whether all-or-nothing restores (A26) are too slow, since they couple the roots."""
+    return any(len(r.registry_checkpoints) > MAX_ROOTS for r in cluster.resources)
 
 
 class OwnChoices:
@@ -49,7 +60,11 @@ class OwnChoices:
         header, lines, contradicted = trace.header, trace.lines, list[str]()
 
         def test(other: Rulebook) -> Conflict | VerdictKind:
-            result = trial(header, lines, other, lines[-1].number)
+            is_slow = other.reading.restores_all_or_nothing and has_many_roots(header.cluster)
+            if is_slow and (conflict := next(self._earlier_conflicts(rules, other), None)):
+                return conflict
+            with work_budget(default_budget(0, _SLOW_SHARE)) if is_slow else nullcontext():
+                result = trial(header, lines, other, lines[-1].number)
             if result.violation:
                 return conflict_of(header, lines, other, result)
             conflict = next(self._earlier_conflicts(rules, other), None)
@@ -74,7 +89,10 @@ class OwnChoices:
         kinds = tuple(kind for name, _, kind in OPEN_CHOICES if name in changed)
         for trace in self._passed:
             can_show = any(isinstance(line.event, kinds) for line in trace.lines)
+            can_show &= not (
+                other.reading.restores_all_or_nothing and has_many_roots(trace.header.cluster)
+            )
             if can_show and (report := self._replay(trace, other)).violation:
                 own = conflict_of(trace.header, trace.lines, other, report).choices
-                self._contradictions.append(Conflict({**own, **changed}, 0))
+                self._contradictions.append(Conflict(own, 0).blaming([*changed.items()]))
                 yield self._contradictions[-1]

@@ -1,16 +1,19 @@
 """Test programs, and how to shrink a failing one."""
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from itertools import chain, combinations, count
+from functools import partial
+from hashlib import sha256
+from itertools import accumulate, chain, combinations, count, filterfalse
 from typing import Final
 
 import msgspec
 
 from clusckpt.files.trace_checks import header_faults
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
-from clusckpt_model.names import SEPARATOR
+from clusckpt.testkit.conformance.alphabets import is_value_name
+from clusckpt_model.names import SEPARATOR, is_under
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.events import (
@@ -19,11 +22,12 @@ from clusckpt_spec.formats.events import (
     MoveClusterGroup,
     NodeCrash,
     RegCreateKeyEx,
+    RegDeleteValue,
     RegistryWrite,
     RegSetValueEx,
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
-from clusckpt_spec.formats.values import WrittenTree
+from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
 
 
 class Program(msgspec.Struct, frozen=True):
@@ -78,33 +82,62 @@ def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> 
     >>> len(shrink_program(whole, lambda item: NodeCrash("N1") in item.events).events)
     1
     """
-    return _shrink(program, lambda smaller: still_fails(smaller) and still_fails(smaller))
+    rejected: set[bytes] = set()
+
+    def fails(smaller: Program) -> bool:
+        digest = sha256(msgspec.json.encode(smaller)).digest()
+        if digest not in rejected and not (still_fails(smaller) and still_fails(smaller)):
+            rejected.add(digest)
+        return digest not in rejected
+
+    before = None
+    while program != before:
+        before, program = program, _with_fewer_items(_with_fewer_calls(program, fails), fails)
+        program = _simplified(program, fails, _with_root_at_the_start, _with_simpler_start)
+        program = shrink_calls(program, fails)
+    return program
 
 
-def _shrink(program: Program, still_fails: Callable[[Program], bool]) -> Program:
-    first = program.start
-    events = minimal_subsequence(
-        program.events, lambda fewer: bool(fewer) and still_fails(Program(first, fewer))
+_Fails = Callable[[Program], bool]
+
+
+def shrink_calls(program: Program, fails: _Fails, own_value: WrittenValue | None = None) -> Program:
+    """Remove calls and simplify their names and data. With `own_value`, invent no other data."""
+    program = _simplified(_with_fewer_calls(program, fails), fails, _without_detours)
+    plain_values = partial(_with_plain_values, own_value=own_value)
+    program = _simplified(program, fails, _with_shorter_keys, _with_plain_names, plain_values)
+    program = _simplified(program, fails, _with_shorter_names)
+    return _simplified(program, fails, _with_shorter_data) if own_value is None else program
+
+
+def _simplified(
+    program: Program, fails: _Fails, *passes: Callable[[Program], Iterable[Program]]
+) -> Program:
+    for variants in passes:
+        while simpler := next(filter(fails, variants(program)), None):
+            program = simpler
+    return program
+
+
+def _with_fewer_calls(program: Program, fails: _Fails) -> Program:
+    start, calls = program.start, program.events
+    return Program(
+        start, minimal_subsequence(calls, lambda c: bool(c) and fails(Program(start, c)))
     )
+
+
+def _with_fewer_items(program: Program, fails: _Fails) -> Program:
+    """Remove roots, and then keys and values, from the initial state."""
+    first, events = program.start, program.events
     roots = minimal_subsequence(
-        _roots(first),
-        lambda fewer: still_fails(Program(_with_roots(first, fewer), events)),
+        _roots(first), lambda fewer: fails(Program(_with_roots(first, fewer), events))
     )
     start = _with_roots(first, roots)
     written = minimal_subsequence(
         _registry_items(start),
-        lambda fewer: still_fails(Program(_with_registry_items(start, fewer), events)),
+        lambda fewer: fails(Program(_with_registry_items(start, fewer), events)),
     )
-    shorter = Program(_with_registry_items(start, written), events)
-    plainer = chain(
-        _without_detours(shorter),
-        _with_root_at_the_start(shorter),
-        _with_plain_names(shorter),
-        _with_plain_values(shorter),
-        _with_simpler_start(shorter),
-    )
-    simpler = next((candidate for candidate in plainer if still_fails(candidate)), None)
-    return shorter if simpler is None else _shrink(simpler, still_fails)
+    return Program(_with_registry_items(start, written), events)
 
 
 def _roots(start: ResetParams) -> tuple[tuple[str, RegistryCheckpoint], ...]:
@@ -190,20 +223,55 @@ def _with_root_at_the_start(program: Program) -> Iterator[Program]:
 _ADD: Final = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
 
 
+def _with_shorter_keys(program: Program) -> Iterator[Program]:
+    """Yield variants of a program in which the calls on one key go to a key above it, in a root."""
+    roots = [root.key for _, root in _roots(program.start)]
+    for key in dict.fromkeys(e.key for e in program.events if isinstance(e, RegSetValueEx)):
+        for above in [*accumulate(key.split(SEPARATOR), "{}\\{}".format)][:-1]:
+            if any(is_under(root, above) for root in roots):
+                calls = (
+                    msgspec.structs.replace(call, key=above)
+                    if isinstance(call, RegSetValueEx | RegDeleteValue) and call.key == key
+                    else call
+                    for call in program.events
+                )
+                yield Program(program.start, tuple(calls))
+
+
+def _written_names(program: Program) -> list[str]:
+    """Return the names of keys and values that the calls add to those of the initial state."""
+    keys = [*chain(*program.start.registry.values()), *(r.key for _, r in _roots(program.start))]
+    initial = {name for key in keys for name in key.split(SEPARATOR)}
+    writes = [event for event in program.events if isinstance(event, RegistryWrite)]
+    names = (name for e in writes for name in (*e.key.split(SEPARATOR), getattr(e, "name", "v")))
+    return [name for name in dict.fromkeys(names) if name not in initial]
+
+
 def _with_plain_names(program: Program) -> Iterator[Program]:
     """Yield variants of a program in which one unusual name is replaced wherever it is written."""
-    writes = [event for event in program.events if isinstance(event, RegistryWrite)]
-    names = dict.fromkeys(
-        name
-        for event in writes
-        for name in (*event.key.split(SEPARATOR), getattr(event, "name", "v"))
-    )
-    initial = {
-        name for _, key, _ in _registry_items(program.start) for name in key.split(SEPARATOR)
-    }
+    names = _written_names(program)
     plain = next(name for number in count(1) if (name := f"Name{number}") not in names)
-    for old in (name for name in names if not (_PLAIN_NAME.fullmatch(name) or name in initial)):
+    for old in filterfalse(_PLAIN_NAME.fullmatch, names):
         yield Program(program.start, tuple(_renamed(call, old, plain) for call in program.events))
+
+
+def _with_shorter_names(program: Program) -> Iterator[Program]:
+    for old in filterfalse(_PLAIN_NAME.fullmatch, _written_names(program)):
+        # A part of a harmless name, such as "a/b", can be one that no adapter should receive.
+        for new in filter(is_value_name, _shorter(old)):
+            yield Program(program.start, tuple(_renamed(call, old, new) for call in program.events))
+
+
+_MAX_LENGTH_FOR_GAPS: Final = 12
+
+
+def _shorter(text: str, unit: int = 1) -> Iterator[str]:
+    """Yield a text without half, a quarter and so on at either end, then without one element."""
+    length = cut = len(text) // unit
+    while cut := cut // 2:
+        yield from (text[: -cut * unit], text[cut * unit :])
+    for index in range(1, length - 1) if length <= _MAX_LENGTH_FOR_GAPS else ():
+        yield text[: index * unit] + text[(index + 1) * unit :]
 
 
 _PLAIN_NAME: Final = re.compile("[A-Za-z][A-Za-z0-9]{0,11}")
@@ -219,13 +287,41 @@ def _renamed(event: AnyEvent, old: str, new: str) -> AnyEvent:
     return msgspec.structs.replace(event, **paths, **name)
 
 
-def _with_plain_values(program: Program) -> Iterator[Program]:
-    """Yield variants of a program in which one written value is replaced by a small integer."""
-    events = program.events
-    for index, event in enumerate(events):
-        if isinstance(event, RegSetValueEx) and not isinstance(event.value, int):
-            plain = msgspec.structs.replace(event, value=index)
-            yield Program(program.start, (*events[:index], plain, *events[index + 1 :]))
+def _written_values(program: Program) -> list[WrittenValue]:
+    return [*dict.fromkeys(e.value for e in program.events if isinstance(e, RegSetValueEx))]
+
+
+def _with_values(program: Program, new: Mapping[WrittenValue, WrittenValue]) -> Program:
+    calls = (
+        msgspec.structs.replace(call, value=new.get(call.value, call.value))
+        if isinstance(call, RegSetValueEx)
+        else call
+        for call in program.events
+    )
+    return Program(program.start, tuple(calls))
+
+
+def _with_plain_values(program: Program, own_value: WrittenValue | None) -> Iterator[Program]:
+    """Yield variants of a program in which all values, or else one, are small distinct numbers."""
+    values = _written_values(program)
+    initial = [
+        v for tree in program.start.registry.values() for key in tree.values() for v in key.values()
+    ]
+    numbers = filterfalse(initial.__contains__, count(1))
+    plain = [next(numbers) if own_value is None else own_value for _ in values]
+    if values != plain:
+        yield _with_values(program, dict(zip(values, plain, strict=True)))
+    for old in filterfalse(plain.__contains__, values):
+        yield _with_values(program, {old: next(filterfalse(values.__contains__, plain), plain[0])})
+
+
+def _with_shorter_data(program: Program) -> Iterator[Program]:
+    for old in _written_values(program):
+        if isinstance(old, str):
+            yield from (_with_values(program, {old: new}) for new in _shorter(old))
+        elif isinstance(old, RawValue) and old.type in {"REG_BINARY", "REG_NONE"}:
+            shorter = (RawValue(old.type, new) for new in _shorter(old.hex, 2))
+            yield from (_with_values(program, {old: new}) for new in shorter)
 
 
 def _with_simpler_start(program: Program) -> Iterator[Program]:

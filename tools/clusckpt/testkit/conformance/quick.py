@@ -43,6 +43,7 @@ from clusckpt.testkit.conformance.saved_progress import (
 from clusckpt.testkit.conformance.saved_traces import session_header
 from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule
 from clusckpt.testkit.conformance.shrinking import Shrinker
+from clusckpt.testkit.exclusions import start_without
 from clusckpt.testkit.systems.system import Fault, SystemUnderTest
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
@@ -94,18 +95,26 @@ def start_of(cases: Sequence[Case], capabilities: Capabilities) -> ResetParams:
     nodes = node_names(capabilities.nodes or 2)
     owners = nodes[:2] if nodes[2:] else None
     registry: dict[str, WrittenTree] = {}
-    for case in cases:
-        for node, tree in case.registry.items():
+    # Each case is filtered alone, so that the limits on size do not depend on the other cases.
+    starts = [start_without(capabilities.excluded_inputs, _own_start(case)) for case in cases]
+    for start in starts:
+        for node, tree in start.registry.items():
             if tree:
                 registry.setdefault(node, {}).update(tree)
     groups = tuple(group for case in cases for group in case.groups)
     resources = tuple(
-        replace(resource, possible_owners=owners) for case in cases for resource in case.resources
+        replace(resource, possible_owners=owners)
+        for start in starts
+        for resource in start.cluster.resources
     )
     return ResetParams(
         Cluster(CLUSTER_FORMAT, nodes, groups, resources, platform=capabilities.platform or "x64"),
         registry,
     )
+
+
+def _own_start(case: Case) -> ResetParams:
+    return ResetParams(Cluster(CLUSTER_FORMAT, (), (), tuple(case.resources)), {**case.registry})
 
 
 def run_quick(

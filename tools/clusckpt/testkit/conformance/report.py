@@ -14,7 +14,7 @@ from clusckpt.files.source_text import encoding_of, read_source
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import blame_substitutes
-from clusckpt.pages.counterexample import counterexample_lines
+from clusckpt.pages.counterexample import counterexample_lines, program_lines
 from clusckpt.testkit.conformance.artifacts import named_findings
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.feature_coverage import COVERAGE_ITEMS, CoverageItem
@@ -22,7 +22,9 @@ from clusckpt.testkit.conformance.programs import callable_events
 from clusckpt.testkit.conformance.result import Finding, Result
 from clusckpt.testkit.conformance.rule_coverage import REFUTABLE_BY, STATE_RULES, STATUS
 from clusckpt.testkit.conformance.saved_traces import check_command, saved_trace
+from clusckpt.testkit.conformance.session import RecordedFault
 from clusckpt.testkit.conformance.swarm import Feature, pairs_of, supported
+from clusckpt.testkit.systems.system import FaultKind, output_lines
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats.conformance import (
@@ -161,16 +163,8 @@ def report(
         refutations=tuple(
             record(finding) for finding in result.refuted.values() if finding not in against
         ),
-        faults=tuple(
-            FaultRecord(
-                str(recorded.fault.kind),
-                recorded.fault.method,
-                recorded.fault.detail,
-                recorded.fault.advice,
-                recorded.times,
-            )
-            for recorded in result.faults
-        ),
+        faults=tuple(map(_fault_record, result.faults)),
+        excluded_inputs=result.capabilities.excluded_inputs,
         undecided=result.undecided,
         calls=dict(sorted(result.calls.items())),
         unsupported=dict(sorted(result.unsupported.items())),
@@ -208,6 +202,15 @@ def report(
         actions=tuple(sorted(result.actions)),
         ambiguities=tuple(sorted(touched, key=lambda name: int(name[1:]))),
         errors=errors_so_far(),  # last, because building a finding can fail too
+    )
+
+
+def _fault_record(recorded: RecordedFault) -> FaultRecord:
+    fault, calls = recorded.fault, recorded.sent
+    steps = [] if calls is None else program_lines(recorded.program.start, calls)
+    output = output_lines("raised" if fault.kind is FaultKind.RAISES else "stderr", fault.output)
+    return FaultRecord(
+        str(fault.kind), fault.method, fault.detail, fault.advice, recorded.times, (*steps, *output)
     )
 
 
@@ -282,12 +285,17 @@ def _finding_record(finding: Finding, result: Result, check: str) -> FindingReco
     reported_as = blame_substitutes(result.capabilities.observes)
     instead_of = {rule for rule in result.plan.rules if reported_as.get(rule) is finding.rule}
     trace, violation = finding.counterexample
+    note = finding.execution.judgement.reports[finding.shown_reading].decisive
     return FindingRecord(
         rule=finding.rule,
         readings=finding.readings,
         got=violation.got,
         allowed=violation.allowed,
-        story=counterexample_lines(trace, violation),
+        story=(
+            *counterexample_lines(trace, violation),
+            *output_lines("note", note.splitlines()),
+            *output_lines("stderr", finding.execution.errors),
+        ),
         trace=tuple(dump_trace(saved_trace(finding, result)).splitlines()),
         instead_of=tuple(sorted(instead_of - {finding.rule})),
         steady=finding.steady,

@@ -18,6 +18,7 @@ from clusckpt.testkit.conformance.session import (
     Session,
 )
 from clusckpt.testkit.conformance.swarm import Pair
+from clusckpt.testkit.exclusions import excluding
 from clusckpt.testkit.systems.system import SystemUnderTest
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities
@@ -55,6 +56,7 @@ class Plan:
     shrink: bool = True
     """Whether the random suite shrinks its failures."""
     max_shrinks: int = MAX_SHRINKS
+    excluded_inputs: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -200,7 +202,7 @@ def session_for(system: SystemUnderTest, capabilities: Capabilities, plan: Plan)
     """Start the session that a plan describes."""
     return Session(
         system,
-        capabilities,
+        excluding(capabilities, plan.excluded_inputs),
         plan.readings,
         sparing=plan.by_hand,
         own_choices=plan.readings == PRODUCT_READINGS,

@@ -30,7 +30,7 @@ from clusckpt.testkit.conformance.shrinking import Shrinker
 from clusckpt.testkit.conformance.swarm import Swarm
 from clusckpt.testkit.conformance.walk import WALK_RULES, random_walk
 from clusckpt.testkit.systems.objects import operations_of
-from clusckpt.testkit.systems.system import ShowsProgress, SystemUnderTest
+from clusckpt.testkit.systems.system import FaultKind, ShowsProgress, SystemUnderTest
 from clusckpt_spec.formats.adapter import Capabilities
 from clusckpt_spec.register import RuleID
 
@@ -115,6 +115,11 @@ class _SearchLoop:
                 self._search()
         except KeyboardInterrupt:
             self.shrinker.interrupted = True
+        for index, found in enumerate([] if self.plan.by_hand else [*self.session.faults]):
+            if found.sent is not None:
+                self.session.faults[index] = self.shrinker.shrunk_fault(
+                    found, self.session.run_for_fault
+                )
         self._search_refutations()
 
     def _search(self) -> None:
@@ -162,8 +167,11 @@ class _SearchLoop:
         rule, execution = self.shortest
         self.known_rules.add(rule)
         finding = self._finding(rule, execution)
+        if any(known.rule is finding.rule for known in self.findings):
+            return []  # Shrinking has shown that it is the other rule that was left open.
+        self.known_rules.add(finding.rule)
         if self.plan.database is not None:
-            save_program(self.plan.database, rule, finding.execution.program)
+            save_program(self.plan.database, finding.rule, finding.execution.program)
         return [finding]
 
     def _findings_of_saved(self) -> list[Finding]:
@@ -237,6 +245,8 @@ class _SearchLoop:
         execution = self._execute(program, walk or (lambda _: ()))
         self.seen_programs.add(digest)
         self._latest = execution
+        if execution.fault and execution.fault.kind is FaultKind.RAISES:
+            self.ended |= not self.plan.keep_going
         if self.shortest is None:
             self.programs += 1
             self.not_run += not execution.trace.lines

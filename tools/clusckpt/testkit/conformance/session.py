@@ -27,14 +27,16 @@ from clusckpt.testkit.conformance.execution import (
 )
 from clusckpt.testkit.conformance.feature_coverage import CoverageItem, covered_items
 from clusckpt.testkit.conformance.observations import observation_request
-from clusckpt.testkit.conformance.own_choices import OwnChoices
+from clusckpt.testkit.conformance.own_choices import OwnChoices, has_many_roots
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
+from clusckpt.testkit.exclusions import start_without
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities, Observable, ResetParams
+from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
@@ -61,11 +63,12 @@ class Restartable(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class RecordedFault:
-    """A fault, the program that first caused it, and how often it occurred."""
+    """A fault, a program that causes it, how often it occurred, and the calls up to it."""
 
     fault: Fault
     program: Program
     times: int = 1
+    sent: tuple[AnyEvent, ...] | None = None
 
 
 class SystemLost(Exception):
@@ -135,6 +138,9 @@ class Session:
         """
         asked = self.active_readings()
         rulebooks = [self.rulebooks[reading.name] for reading in asked]
+        is_coupled = any(rules.reading.restores_all_or_nothing for rules in rulebooks)
+        if reset and is_coupled and has_many_roots(program.start.cluster):
+            program = Program(start_without(["large-trees"], program.start), program.events)
         return self._record(
             self._check_refuted_readings(self._execute(program, rulebooks, reset=reset, more=more))
         )
@@ -246,6 +252,21 @@ class Session:
         self._note_fault(execution)
         return execution
 
+    def run_for_fault(self, program: Program) -> Execution:
+        """Execute a program that is expected to cause a fault, which is not counted again.
+
+        Raises:
+            SystemLost: if a restart fails.
+        """
+        if self._consecutive_faults >= MAX_CONSECUTIVE_FAULTS:
+            self._consecutive_faults = 0
+            self._restart(program)
+        rulebooks = [self.rulebooks[reading.name] for reading in self.active_readings()]
+        execution = self._execute(program, rulebooks)
+        if execution.fault:
+            self._restart(program)
+        return execution
+
     def _execute(
         self,
         program: Program,
@@ -303,7 +324,7 @@ class Session:
                 self.faults[index] = replace(seen, times=seen.times + 1)
                 break
         else:
-            self.faults.append(RecordedFault(fault, execution.program))
+            self.faults.append(RecordedFault(fault, execution.program, sent=execution.sent))
         if self._consecutive_faults >= MAX_CONSECUTIVE_FAULTS:
             raise SystemLost
         self._restart(execution.program)

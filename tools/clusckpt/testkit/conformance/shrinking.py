@@ -1,11 +1,9 @@
 """Shrink a failure by running smaller programs on the system, within a limit on resets."""
 
-import sys
-import time
+import re
 from collections.abc import Callable, Iterator
-from contextlib import suppress
 from dataclasses import replace
-from itertools import islice
+from itertools import count, islice
 from typing import Final
 
 from clusckpt.files.secondary_output import secondary_output
@@ -13,32 +11,13 @@ from clusckpt.oracle.minimization.minimize import coarse_subtraces
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.program import Program, shrink_program
 from clusckpt.testkit.conformance.result import Finding
-from clusckpt.testkit.conformance.session import SystemLost, broken_rule
+from clusckpt.testkit.conformance.session import RecordedFault, SystemLost, broken_rule
+from clusckpt.testkit.progress import progress_lines
+from clusckpt.testkit.systems.system import Fault, FaultKind
 from clusckpt_spec.formats.adapter import ResetParams
-
-TERMINAL_INTERVAL: Final = 2.0
-LOG_INTERVAL: Final = 10.0
-"""The minimum number of seconds between two lines of progress."""
 
 MAX_GUESSES: Final = 4
 """How many programs are derived from the failing trace, before calls are removed by bisection."""
-
-
-def progress_lines() -> Callable[[str], None]:
-    """Return a function that prints a line of progress to standard error, if one is due."""
-    began = last = time.monotonic()
-
-    def show(text: str) -> None:
-        nonlocal last
-        with suppress(AttributeError, OSError, ValueError):  # standard error is closed
-            # A progress bar replaces standard error with a proxy.
-            is_terminal = getattr(sys.stderr, "rich_proxied_file", sys.stderr).isatty()
-            if time.monotonic() - last >= (TERMINAL_INTERVAL if is_terminal else LOG_INTERVAL):
-                last = time.monotonic()
-                sys.stderr.write(f"{text}, {last - began:.0f} s\n")
-                sys.stderr.flush()
-
-    return show
 
 
 class _LimitReached(Exception):
@@ -62,26 +41,20 @@ class Shrinker:
         """
         if self.interrupted or self.lost:
             return replace(finding, steady=not self.lost)
-        best, resets, show = finding, 0, progress_lines()
+        best, other = finding, finding.counterexample[1].or_else
+        # If two rules are left open, a needless call may be all that suggests the first.
+        rules = {finding.rule, other.rule} if other else {finding.rule}
 
         def reproduces(program: Program) -> bool:
             nonlocal best
             execution = run(program)
-            if fails := broken_rule(execution.violation) is finding.rule:
-                best = replace(best, execution=execution)
-            return fails
+            if (rule := broken_rule(execution.violation)) and rule in rules:
+                best = replace(best, rule=rule, execution=execution)
+            return rule in rules
 
-        def still_fails(program: Program) -> bool:
-            nonlocal resets
-            if resets >= self._max_resets or self._is_late():
-                raise _LimitReached
-            calls = len(best.execution.trace.lines)
-            show(
-                f"shrinking {best.rule}: {calls} calls left, {resets} of {self._max_resets} resets"
-            )
-            resets += 1
-            return reproduces(program)
-
+        still_fails = self._limited(
+            reproduces, lambda: f"{best.rule}: {len(best.execution.trace.lines)} calls left"
+        )
         steady, is_cut_short = True, True
         try:
             steady = reproduces(finding.execution.program)
@@ -100,6 +73,61 @@ class Shrinker:
         except KeyboardInterrupt:
             self.interrupted = True
         return replace(best, steady=steady, is_partly_shrunk=is_cut_short)
+
+    def shrunk_fault(
+        self, found: RecordedFault, run: Callable[[Program], Execution]
+    ) -> RecordedFault:
+        """Return a fault with the smallest program found that causes it."""
+        best = found
+
+        def reproduces(program: Program) -> bool:
+            nonlocal best
+            execution = run(program)
+            if execution.fault is None or _cause(execution.fault) != _cause(found.fault):
+                return False
+            best = replace(
+                best, fault=execution.fault, program=execution.program, sent=execution.sent
+            )
+            return True
+
+        still_fails = self._limited(
+            reproduces, lambda: f"a fault: {len(best.program.events)} calls left"
+        )
+        try:
+            if (
+                found.fault.kind in _PROMPT_FAULTS
+                and not self.interrupted
+                and still_fails(found.program)
+            ):
+                shrink_program(best.program, still_fails)
+        except (_LimitReached, SystemLost):
+            pass
+        except KeyboardInterrupt:
+            self.interrupted = True
+        return best
+
+    def _limited(
+        self, reproduces: Callable[[Program], bool], status: Callable[[], str]
+    ) -> Callable[[Program], bool]:
+        """Return a test that shows progress, and raises `_LimitReached` at the limit."""
+        counter, show = count(), progress_lines()
+
+        def still_fails(program: Program) -> bool:
+            if (resets := next(counter)) >= self._max_resets or self._is_late():
+                raise _LimitReached
+            show(f"shrinking {status()}, {resets} of {self._max_resets} resets")
+            return reproduces(program)
+
+        return still_fails
+
+
+_PROMPT_FAULTS: Final = (FaultKind.RAISES, FaultKind.CRASHED, FaultKind.REFUSES)
+"""The faults that are shrunk. Each attempt at a hang would take the whole timeout."""
+
+
+def _cause(fault: Fault) -> tuple[FaultKind, str, str]:
+    """The detail of a fault begins with the type of the exception, the exit status or the code."""
+    return fault.kind, fault.method, re.split("[:;]", fault.detail)[0]
 
 
 def _related_programs(finding: Finding) -> Iterator[Program]:

@@ -76,7 +76,9 @@ _MAIN_FEATURES = ("a key shared by two resources", "nested roots", "dependencies
 
 
 def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
-    """Unless there is a violation, yield the first rules and features that were not tested."""
+    """Yield the exclusions and, unless there is a violation, what else was not tested."""
+    if document.excluded_inputs:
+        yield from _wrapped_list("excluded input", document.excluded_inputs)
     if document.findings:
         return
     rules = [rule.rule for rule in document.rules if rule.verdict == "not exercised"]
@@ -142,7 +144,7 @@ def _details(document: ConformanceReport) -> Iterator[str]:
 def _extent(document: ConformanceReport) -> Iterator[str]:
     if document.undecided:
         in_part = f"{document.undecided} of {document.executions} executions"
-        yield f"  {in_part} were only partly checked: too many possible states"
+        yield f"  {in_part} were only partly checked: too many possible states or choices"
     if document.interrupted:
         yield "  interrupted before the budget was used up; results are partial"
     yield (
@@ -159,6 +161,8 @@ def _extent(document: ConformanceReport) -> Iterator[str]:
 
 def _scope(document: ConformanceReport) -> str:
     parts = [_rules_tested(document)]
+    if document.excluded_inputs:
+        parts.append(f"{counted(len(document.excluded_inputs), 'kind')} of input excluded")
     if document.without_status:
         parts.append(f"no status checked for {counted(len(document.without_status), 'call')}")
     if document.always_refused:
@@ -260,7 +264,9 @@ def _calls(finding: FindingRecord) -> str:
 def _faults(document: ConformanceReport) -> Iterator[str]:
     for fault in document.faults:
         yield ""
-        yield f"fault: {fault.kind} at {fault.method} (count: {fault.times}): {fault.detail}"
+        detail = fault.detail.partition("; standard error: ")[0] if fault.story else fault.detail
+        yield f"fault: {fault.kind} at {fault.method} (count: {fault.times}): {detail}"
+        yield from fault.story
         yield f"  hint: {fault.advice}"
 
 

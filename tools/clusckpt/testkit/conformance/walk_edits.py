@@ -85,6 +85,17 @@ _REPEATS: Final = (2, 3, 3, 4, 6, 9, 12, 18)
 
 _BULK: Final = (1, 40, 40, 40, 40, 70, 70, 140)
 
+_CONFLICTS: Final = (
+    *("sds", "sds", "sks", "sks", "sd", "sk", "ds", "dsd", "ksk", "skb", "sos", "sdo"),
+    *("sko", "sdsd", "sbkb", "sdks"),
+)
+"""Calls that set (s), set in another case (o) or below (b), and delete the value (d) or key (k)."""
+
+_PATTERNS_FOR_AAB: Final = (
+    *("a_b", "a_b", "a%b", "a?b", "a*b", "a[a]b", "a.b", "a.b", "a+b", "a(a)b", "aa"),
+)
+"""Names that match "aab" in SQL, as a glob, as a regular expression or as a prefix."""
+
 WAIT: Final = (CaptureDelayPasses(),)
 
 
@@ -331,6 +342,42 @@ class Editor:
             yield WAIT
         yield [self._set(self._number(self._choices.value % 2), (key, self._name))]
 
+    def write_conflicts(self) -> Bursts:
+        """Set and delete one value or its key several times, all within one capture.
+
+        A replicator that ships operations must not merge or reorder these wrongly.
+        """
+        pattern = pick(_CONFLICTS, self._choices.detail)
+        is_root = "k" in pattern and len(self._key) == len(self._root)
+        key, name = f"{self._root}\\Sub" if is_root else self._key, self._name
+        if one_in(2, self._choices.value):
+            yield from self.prepare((key, name))
+        elif pattern[0] != "s":
+            pattern = f"s{pattern}"
+        yield [
+            {
+                "s": self._set(self._number(index), (key, name)),
+                "o": self._set(self._number(index), (other_case(key), other_case(name))),
+                "b": self._set(self._number(index), (f"{key}\\Deep", name)),
+                "d": RegDeleteValue("", key, name),
+                "k": RegDeleteTree("", key),
+            }[letter]
+            for index, letter in enumerate(pattern, 2)
+        ]
+
+    def delete_beside_match(self) -> Bursts:
+        """Delete a key or value whose name, read as a pattern, also matches a sibling's."""
+        own = pick(_PATTERNS_FOR_AAB, self._choices.detail)
+        key, sibling = f"{self._root}\\{own}", f"{self._root}\\aab"
+        deletion: AnyEvent = RegDeleteTree("", key)
+        slots = [(key, "Port"), (sibling, "Port"), (f"{sibling}\\Deep", "Port")]
+        if one_in(3, self._choices.value):
+            slots = [(self._key, own), (self._key, "aab")]
+            deletion = RegDeleteValue("", self._key, own)
+        yield [self._set(self._number(index), slot) for index, slot in enumerate(slots)]
+        yield WAIT
+        yield [deletion]
+
     def copy_key(self) -> Bursts:
         """Copy a subkey to a new name or parent, and often delete the original."""
         key, calls = self._subkey()
@@ -376,6 +423,8 @@ EDITS: Final[Mapping[Callable[[Editor], Bursts], int]] = {
     Editor.delete_everything: 1,
     Editor.recreate_key: 2,
     Editor.move_data: 2,
+    Editor.write_conflicts: 5,
+    Editor.delete_beside_match: 5,
     Editor.copy_key: 1,
     Editor.write_burst: 1,
     Editor.capture_repeatedly: 1,

@@ -104,6 +104,8 @@ class BoundedLines:
 
 _KEPT_BYTES = 8192
 _KEPT_LINES = 5
+_SHOWN_LINES = 20
+_PIPE_DELAY_S = 0.02
 _POLL_S = 0.1
 _DRAIN_S = 0.5
 
@@ -178,6 +180,15 @@ class AdapterProcess:
         lines = self._errors.text().splitlines()[-_KEPT_LINES:]
         return " / ".join(cut(line, MAX_ADAPTER_CHARACTERS) for line in lines)
 
+    def error_lines(self) -> tuple[str, ...]:
+        """Return the last lines of standard error."""
+        lines = self._errors.text(_PIPE_DELAY_S).splitlines()[-_SHOWN_LINES:]
+        return tuple(cut(line, MAX_ADAPTER_CHARACTERS) for line in lines)
+
+    def forget_errors(self) -> None:
+        """Discard what has been read from standard error."""
+        self._errors.clear()
+
     def end(self) -> None:
         """Terminate the adapter and all its child processes, and close the pipes."""
         self.close_input()
@@ -209,8 +220,11 @@ class _Tail:
         self._thread = threading.Thread(target=self._read, daemon=True)
         self._thread.start()
 
-    def text(self) -> str:
-        self._thread.join(_POLL_S)
+    def clear(self) -> None:
+        self._kept = b""
+
+    def text(self, wait_s: float = _POLL_S) -> str:
+        self._thread.join(wait_s)
         return self._kept.decode(errors="replace")
 
     def stop(self) -> None:

@@ -1,9 +1,13 @@
 """A plain Python object as a system under test (see docs/how-to/test-with-hypothesis.md)."""
 
 from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from traceback import format_exception
 from typing import Any, Final, NoReturn, Protocol
 
+from clusckpt.files.messages import MAX_ADAPTER_CHARACTERS, cut
+from clusckpt.testkit.exclusions import input_kinds
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_model.registry.serialization import tree_from_written, written_tree
@@ -21,7 +25,7 @@ from clusckpt_spec.formats.adapter import (
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Observation, ObservedKey
-from clusckpt_spec.formats.values import WrittenTree, WrittenValue
+from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
 
 
 class CheckpointSystem(Protocol):
@@ -85,6 +89,23 @@ def method_of(event: AnyEvent) -> str:
     return _METHODS.get(type(event), "")
 
 
+def event_of(method: str, /, *arguments: Any, **keywords: Any) -> AnyEvent:  # noqa: ANN401 - fields
+    """Return the event for a call of a method, whose parameters are named as the machine's are."""
+    kind, fields = OPERATIONS[method]
+    if len(arguments) + len(keywords) != len(fields):
+        message = f"{method}() takes {len(fields)} arguments: {', '.join(fields)}"
+        raise TypeError(message)
+    given = dict(zip(fields, arguments, strict=False))
+    given |= {
+        {"root": "input", "subkey": "key"}.get(name, name): keywords[name] for name in keywords
+    }
+    for code in (code for code, name in _CODES.items() if name == method):
+        given["code"] = f"CLUSCTL_RESOURCE_{code.name}"
+    if isinstance(given.get("value"), Mapping):
+        given["value"] = RawValue(**given["value"])
+    return kind(**given)
+
+
 def operations_of(capabilities: Capabilities) -> list[str]:
     """Return the names of the methods whose events an adapter supports."""
     return [name for name, (kind, _) in OPERATIONS.items() if kind.__name__ in capabilities.calls]
@@ -122,6 +143,9 @@ class ObjectSystem:
             tuple(sorted(calls)),
             observes,
             platform="x64",
+            excluded_inputs=input_kinds(
+                getattr(self.target, "excluded_inputs", ()), "excluded_inputs"
+            ),
         )
 
     def reset(self, start: ResetParams) -> None:
@@ -248,9 +272,55 @@ class ObjectSystem:
 
     def close(self) -> None:
         """Close the object, if it has a `close` method."""
-        if self.has("close"):
-            self.target.close()
-        self.target = None
+        try:
+            if self.has("close"):
+                self.target.close()
+        finally:
+            self.target = None
+
+
+class ReportingSystem(ObjectSystem):
+    """Turns the object's exceptions into faults, so that a run reports the program of each."""
+
+    def initialize(self) -> Capabilities:
+        """Derive the capabilities. An exception propagates, because no program has begun."""
+        super().reset(ResetParams(_PROBE))
+        return super().initialize()
+
+    def reset(self, start: ResetParams) -> None:
+        """Replace the object with a new one."""
+        with _as_fault("reset"):
+            super().reset(start)
+
+    def call(self, event: AnyEvent) -> Answer:
+        """Call the event's method."""
+        with _as_fault(type(event).__name__):
+            return super().call(event)
+
+    def observe(self, wanted: ObserveParams) -> Observation:
+        """Read the wanted keys."""
+        with _as_fault("observe"):
+            return super().observe(wanted)
+
+
+_MAX_TRACEBACK_LINES: Final = 40
+
+
+@contextmanager
+def _as_fault(method: str) -> Iterator[None]:
+    try:
+        yield
+    except SystemFault:
+        raise
+    except Exception as error:
+        frames = error.__traceback__
+        while frames and frames.tb_frame.f_globals is globals():
+            frames = frames.tb_next
+        lines = "".join(format_exception(type(error), error, frames)).splitlines()
+        shown = tuple(cut(line, MAX_ADAPTER_CHARACTERS) for line in lines[-_MAX_TRACEBACK_LINES:])
+        detail = cut(f"{type(error).__name__}: {error}", MAX_ADAPTER_CHARACTERS)
+        advice = "fix the cause, or leave this kind of input out with exclude=[...]"
+        raise SystemFault(Fault(FaultKind.RAISES, method, detail, advice, shown)) from error
 
 
 def _refuse(method: str, detail: str) -> NoReturn:

@@ -307,6 +307,8 @@ class ProcessSystem:
 
     def reset(self, start: ResetParams) -> None:
         """Set up the initial state of a program."""
+        if self._running is not None:
+            self._running.process.forget_errors()
         self._ask("reset", start, type(None))
         self._names = ClusterNames.of(start.cluster)
 
@@ -323,6 +325,10 @@ class ProcessSystem:
         observation = self._ask("observe", wanted, Observation)
         self._check("observe", observation_error(observation, self._names))
         return observation
+
+    def error_lines(self) -> tuple[str, ...]:
+        """Return the last lines that the adapter has written to standard error since its reset."""
+        return self._running.process.error_lines() if self._running else ()
 
     def close(self) -> None:
         """Send `shutdown`, then terminate the adapter and all its children.
@@ -384,7 +390,9 @@ class ProcessSystem:
         if response.error is not None:
             code = response.error.code
             detail = f"error {code}: {cut(response.error.message, MAX_ADAPTER_CHARACTERS)}"
-            raise SystemFault(Fault(_kind_of(code), method, detail, _error_advice(code, method)))
+            output = () if code in _NO_EFFECT_CODES else self.error_lines()
+            advice = _error_advice(code, method)
+            raise SystemFault(Fault(_kind_of(code), method, detail, advice, output))
         try:
             return decode_result(response, kind)
         except InvalidResult as error:
@@ -403,7 +411,8 @@ class ProcessSystem:
             process = self._running.process
             process.group.end(self._grace_s)
             if errors := process.last_errors():
-                fault = replace(fault, detail=f"{fault.detail}; standard error: {errors}")
+                detail = f"{fault.detail}; standard error: {errors}"
+                fault = replace(fault, detail=detail, output=process.error_lines())
         self._end()
         return SystemFault(fault)
 

@@ -211,7 +211,8 @@ def _response(number: int | str | None, request: Request, methods: dict[str, Met
     except SystemFault as error:
         unsupported = error.fault.kind is FaultKind.UNSUPPORTED
         code = ErrorCode.INVALID_PARAMS if unsupported else ErrorCode.CANNOT_HAPPEN
-        return encode_error(number, code, f"{error.fault.detail} ({error.fault.advice})")
+        advice = error.fault.advice and f" ({error.fault.advice})"
+        return encode_error(number, code, error.fault.detail + advice)
 
 
 def _methods(system: SystemUnderTest) -> dict[str, Method]:

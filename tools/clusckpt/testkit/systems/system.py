@@ -4,7 +4,8 @@ A conformance run treats an adapter process, a Python object, a person at a cons
 reference model alike. Recorded logs are checked by `clusckpt check` instead.
 """
 
-from dataclasses import dataclass
+from collections.abc import Sequence
+from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Protocol, runtime_checkable
 
@@ -50,12 +51,24 @@ class ShowsProgress(Protocol):
         ...
 
 
+def error_output(system: SystemUnderTest) -> tuple[str, ...]:
+    """Return the last lines that an adapter has written to standard error since its reset."""
+    return tuple(getattr(system, "error_lines", tuple)())
+
+
+def output_lines(title: str, lines: Sequence[str]) -> list[str]:
+    """Format the output of a system as part of a counterexample."""
+    return [f"   {'' if n else title:8} {escaped(line)}" for n, line in enumerate(lines)]
+
+
 class FaultKind(StrEnum):
     """The reason why a system under test gave no usable response."""
 
     NOT_STARTED = "not started"
     HANGS = "hangs"
     CRASHED = "crashed"
+    RAISES = "raises"
+    """A method of a Python class raised an exception."""
     FLOODS = "floods"
     OUT_OF_ORDER = "answers out of order"
     GARBAGE = "garbage on standard output"
@@ -79,6 +92,8 @@ class Fault:
     method: str
     detail: str
     advice: str
+    output: tuple[str, ...] = field(default=(), compare=False)
+    """The lines of the traceback or of standard error."""
 
     def __post_init__(self) -> None:
         """Escape control characters in the details."""
@@ -92,3 +107,5 @@ class SystemFault(Exception):
         """Wrap a fault."""
         super().__init__(f"{fault.kind}: {fault.method}: {fault.detail}")
         self.fault = fault
+        for line in output_lines("stderr", fault.output):
+            self.add_note(line)

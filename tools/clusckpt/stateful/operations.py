@@ -1,0 +1,88 @@
+"""The calls that a machine offers to your own rules, and prints in a failure."""
+
+from collections.abc import Mapping
+
+import msgspec
+
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.values import RawValue, WrittenValue
+
+
+class Operations:
+    """One method for each operation of a system under test."""
+
+    def perform(self, event: events.AnyEvent) -> None:
+        """Make a call and check the result."""
+        raise NotImplementedError
+
+    def set_value(
+        self, node: str, key: str, name: str, value: WrittenValue | Mapping[str, str]
+    ) -> None:
+        """Set a registry value. A mapping has the fields of a `RawValue`."""
+        if isinstance(value, Mapping):
+            value = msgspec.convert(value, RawValue)
+        self.perform(events.RegSetValueEx(node, key, name, value))
+
+    def delete_value(self, node: str, key: str, name: str) -> None:
+        """Delete a registry value."""
+        self.perform(events.RegDeleteValue(node, key, name))
+
+    def delete_key(self, node: str, subkey: str) -> None:
+        """Delete a key below a root."""
+        self.perform(events.RegDeleteTree(node, subkey))
+
+    def online(self, resource: str) -> None:
+        """Bring a resource online."""
+        self.perform(events.OnlineClusterResource(resource))
+
+    def offline(self, resource: str) -> None:
+        """Take a resource offline."""
+        self.perform(events.OfflineClusterResource(resource))
+
+    def move(self, group: str, node: str) -> None:
+        """Move a group."""
+        self.perform(events.MoveClusterGroup(group, node))
+
+    def wait(self) -> None:
+        """Wait until every change has been captured."""
+        self.perform(events.CaptureDelayPasses())
+
+    def fail(self, resource: str) -> None:
+        """Fail a resource."""
+        self.perform(events.FailClusterResource(resource))
+
+    def crash(self, node: str) -> None:
+        """Crash a node."""
+        self.perform(events.NodeCrash(node))
+
+    def join(self, node: str) -> None:
+        """Restart a crashed node."""
+        self.perform(events.NodeJoin(node))
+
+    def open_handle(self, node: str, key: str) -> None:
+        """Open a key and keep it open."""
+        self.perform(events.RegOpenKeyEx(node, key))
+
+    def close_handles(self, node: str, key: str) -> None:
+        """Close every handle to a key."""
+        self.perform(events.RegCloseKey(node, key))
+
+    def set_writable(self, node: str, key: str, writable: bool) -> None:  # noqa: FBT001 - as the event
+        """Allow or deny the Cluster service write access to a key."""
+        self.perform(events.RegSetKeySecurity(node, key, writable))
+
+    def add_checkpoint(self, resource: str, root: str) -> None:
+        """Add a registry checkpoint."""
+        self.perform(
+            events.ClusterResourceControl(
+                resource, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", root
+            )
+        )
+
+    def remove_checkpoint(self, resource: str, root: str) -> None:
+        """Remove a registry checkpoint."""
+        self.perform(
+            events.ClusterResourceControl(
+                resource, "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT", root
+            )
+        )

@@ -1,0 +1,125 @@
+"""Leave kinds of input out of a program, so that a run can get past a known defect."""
+
+import re
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from itertools import groupby, islice
+from typing import Final, get_args
+
+from msgspec.structs import replace
+
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import did_you_mean, quoted
+from clusckpt_model.names import SEPARATOR
+from clusckpt_model.registry import value_of
+from clusckpt_spec.formats.adapter import Capabilities, InputKind, ResetParams
+from clusckpt_spec.formats.events import AnyEvent, RegCreateKeyEx, RegSetValueEx
+from clusckpt_spec.formats.values import RegistryType, WrittenTree, WrittenValue
+
+MAX_NAME_LENGTH: Final = 64
+MAX_VALUE_BYTES: Final = 1024
+MAX_ITEMS: Final = 24
+"""The keys of a node, the values of a key, and the consecutive writes in a small tree."""
+
+MAX_DEPTH: Final = 8
+MAX_ROOTS: Final = 4
+
+_CONTROL: Final = re.compile("[\x01-\x1f\x7f-\x9f\u2028\u2029]")
+_PUNCTUATION: Final = re.compile(r"[!-/:-@\[-`{-~]|^ | $")
+_STRINGS: Final = {RegistryType.REG_SZ, RegistryType.REG_EXPAND_SZ}
+_TEXT: Final = {*_STRINGS, RegistryType.REG_MULTI_SZ}
+_COMMON: Final = {*_TEXT, RegistryType.REG_BINARY, RegistryType.REG_DWORD, RegistryType.REG_QWORD}
+
+
+def input_kinds(names: Iterable[str], option: str) -> tuple[InputKind, ...]:
+    """Return the named kinds of input, each once.
+
+    Raises:
+        UnusableInput: if a name is unknown.
+    """
+    known, wanted = get_args(InputKind), {names} if isinstance(names, str) else {*names}
+    for name in sorted(map(str, wanted.difference(known))):
+        came, advice = (
+            f"unknown kind of input {quoted(name)}",
+            did_you_mean(name, known, "remove it"),
+        )
+        raise UnusableInput(option, None, came, ", ".join(known), advice)
+    return tuple(name for name in known if name in wanted)
+
+
+def excluding(capabilities: Capabilities, names: Iterable[str]) -> Capabilities:
+    """Add exclusions to those that a system declares."""
+    kinds = input_kinds((*capabilities.excluded_inputs, *names), "excluded_inputs")
+    return replace(capabilities, excluded_inputs=kinds)
+
+
+def kinds_of(
+    key: str, name: str | None = None, value: WrittenValue | None = None
+) -> set[InputKind]:
+    r"""Return the kinds of input in a key, a value name and data.
+
+    >>> sorted(kinds_of("Software\\Größe", "", "a\0b"))
+    ['non-ascii-names', 'nuls', 'unnamed-values']
+    """
+    names = [*key.split(SEPARATOR), name or ""]
+    data = value_of("", 1 if value is None else value)
+    text = data.content.decode("utf-16-le", "replace") if data.type in _TEXT else ""
+    # A string has one NUL, at its end. A list has two in a row, at its end.
+    end = "\0" if data.type in _STRINGS else "\0\0"
+    present: dict[InputKind, object] = {
+        "non-ascii-names": not all(map(str.isascii, names)),
+        "punctuation-in-names": any(map(_PUNCTUATION.search, names)),
+        "control-characters-in-names": any(map(_CONTROL.search, names)),
+        "long-names": max(map(len, names)) > MAX_NAME_LENGTH,
+        "unnamed-values": name == "",
+        "non-ascii-text": not text.isascii(),
+        "punctuation-in-text": _PUNCTUATION.search(text.rstrip("\0")),
+        "control-characters-in-text": _CONTROL.search(text),
+        "nuls": data.type in _TEXT
+        and text != "\0"
+        and (not text.endswith(end) or end in text[:-1] or text.startswith("\0")),
+        "empty-values": not (text.strip("\0") if data.type in _TEXT else data.content),
+        "large-values": len(data.content) > MAX_VALUE_BYTES,
+        "rare-types": data.type not in _COMMON,
+        "large-trees": key.count(SEPARATOR) >= MAX_DEPTH,
+    }
+    return {kind for kind, is_present in present.items() if is_present}
+
+
+def start_without(kinds: Collection[InputKind], start: ResetParams) -> ResetParams:
+    """Return an initial state without the roots, keys and values of some kinds."""
+    if not kinds:
+        return start
+    resources = []
+    for resource in start.cluster.resources:
+        roots = [r for r in resource.registry_checkpoints if kinds_of(r.key).isdisjoint(kinds)]
+        kept = roots[: MAX_ROOTS if "large-trees" in kinds else None]
+        resources.append(replace(resource, registry_checkpoints=tuple(kept)))
+    named = {root.key for resource in resources for root in resource.registry_checkpoints}
+    registry = {node: _tree_without(kinds, tree, named) for node, tree in start.registry.items()}
+    return replace(
+        start, cluster=replace(start.cluster, resources=tuple(resources)), registry=registry
+    )
+
+
+def _tree_without(kinds: Collection[InputKind], tree: WrittenTree, roots: set[str]) -> WrittenTree:
+    limit, kept = MAX_ITEMS if "large-trees" in kinds else None, WrittenTree()
+    for key, values in tree.items():
+        allowed = (item for item in values.items() if kinds_of(key, *item).isdisjoint(kinds))
+        has_room = limit is None or key in roots or len(kept.keys() - roots) < limit
+        if has_room and kinds_of(key).isdisjoint(kinds):
+            filler: dict[str, WrittenValue] = {"Port": 1} if "empty-keys" in kinds else {}
+            kept[key] = dict(islice(allowed, limit)) or filler
+    return kept
+
+
+def calls_without(kinds: Collection[InputKind], calls: Sequence[AnyEvent]) -> Iterator[AnyEvent]:
+    """Yield the calls that have none of some kinds of input."""
+    allowed = (call for call in calls if not kinds or _kinds_of_call(call).isdisjoint(kinds))
+    for is_write, group in groupby(allowed, lambda call: isinstance(call, RegSetValueEx)):
+        yield from islice(group, MAX_ITEMS if is_write and "large-trees" in kinds else None)
+
+
+def _kinds_of_call(call: AnyEvent) -> set[InputKind]:
+    key = getattr(call, "key", None) or getattr(call, "input", None) or ""
+    kinds = kinds_of(key, getattr(call, "name", None), getattr(call, "value", None))
+    return kinds | {"empty-keys"} if isinstance(call, RegCreateKeyEx) else kinds

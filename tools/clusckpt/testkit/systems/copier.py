@@ -1,0 +1,188 @@
+"""`Copier`: a cluster around a tool that only exports and imports a registry tree."""
+
+import sys
+from abc import ABC, abstractmethod
+from collections.abc import Collection, Iterable, Mapping
+from contextlib import redirect_stdout
+from typing import Any
+
+from clusckpt.testkit.systems.objects import ObjectSystem
+from clusckpt.testkit.systems.rpc import serve
+from clusckpt_model.names import SEPARATOR, Folded, fold
+from clusckpt_model.registry import Value
+from clusckpt_model.registry.serialization import value_of, written_value
+from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.values import WrittenTree, WrittenValue
+
+
+class Copier(ABC):
+    """Subclass this to test a tool that copies trees. The base class decides when it must copy.
+
+    Implement `set_value`, `read_key`, `capture` and `restore`. To test deletions too, add
+    `delete_value(node, key, name)` and `delete_key(node, key)`. A `close()` is called at the end.
+    If you define `__init__`, create your empty registries first, and then call this one.
+
+    Attributes:
+        excluded_inputs: the kinds of input that the tests must leave out, such as "nuls".
+    """
+
+    excluded_inputs: Collection[str] = ()
+
+    def __init__(self, cluster: Cluster, registry: dict[str, WrittenTree]) -> None:
+        """Write the initial registries, and capture each root on the owner of its group."""
+        # These names are mangled, so that a subclass can use any name of its own.
+        self.__resources = {resource.name: resource for resource in cluster.resources}
+        self.__up = [*cluster.nodes]
+        self.__owners = {g.name: g.owner or self.__hosts(g.name)[0] for g in cluster.groups}
+        self.__roots: dict[str, dict[Folded, str]] = {name: {} for name in self.__resources}
+        self.__copies: dict[tuple[str, Folded], Any] = {}
+        self.__running: list[str] = []  # providers first
+        self.__stranded: list[str] = []
+        if type(self).create_key is Copier.create_key and not hasattr(self, "delete_value"):
+            own = self.excluded_inputs
+            self.excluded_inputs = (*([own] if isinstance(own, str) else own), "empty-keys")
+        for node, tree in registry.items():
+            self.__load(node, tree)
+        for resource in cluster.resources:
+            for root in resource.registry_checkpoints:
+                self.add_checkpoint(resource.name, root.key)
+
+    @abstractmethod
+    def set_value(self, node: str, key: str, name: str, value: WrittenValue, /) -> object:
+        """Set a value as an application would, creating the key and its parents if needed."""
+
+    @abstractmethod
+    def read_key(self, node: str, key: str, /) -> Mapping[str, WrittenValue] | None:
+        """Return the values of a key, or None if it does not exist. Names ignore case."""
+
+    @abstractmethod
+    def capture(self, node: str, root: str, /) -> Any:  # noqa: ANN401 - the tool's own format
+        """Return a copy of an existing key and everything below it, in any form."""
+
+    @abstractmethod
+    def restore(self, node: str, root: str, copy: Any, /) -> object:  # noqa: ANN401 - as above
+        """Replace a key and everything below it with a copy. The key's parents may not exist."""
+
+    def create_key(self, node: str, key: str, /) -> None:
+        """Create an empty key. Without this method or `delete_value`, no key starts empty."""
+        self.set_value(node, key, "Temporary", 0)
+        self.delete_value(node, key, "Temporary")  # type: ignore[attr-defined]
+
+    @staticmethod
+    def to_bytes(value: WrittenValue) -> tuple[int, bytes]:
+        """Return the type number and the data of a value, as `RegSetValueEx` takes them."""
+        converted = value_of("", value)
+        return int(converted.type), converted.content
+
+    @staticmethod
+    def from_bytes(kind: int, data: bytes) -> WrittenValue:
+        """Return a value for `read_key`. This is the inverse of `to_bytes`."""
+        return written_value(Value("", kind, data))
+
+    @classmethod
+    def serve(cls) -> None:
+        """Act as an adapter for `clusckpt conform`. `print` writes to standard error."""
+        responses = sys.stdout.buffer
+        with redirect_stdout(sys.stderr):
+            serve(ObjectSystem(cls, plain_clusters=True), sys.stdin.buffer, responses)
+
+    def online(self, resource: str) -> None:
+        """Start the providers of a resource, restore its roots, and start it."""
+        node = self.__node(resource)
+        if resource in self.__running or node not in self.__up:
+            return
+        for provider in self.__resources[resource].dependencies:
+            self.online(provider)
+        for name, root in self.__roots[resource].items():
+            if (resource, name) in self.__copies:
+                self.restore(node, root, self.__copies[resource, name])
+        self.__running.append(resource)
+
+    def offline(self, resource: str) -> None:
+        """Stop the dependents of a resource, stop it, and capture its roots."""
+        for other in [*self.__running]:
+            if resource in self.__resources[other].dependencies:
+                self.offline(other)
+        if resource in self.__running:
+            self.__running.remove(resource)
+            self.__save(resource, self.__roots[resource].values())
+
+    def move(self, group: str, node: str) -> None:
+        """Stop a group, and start it on another node."""
+        if node != self.__owners[group] and node in self.__hosts(group):
+            moving = [name for name in self.__running if self.__resources[name].group == group]
+            for resource in reversed(moving):
+                self.offline(resource)
+            self.__owners[group] = node
+            for resource in moving:
+                self.online(resource)
+
+    def wait(self) -> None:
+        """Capture the roots of every online resource."""
+        for resource in self.__running:
+            self.__save(resource, self.__roots[resource].values())
+
+    def fail(self, resource: str) -> None:
+        """Restart a resource without a capture."""
+        if resource in self.__running:
+            self.__running.remove(resource)
+            self.online(resource)
+
+    def crash(self, node: str) -> None:
+        """Stop a node without a capture, and fail its groups over."""
+        self.__up.remove(node)
+        self.__stranded += [name for name in self.__running if self.__node(name) == node]
+        self.__running = [name for name in self.__running if name not in self.__stranded]
+        self.__recover()
+
+    def join(self, node: str) -> None:
+        """Start a crashed node again."""
+        self.__up.append(node)
+        self.__recover()
+
+    def add_checkpoint(self, resource: str, root: str) -> None:
+        """Add a root, and capture it."""
+        self.__roots[resource][fold(root)] = root
+        self.__save(resource, [root])
+
+    def remove_checkpoint(self, resource: str, root: str) -> None:
+        """Remove a root and its copy."""
+        del self.__roots[resource][fold(root)]
+        self.__copies.pop((resource, fold(root)), None)
+
+    def state(self, resource: str) -> str:
+        """Return "Online" or "Offline"."""
+        return "Online" if resource in self.__running else "Offline"
+
+    def owner(self, group: str) -> str:
+        """Return the node that owns a group."""
+        return self.__owners[group]
+
+    def __load(self, node: str, tree: WrittenTree) -> None:
+        parents = {fold(key.rpartition(SEPARATOR)[0]) for key in tree}
+        for key, values in tree.items():
+            if key and not values and fold(key) not in parents:
+                self.create_key(node, key)
+            for name, value in values.items():
+                self.set_value(node, key, name, value)
+
+    def __node(self, resource: str) -> str:
+        return self.__owners[self.__resources[resource].group]
+
+    def __hosts(self, group: str) -> list[str]:
+        limits = [r.possible_owners for r in self.__resources.values() if r.group == group]
+        return [node for node in self.__up if all(only is None or node in only for only in limits)]
+
+    def __save(self, resource: str, roots: Iterable[str]) -> None:
+        node = self.__node(resource)
+        for root in roots:
+            if self.read_key(node, root) is not None:  # A deleted root keeps its last copy.
+                self.__copies[resource, fold(root)] = self.capture(node, root)
+
+    def __recover(self) -> None:
+        for group, node in self.__owners.items():
+            if node not in self.__up:
+                self.__owners[group] = next(iter(self.__hosts(group)), node)
+        for resource in self.__stranded:
+            self.online(resource)
+        self.__stranded = [name for name in self.__stranded if name not in self.__running]
