@@ -4,15 +4,14 @@ from replicator import Replicator
 from clusckpt.stateful import CheckpointMachine
 
 
-class NeverSaves(Replicator):
-    def offline(self, resource):
-        self.running.discard(resource)  # the bug: the settings are not saved
+class ForgetsSubkeys(Replicator):
+    def capture(self, node, root):
+        return super().capture(node, root) | {"keys": {}}  # the bug
 
 
 @seed(1)
 class Machine(CheckpointMachine):
-    def create_system(self, cluster, registry):
-        return NeverSaves(cluster, registry)
+    create_system = ForgetsSubkeys
 
 
 TestMachine = Machine.TestCase

@@ -13,9 +13,8 @@ class ReplicatorMachine(CheckpointMachine):
         return Replicator(cluster, registry)
 
     @invariant()
-    def one_copy_for_each_root(self):
-        roots = sum(len(resource.registry_checkpoints) for resource in self.cluster.resources)
-        assert len(self.system.copies) == roots
+    def has_one_registry_for_each_node(self):
+        assert self.system.trees.keys() == set(self.cluster.nodes)
 
 
 TestReplicator = ReplicatorMachine.TestCase

@@ -74,7 +74,7 @@ def checked(lines):
 
 
 @pytest.mark.parametrize(
-    ("limit", "drawn"), [(0, {}), (1, {}), (12, {}), (7, {"cluster": clusters(dependencies=False)})]
+    ("limit", "drawn"), [(0, {}), (1, {}), (5, {}), (7, {"cluster": clusters(dependencies=False)})]
 )
 def test_shrinking_ends_at_its_limit(limit, drawn):
     """The failure stays a failure. Printing it takes up to two more resets."""
@@ -163,13 +163,17 @@ def test_an_error_in_close_does_not_replace_a_violation():
 
 def test_the_next_run_goes_on_shrinking():
     """Hypothesis would take the saved example as fully shrunk."""
-    tested, _ = counting(max_shrinks=10)
+    tested, _ = counting(max_shrinks=1)
     how = {"derandomize": False, "database": InMemoryExampleDatabase(), "phases": [*Phase]}
-    first = failure_of(tested, **how)
-    second = failure_of(tested, **how | {"phases": [Phase.reuse, Phase.shrink]})
+    first = failure_of(tested, steps=30, **how)
+    again = how | {"phases": [Phase.reuse, Phase.shrink]}
+    tested.max_shrinks = 1000
+    shrunk = failure_of(tested, steps=30, **again)
+    tested.max_shrinks = 1
+    resumed = failure_of(tested, steps=30, **again)
 
-    for error in (first, second):
-        assert any(note.endswith("or run the test again.") for note in error.__notes__)
+    assert any(note.endswith("or run the test again.") for note in first.__notes__)
+    assert calls_of(resumed) == calls_of(shrunk) != calls_of(first)
 
 
 def test_progress_is_printed_as_plain_lines(monkeypatch, printed):

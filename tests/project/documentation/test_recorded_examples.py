@@ -1,4 +1,4 @@
-"""The traces that were recorded on Pacemaker and Samba get the documented verdicts."""
+"""The traces that were recorded on real software get the documented verdicts."""
 
 import json
 import re
@@ -17,6 +17,12 @@ FAULTY = {
     "pacemaker/traces/one-write.jsonl": "on N2: Port = 1433",
     "pacemaker/traces/quick-check.jsonl": "Heartbeat = ",
     "pacemaker/traces/quick-check-minimal.jsonl": "Heartbeat = ",
+    "hives/traces/bracket.jsonl": "Port = 1",
+    "hives/traces/empty-binary.jsonl": "no such key",
+    "hives/traces/latin1-key.jsonl": "on N2: no such key",
+    "hives/traces/long-name.jsonl": "no such key",
+    "hives/traces/long-string.jsonl": "40001 characters",
+    "hives/traces/nul.jsonl": "Name1 = 'before'",
     "samba/traces/encoding.jsonl": "Path = REG_EXPAND_SZ",
     "samba/traces/long-name.jsonl": "(not set)",
     "samba/traces/newline.jsonl": "on N2: no such key",

@@ -9,7 +9,8 @@ import pytest
 from msgspec.structs import replace
 
 import clusckpt
-from clusckpt.testkit.conformance import Budget, Plan, quick, shrinking
+from clusckpt.testkit import progress
+from clusckpt.testkit.conformance import Budget, Plan, quick
 from clusckpt.testkit.conformance import run as run_random
 from clusckpt.testkit.conformance.junit import junit
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
@@ -165,7 +166,7 @@ def test_shrinking_is_optional_and_shows_progress(shrink, is_terminal, monkeypat
     stderr = io.StringIO()
     monkeypatch.setattr(stderr, "isatty", lambda: is_terminal)
     monkeypatch.setattr(sys, "stderr", stderr)
-    monkeypatch.setattr(shrinking, "TERMINAL_INTERVAL" if is_terminal else "LOG_INTERVAL", 0)
+    monkeypatch.setattr(progress, "TERMINAL_INTERVAL" if is_terminal else "LOG_INTERVAL", 0)
     document = clusckpt.conform(NoRestore, shrink=shrink, readings=["windows-observed"])
 
     assert document.verdict == "violates"

@@ -191,7 +191,7 @@ def test_time_budget_ends_the_run() -> None:
 def test_a_crash_is_a_fault_and_the_run_goes_on() -> None:
     """The adapter is restarted, and the fault does not count as a violation."""
     system = CrashingParty("OfflineClusterResource")
-    result = result_of(system, Plan((MSCS_PAGE,), Budget(16)))
+    result = result_of(system, Plan((MSCS_PAGE,), Budget(16), shrink=False))
     (seen,) = result.faults
 
     assert seen.fault.kind is FaultKind.CRASHED

@@ -8,6 +8,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
+from signal import SIGTERM
 from typing import Final
 
 import typer
@@ -26,6 +27,7 @@ from clusckpt.cli.output import (
 from clusckpt.cli.progress import progress
 from clusckpt.files.atomic_write import make_folder
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.interrupts import interruptible
 from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind
 from clusckpt.testkit import MAX_SHRINKS
@@ -46,7 +48,6 @@ from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS, Sandbo
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
 from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.exclusions import input_kinds
-from clusckpt.testkit.signals import sigterm_as_interrupt
 from clusckpt.testkit.systems.console import ConsoleSystem
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
@@ -106,7 +107,7 @@ class RunOptions:
         )
 
 
-@sigterm_as_interrupt()
+@interruptible(SIGTERM)
 def run_conformance(options: RunOptions) -> int:
     """Test an implementation, write the report and return the exit status.
 

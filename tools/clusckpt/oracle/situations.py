@@ -51,7 +51,7 @@ def relevant_ambiguities(header: Header, lines: Iterable[TraceLine], report: Rep
         if line.observed or not isinstance(event, events.RegistryWrite):
             places.follow(line)
             found.update(*(names for kind, names in _LASTING if isinstance(event, kind)))
-            about = {*_about_call(line, has_views=places.has_views)}
+            about = {*_about_call(line, places)}
             # These decide more than a status, so a later line can be the first to show them.
             found |= about & {A.A8, A.A33, A.A41}
             unanswered |= about if line.returned is None else set()
@@ -60,8 +60,9 @@ def relevant_ambiguities(header: Header, lines: Iterable[TraceLine], report: Rep
     if last is None:
         return found
     part = violation.mismatch.part if violation.mismatch else None
-    found |= {*_about_call(last, has_views=places.has_views)}
+    found |= {*_about_call(last, places)}
     if part in {Part.REGISTRY, Part.CONTAINER}:
+        found.discard(A.A33)  # The copy of a removed checkpoint is never restored.
         found |= unanswered & {A.A6}  # A refusal that nobody saw must not excuse lost data.
     else:
         found |= unanswered | ({A.A35} if part is Part.BACKUP else set())
@@ -73,7 +74,7 @@ def relevant_ambiguities(header: Header, lines: Iterable[TraceLine], report: Rep
     return found | {*places.early_restores(violation, seen)}
 
 
-def _about_call(line: TraceLine, *, has_views: bool) -> Iterator[A]:
+def _about_call(line: TraceLine, places: "_Places") -> Iterator[A]:
     """Yield the ambiguities about the result of a control code or a backup call."""
     event = line.event
     if isinstance(event, _BACKUP):
@@ -85,17 +86,18 @@ def _about_call(line: TraceLine, *, has_views: bool) -> Iterator[A]:
     parse = registry_path if is_key else container_text
     is_malformed = parse(MSCS_PAGE_RULES, input_bytes(event)) is None
     may_have_failed = line.returned is None or call_failed(line)
+    may_be_missing = is_add and not places.shows_key(line, event)
     applies = {
-        A.A6: is_add and is_key,
+        A.A6: may_be_missing and is_key,
         A.A8: is_malformed,
-        A.A10: is_key and has_views,
-        A.A11: is_key and has_views and not is_add,
+        A.A10: is_key and places.has_views,
+        A.A11: is_key and places.has_views and not is_add,
         A.A20: not is_key,
         A.A21: not is_key and is_malformed,
         A.A22: is_add and is_key,
         A.A33: not is_add,
         A.A37: event.access != "All",
-        A.A41: is_add and may_have_failed,
+        A.A41: may_be_missing and may_have_failed,
         A.A43: code.name.endswith(("BIT", "_EX")),
     }
     yield from (name for name in applies if applies[name] and code.needs_all_access)
@@ -185,6 +187,14 @@ class _Places:
         self._arrived.update(product(stopped, [node] if node else self._start.nodes))
         self._owners = {name: owner for name, owner in self._owners.items() if name not in groups}
         self._owners |= dict.fromkeys(groups, node) if node else {}
+
+    def shows_key(self, line: TraceLine, add: events.ClusterResourceControl) -> bool:
+        """Return whether a line shows that the key of a plain add exists on the owner."""
+        owner = self._owners.get(self._groups.get(fold(add.resource), fold("")))
+        registry = line.observed.registry if line.observed else {}
+        trees = [tree for node, tree in registry.items() if owner in {None, fold(node)}]
+        is_plain = bool(trees) and not self.has_views and add.host_node is None
+        return is_plain and all(tree.get(add.input or "") is not None for tree in trees)
 
     def _providers(self, name: Folded) -> set[Folded]:
         return transitive_dependencies(self._start, [name]) if name in self._groups else set()

@@ -107,8 +107,7 @@ def with_open_choices(
         judgement: the result of `judge` for the trace.
         header: the cluster at the start.
         lines: the same lines again.
-        readings: the deciding readings. The one that explains the most lines is varied first, and one
-    that repeats a known conflict needs no test.
+        readings: the deciding readings. The one that explains the most lines is varied first.
         settled: ambiguities not to vary, because the actual behaviour has been observed.
         minimized: ignored; accepted for compatibility with earlier releases.
     """
@@ -176,7 +175,8 @@ class ChoiceSearch:
     """A best-first search for a combination of open choices.
 
     A solution must differ from a rejected combination in one of the choices of its `Conflict`, so
-    only those are varied. The combination that explains the most lines is varied first.
+    only those are varied. The combination that explains the most lines is varied first, and one
+    that repeats a known conflict needs no test.
 
     Attributes:
         base: the reading's own choices, to which the search can return.
@@ -205,11 +205,10 @@ class ChoiceSearch:
                 seen.add(other.reading)
                 result = next((c for c in known if c.excludes(other)), None) or self.test(other)
                 if isinstance(result, Conflict):
-                    if result.explained < conflict.explained:
-                        # `start` explains that line, so one of the changes must bear on it.
-                        result = result.blaming(differences(other, start))
-                    rejected.append((other, result))
-                    known.append(result)
+                    # A change that spoils an earlier line is tried again after each other change.
+                    if result.explained >= conflict.explained:
+                        rejected.append((other, result))
+                    known.append(result.blaming(differences(other, start)))
                 elif result is VerdictKind.CONFORMS:
                     is_solved = True
                     yield other

@@ -7,6 +7,7 @@ from contextlib import ExitStack
 from functools import lru_cache
 from pathlib import Path
 from random import Random
+from signal import SIGTERM
 from typing import Any, Final
 
 import hypothesis
@@ -15,6 +16,7 @@ from hypothesis import strategies as st
 from hypothesis.errors import UnsatisfiedAssumption
 from hypothesis.stateful import initialize, invariant, precondition, rule
 
+from clusckpt.files.interrupts import interruptible
 from clusckpt.files.messages import cut
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle import Judgement
@@ -52,7 +54,6 @@ from clusckpt.testkit.conformance.sandbox import Sandbox
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
 from clusckpt.testkit.conformance.walk import DEFAULT_ROOT, STEP_BYTES, SWARM_BYTES, Walk
 from clusckpt.testkit.exclusions import calls_without, excluding, input_kinds, start_without
-from clusckpt.testkit.signals import sigterm_as_interrupt
 from clusckpt.testkit.systems.objects import (
     OPERATIONS,
     CheckpointSystem,
@@ -318,7 +319,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         limit = default if self.max_shrinks is None else self.max_shrinks
         self._swarm, self._examples = swarm, current_examples(type(self), limit, self._artifacts())
         self._own_steps += 1
-        self._signals.enter_context(sigterm_as_interrupt())
+        self._signals.enter_context(interruptible(SIGTERM))
         if is_final_example():
             self._output = self._withholding.enter_context(withheld_output())
         self._release_initializers()

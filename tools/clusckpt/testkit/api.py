@@ -2,12 +2,14 @@
 
 from collections.abc import Iterable, Sequence
 from contextlib import closing
+from signal import SIGTERM
 from typing import Annotated, Literal, cast
 
 from msgspec import Meta
 
 from clusckpt.files.conversion import to_struct
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.interrupts import interruptible
 from clusckpt.files.locations import FileLine
 from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.oracle import PRODUCT_READINGS
@@ -18,7 +20,6 @@ from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.report import report
 from clusckpt.testkit.conformance.sandbox import Sandbox
 from clusckpt.testkit.exclusions import input_kinds
-from clusckpt.testkit.signals import sigterm_as_interrupt
 from clusckpt.testkit.systems.objects import Factory, ReportingSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import SystemUnderTest
@@ -91,7 +92,7 @@ def conform(  # noqa: PLR0913 - the options of the command
         max_shrinks=max_shrinks,
         excluded_inputs=input_kinds(exclude, "conform"),
     )
-    with sigterm_as_interrupt(), failed_outputs(), closing(_open_system(system, timeout)) as opened:
+    with interruptible(SIGTERM), failed_outputs(), closing(_open_system(system, timeout)) as opened:
         if suite == "quick":
             result = run_quick(opened, opened.initialize(), plan, options)
         else:

@@ -1,11 +1,6 @@
 """Replicators that support only some of the calls."""
 
-import runpy
-from pathlib import Path
-
-Replicator = runpy.run_path(str(Path(__file__).parents[4] / "docs/examples/replicator.py"))[
-    "Replicator"
-]
+from tests.support.stateful.plain_replicator import Replicator
 
 
 class NoRestore(Replicator):

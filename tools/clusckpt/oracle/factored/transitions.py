@@ -385,7 +385,7 @@ def transitions_for(rules: Rulebook, *, restores_succeed: bool = False) -> Trans
     return shared_transitions(rules, outermost_budget(), restores_succeed=restores_succeed)
 
 
-@lru_cache(maxsize=12)
+@lru_cache(maxsize=32)
 def shared_transitions(
     rules: Rulebook, _budget: Budget | None, *, restores_succeed: bool
 ) -> Transitions:

@@ -60,17 +60,24 @@ class OwnChoices:
         header, lines, contradicted = trace.header, trace.lines, list[str]()
 
         def test(other: Rulebook) -> Conflict | VerdictKind:
+            known = next((c for c in self._contradictions if c.excludes(other)), None)
+            if known and len(differences(other, rules)) > 1:  # A single one is tried for the note.
+                return known
             is_slow = other.reading.restores_all_or_nothing and has_many_roots(header.cluster)
             if is_slow and (conflict := next(self._earlier_conflicts(rules, other), None)):
                 return conflict
             with work_budget(default_budget(0, _SLOW_SHARE)) if is_slow else nullcontext():
                 result = trial(header, lines, other, lines[-1].number)
             if result.violation:
-                return conflict_of(header, lines, other, result)
+                found = conflict_of(header, lines, other, result)
+                if result.explained < report.explained and not known:  # It rejects a valid line.
+                    lasting = Conflict(found.choices, 0).blaming(differences(other, rules))
+                    self._contradictions.append(lasting)
+                return found
             conflict = next(self._earlier_conflicts(rules, other), None)
             if conflict and result.kind is VerdictKind.CONFORMS:
                 contradicted.append(" with ".join(map(" ".join, differences(other, rules))))
-            return conflict or result.kind
+            return replace(conflict, explained=len(lines)) if conflict else result.kind
 
         search = ChoiceSearch(self._base, test, _NEVER_NEEDED)
         for other in search.solutions(rules, conflict_of(header, lines, rules, report)):

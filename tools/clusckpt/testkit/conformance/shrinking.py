@@ -48,9 +48,11 @@ class Shrinker:
         def reproduces(program: Program) -> bool:
             nonlocal best
             execution = run(program)
-            if (rule := broken_rule(execution.violation)) and rule in rules:
+            rule = broken_rule(execution.violation)
+            is_shorter = len(execution.trace.lines) < len(best.execution.trace.lines)
+            if rule and (rule is best.rule or (is_shorter and rule in rules)):
                 best = replace(best, rule=rule, execution=execution)
-            return rule in rules
+            return best.execution is execution
 
         still_fails = self._limited(
             reproduces, lambda: f"{best.rule}: {len(best.execution.trace.lines)} calls left"
