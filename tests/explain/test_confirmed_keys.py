@@ -183,8 +183,8 @@ def test_changing_commands_name_only_confirmed_keys():
     [advice for advice in WARNINGS if advice.example.resources[0].registry_checkpoints],
     ids=lambda advice: advice.id,
 )
-def test_checkpoint_with_a_warning_is_never_added(tmp_path, advice):
-    """A checkpoint with a warning is added neither for the first time nor again."""
+def test_checkpoint_with_a_warning_is_neither_added_nor_lost(tmp_path, advice):
+    """A repair puts back what it removes, and adds only a checkpoint that is missing."""
     design = advice.example
     (place, *_) = places_of_advice(design)[advice.id]
     resource, key = place.resource, physical_key(place.entry.key, place.entry.view)
@@ -194,8 +194,9 @@ def test_checkpoint_with_a_warning_is_never_added(tmp_path, advice):
     for history, before in ((STOPPED, design), (UNLISTED, replace(design, resources=unlisted))):
         answer = ask(history, key, resource.name, [write(tmp_path, before)])
         is_missing = history == UNLISTED and advice.id in {"uncovered-key", "sibling-key-missing"}
+        removed = named(answer, "CheckpointName")
 
-        assert named(answer, "RegistryCheckpoint") == ([key] if is_missing else [])
+        assert named(answer, "RegistryCheckpoint") == ([key] if is_missing else removed)
 
 
 @pytest.mark.parametrize("trace", sorted(INCIDENTS.glob("*.jsonl")), ids=lambda path: path.stem)
@@ -203,17 +204,22 @@ def test_trace_repair_adds_no_checkpoint_with_a_warning(trace):
     """`check` prints the same repair."""
     answer = printed("It is gone.", "--file", trace)
 
-    for added in named(answer, "RegistryCheckpoint"):
+    for added in {*named(answer, "RegistryCheckpoint")} - {*named(answer, "CheckpointName")}:
         assert not places_of_advice(example_design(added), WARNINGS, whole=False)
     assert "HKLM:\\CLUSTER" not in "".join(changes(answer)).upper()
 
 
-def test_the_root_key_of_a_service_is_not_checkpointed_again():
-    """The trace confirms the checkpoint, so the repair removes it and quotes the catalog."""
+def test_the_root_key_of_a_service_is_kept_with_a_warning():
+    """The repair is for a setting. Whether to remove the checkpoint is left to the user."""
     answer = printed("--file", INCIDENTS / "rc01-service-root-key.jsonl")
     cmdlets = [command.split("| ")[-1].split()[0] for command in changes(answer)]
 
-    assert cmdlets == ["Remove-ClusterCheckpoint", "Set-ItemProperty", "Start-ClusterResource"]
+    assert cmdlets == [
+        "Remove-ClusterCheckpoint",
+        "Set-ItemProperty",
+        "Add-ClusterCheckpoint",
+        "Start-ClusterResource",
+    ]
     assert "(service-root-key)" in str(answer["now"])
 
 

@@ -255,7 +255,7 @@ def test_other_change_is_not_known(tmp_path, script):
         "Write-Warning 'Run Add-ClusterNode later'",
         "$p = @{}\n$p.Name = $name.Trim()\n$p.Add('A', 1)\n[IO.File]::WriteAllText('a', 'b')",
         "$acl = Get-Acl C:\\App\n$acl.SetAccessRule($rule)\nSet-Acl C:\\App $acl",
-        "function Install-ClusterApp { New-Service App -BinaryPathName a.exe }\nInstall-ClusterApp",
+        "function Install-ClusterApp { New-Item App -ItemType Directory }\nInstall-ClusterApp",
     ],
 )
 def test_harmless_command_passes(tmp_path, script):
@@ -291,11 +291,10 @@ def test_optional_removal_in_batch_file_hides_no_collision(tmp_path, before, nam
     assert status_of(tmp_path, script, COLLIDING, name) == 1
 
 
-def test_restricted_role_does_not_collide(tmp_path):
-    """A new role runs only where the script allows it."""
+def test_a_new_role_starts_before_it_is_restricted(tmp_path):
     script = f"{REMOVE}\n{ROLE}\nSet-ClusterOwnerNode -Resource New -Owners N2"
 
-    assert status_of(tmp_path, script) == 0
+    assert status_of(tmp_path, script) == 1
 
 
 def test_installed_role_with_another_key_is_not_known(tmp_path):

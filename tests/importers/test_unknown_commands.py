@@ -34,7 +34,7 @@ def reviewed(folder, *lines, design=DESIGN, name="a.ps1"):
         ("05", 0, [], "without key collision"),
         ("06", 3, [29, *range(2, 26)], "the value of $Key is not known"),
         ("07", 0, [], "3 lines are ignored"),
-        ("08", 3, [1, 2], 'trailing comment "# clusckpt: harmless"'),
+        ("08", 3, [2], 'trailing comment "# clusckpt: harmless"'),
         ("09", 0, [], "without key collision"),
         ("11", 0, [], "without key collision"),
         ("13", 1, [1], "AuditSvc"),

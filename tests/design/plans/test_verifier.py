@@ -139,10 +139,11 @@ def test_plan_that_moves_data_to_a_new_key_is_accepted():
     new, starts = KEY + " (SQL)", states(Start("SQL"), first=GOOD)
     copy = CopyKey(OwnerOf("SQL"), KEY, new)
     steps = [Stop("SQL"), copy, remove_checkpoint("SQL", KEY), add_checkpoint("SQL", new)]
+    steps, goal = [*steps, Start("SQL")], Goal("SQL", new, GOAL.good, old_key=KEY)
+    stated = tuple(PlanStep(action, "", permanent=action is steps[2]) for action in steps)
 
-    assert (
-        violated([*steps, Start("SQL")], starts, Goal("SQL", new, GOAL.good, old_key=KEY)) is None
-    )
+    assert verify(stated, starts, [goal]) is None
+    assert violated(steps, starts, goal) is Property.KEEPS_CHECKPOINTS
 
 
 def test_unprotected_data_is_safe_only_if_group_cannot_move():

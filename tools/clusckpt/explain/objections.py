@@ -16,7 +16,6 @@ from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resour
 NEVER_CHECKPOINTED: Final = (
     catalog.INSTALLED_PROGRAMS,
     catalog.NODE_SPECIFIC_KEY,
-    catalog.SERVICE_ROOT_KEY,
     catalog.SHARED_BRANCH,
 )
 """The warnings whose remedy is to do without the checkpoint."""

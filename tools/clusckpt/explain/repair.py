@@ -53,19 +53,25 @@ def find_plan(
         return NoRepair(reason)
     topology, add = setting.topology, _add(setting)
     warning = warning_against(topology, add=topology.holders, remove=topology.holders)
+    notes = []
+    if warning and warning not in NEVER_CHECKPOINTED:
+        # The checkpoint stays as it was found, because the application may need it.
+        text = f"The checkpoint is back as it was. clusckpt review warns of it: {describe(warning)}"
+        notes, warning = [PlanStep(None, text)], None
     candidates = [
-        (steps, cause is not Cause.MACHINE_BOUND)
+        (steps + notes * (add[0] in steps), cause is not Cause.MACHINE_BOUND)
         for steps in _candidates(cause, facts, setting)
         if not (warning and add[0] in steps)
     ]
     can_remove = len(topology.holders) == 1 and not _objection_to_removal(facts, setting)
-    if warning and warning in NEVER_CHECKPOINTED and can_remove and cause is not Cause.SHARED_KEY:
+    if warning and can_remove and cause is not Cause.SHARED_KEY:
         advice = PlanStep(
             None,
             "Correct the value on the other nodes too, because this key no longer follows the "
             f"service. clusckpt review warns against adding it again: {describe(warning)}",
         )
-        candidates.append(([*_remove(setting), *_correct(facts, setting), advice], False))
+        removal = _remove(setting, "the key belongs to the node, not to the service")
+        candidates.append(([*removal, *_correct(facts, setting), advice], False))
     failures = []
     for steps, survives_move in candidates:
         plan = (export_step(setting), *steps, *_start(facts, setting))
@@ -139,6 +145,7 @@ def _candidates(cause: Cause, facts: Facts, setting: Setting) -> Iterator[list[P
     if cause is Cause.MACHINE_BOUND:
         reason = "Restore the secret from its backup on the owner, and after a move on each node."
         manual = "Use the tool of the application, with the backup file and its password."
+        remove = _remove(setting, "each node needs its own secret")
         yield [*remove, PlanStep(correct[0].action, reason, manual=manual), *correct[1:]]
         return
     if cause is Cause.NOT_LISTED:
@@ -183,10 +190,17 @@ def _correct(facts: Facts, setting: Setting) -> list[PlanStep]:
     return steps
 
 
-def _remove(setting: Setting) -> list[PlanStep]:
+def _remove(setting: Setting, for_good_because: str = "") -> list[PlanStep]:
     reason = "Remove the checkpoint, so that no start restores it. Note its resource and key."
-    holders = setting.topology.holders
-    return [PlanStep(remove_checkpoint(name, entry.key), reason) for name, entry in holders]
+    if for_good_because:
+        reason = (
+            f"Remove the checkpoint permanently, because {for_good_because}. No value below it "
+            "will follow the service any more."
+        )
+    return [
+        PlanStep(remove_checkpoint(name, entry.key), reason, permanent=bool(for_good_because))
+        for name, entry in setting.topology.holders
+    ]
 
 
 def _add(setting: Setting) -> list[PlanStep]:

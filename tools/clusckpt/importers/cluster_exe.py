@@ -213,6 +213,7 @@ def _read(contents: FileContents) -> Facts:
 def _changes(name: str, arguments: str, effect: Effect) -> list[Change]:
     if effect is Effect.HARMLESS:
         return []
+    reject_if(effect is Effect.LATER_CODE, NOT_KNOWN[Effect.LATER_CODE])
     if name == "cluster":
         return cluster_exe_changes(arguments)
     return [Change(Action.START, "") if effect is Effect.STARTS else Change(Action.CALL, name)]

@@ -10,7 +10,11 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import quoted
 from clusckpt.files.source_text import declares_encoding, opened, read_source
 from clusckpt.importers import hives, logs, powershell
-from clusckpt.importers.backstop import names_checkpoint_subject, with_overlooked_lines
+from clusckpt.importers.backstop import (
+    mentions_checkpoint,
+    names_checkpoint_subject,
+    with_overlooked_lines,
+)
 from clusckpt.importers.cluster_exe import CLUSTER_EXE
 from clusckpt.importers.code_pages import Transcoder, is_utf8
 from clusckpt.importers.console import CONSOLE
@@ -22,7 +26,7 @@ from clusckpt.importers.reader import FileContents, NoUsableData, Reader
 from clusckpt.importers.script_detection import language_by_name, script_language
 from clusckpt.importers.script_notes import other_tool, with_notes, with_one_report
 from clusckpt.importers.scripts import SCRIPT
-from clusckpt.importers.scripts.source import MAX_SCRIPT_BYTES
+from clusckpt.importers.scripts.source import MAX_SCRIPT_BYTES, has_commands_in_blocks
 
 ALL_READERS: Final[tuple[Reader, ...]] = (
     CLUSTER,
@@ -35,6 +39,11 @@ ALL_READERS: Final[tuple[Reader, ...]] = (
     powershell.CLIXML,
     powershell.CSV,
     powershell.PRINTED,
+)
+
+_GUIDES: Final = frozenset({".md", ".markdown", ".rst", ".adoc", ".htm", ".html"})
+_OTHER_LANGUAGES: Final = frozenset(
+    {".vbs", ".vb", ".wsf", ".js", ".py", ".pl", ".cs", ".c", ".cpp", ".go", ".java", ".sh"}
 )
 
 HEAD_BYTES = 64 * 1024
@@ -81,6 +90,8 @@ def read_contents(contents: FileContents, readers: Iterable[Reader] = ALL_READER
 
 def _read_decodable(contents: FileContents, readers: tuple[Reader, ...]) -> Facts:
     reader = _detect_from_head(contents.path, contents.raw[:HEAD_BYTES], readers)
+    if reader is None and SCRIPT in readers and (program := _read_other_language(contents)):
+        return program
     reader = reader or _detect(contents, readers)
     if SCRIPT in readers and (other := _read_other_tool(contents, reader)) is not None:
         return other
@@ -88,11 +99,17 @@ def _read_decodable(contents: FileContents, readers: tuple[Reader, ...]) -> Fact
         return script
     if reader is None:
         return _report_mentions(contents, readers)
+    return _read_with(reader, contents, readers)
+
+
+def _read_with(reader: Reader, contents: FileContents, readers: tuple[Reader, ...]) -> Facts:
     try:
         facts = reader.read(contents)
     except NoUsableData as refusal:
         if SCRIPT in readers and (script := _read_other_script(contents, None)) is not None:
             return script
+        if _suffix(contents) in _GUIDES and mentions_checkpoint(contents.text):
+            return _report_mentions(contents, readers)
         if reader is not powershell.PRINTED or not names_checkpoint_subject(contents.text):
             raise
         # A damaged paste must not end the review of the other files.
@@ -103,6 +120,19 @@ def _read_decodable(contents: FileContents, readers: tuple[Reader, ...]) -> Fact
     if reader.by_line:
         return with_overlooked_lines(facts, contents.text, contents.understood)
     return facts
+
+
+def _suffix(contents: FileContents) -> str:
+    return Path(contents.path).suffix.lower()
+
+
+def _read_other_language(contents: FileContents) -> Facts | None:
+    """Report a program that concerns a cluster as a whole, or return None for any other file."""
+    if _suffix(contents) not in _OTHER_LANGUAGES:
+        return None
+    if not (mentions_checkpoint(contents.text) or "cluster" in contents.text.lower()):
+        return None
+    return with_one_report(Facts(), contents, f"a {_suffix(contents)} program", 1, 1)
 
 
 def _read_other_tool(contents: FileContents, detected: Reader | None) -> Facts | None:
@@ -124,6 +154,11 @@ def _read_other_script(contents: FileContents, detected: Reader | None) -> Facts
     if detected not in {None, CLUSTER, CONSOLE, powershell.CSV, powershell.PRINTED}:
         return None
     language = script_language(contents) or (None if detected else language_by_name(contents))
+    is_guide = (language or detected is None) and (
+        _suffix(contents) in _GUIDES or "```" in contents.text
+    )
+    if is_guide and has_commands_in_blocks(contents):
+        language = "powershell"  # That reader tells the blocks from the prose.
     if language is None:
         return None
     reader = CLUSTER_EXE if language == "batch" else SCRIPT
@@ -153,6 +188,8 @@ def _report_mentions(contents: FileContents, readers: Iterable[Reader]) -> Facts
             problem = f"the pasted command failed: {quoted(line.strip())}"
             advice = "correct the command, run it again and paste its output"
             raise UnusableInput(contents.path, number, problem, "the output of a command", advice)
+    if not unread and _suffix(contents) in _GUIDES and mentions_checkpoint(contents.text):
+        return with_one_report(Facts(), contents, "the guide", 1, 1)
     if not unread:
         raise UnusableInput(
             contents.path,

@@ -11,7 +11,9 @@ from functools import cache
 from importlib import resources
 from typing import Final
 
+from clusckpt.importers.aliases import ALIASES
 from clusckpt.importers.cluster_call import ClusterCall, Switch, parse_call
+from clusckpt.importers.indirect_effects import may_move_groups, runs_code_later
 
 
 class Effect(IntEnum):
@@ -25,12 +27,15 @@ class Effect(IntEnum):
     NAMES = auto()
     """It can rename a resource, so that a later command acts on another one than it seems to."""
     CHECKPOINTS = auto()
+    LATER_CODE = auto()
+    """It arranges for other code to run, which can change anything."""
 
 
 NOT_KNOWN: Final = {
     Effect.PLACEMENT: "the command may change where resources run",
     Effect.NAMES: "the command may rename a resource or a group",
     Effect.CHECKPOINTS: "the command may change checkpoints",
+    Effect.LATER_CODE: "the command arranges for code to run later, which may change checkpoints",
 }
 """The reason in the report of a command that is not applied, for each effect that needs one."""
 
@@ -170,10 +175,10 @@ _OF_WINDOWS = re.compile(r"|\w[\w.-]*+|.*\\sys(?:tem32|native|wow64)")
 _BLOCK = re.compile(r"(?:(?!\s-f)[^{])*?[\s:]\{")
 """Arguments with a block, and without -FilePath before it."""
 _BLOCK_IN_VARIABLE = re.compile(r"-(?:scriptblock|process)[ :]++[$(]")
-_RUNS_BLOCK = frozenset({"invoke-command", "icm", "start-job", "%", "foreach", "foreach-object"})
+_RUNS_BLOCK = frozenset({"invoke-command", "start-job", "foreach", "foreach-object"})
 _PROPERTIES = frozenset({"name", "id", "state", "ownernode", "ownergroup", "resourcetype"})
 """What `ForEach-Object` may read by name. Any other name may be that of a method."""
-_IMPORTS = frozenset({"import-module", "ipmo", "using", "add-type"})
+_IMPORTS = frozenset({"import-module", "using", "add-type"})
 _IMPORT = re.compile(
     r"""namespace[ ].* | -assemblyname[ ][^-]*+    # these load no code of the user
     | (?:module[ ]|-name[ ])?(?P<modules>[\w'",. -]+?)(?:[ ]-.*)?""",
@@ -181,24 +186,34 @@ _IMPORT = re.compile(
 )
 
 # Writes to the registry, which holds the cluster database.
-_WRITES_ITEM = re.compile(r"(?:set|new|remove|rename|copy|move|clear)-item\w*|[snr][ip]|reg")
+_WRITES_ITEM = re.compile(r"(?:set|new|remove|rename|copy|move|clear)-item\w*|reg")
 _REG_READS = re.compile(r"(?:query|export|save|compare)\s")
 _EXPORT = re.compile(rf"\breg(?:\.exe)? ++{_REG_READS.pattern}\s*+\S++")
 _REDIRECTS = re.compile(r"(?:alias|function):|\s-inputo|^\s*+(?:import|restore|load)\s")
 _DATABASE = re.compile(r"(?:hklm|hkey_local_machine):?\\+(?:0\.)?cluster(?![\w.-]| \w)")
 _LITERAL_PATH = re.compile(r"(?:\b[a-z]:|hk\w++:?)\\\w")
 
+_INSTALLS_UPDATES = re.compile(r"(?:^|\s)(?:-(?:ins|autor|sched)|@)")
+
 _HARMLESS_METHOD = re.compile(
-    r"""(?:get|to|trim|is|pad|sub|index|lastindex|compare)\w*      # getters, and methods of strings
-    | contains\w* | (?:starts|ends)with | split | replace | equals | where
-    | refresh | update | close | dispose | waitforstatus           # of services and handles
-    | open(?:sub|\w*base)key                                       # of registry keys
-    | add(?:second|minute|hour|day)s                               # of dates
+    r"""to(?:string|array|chararray|list|(?:lower|upper)(?:invariant)?)       # of strings and lists
+    | trim(?:start|end)? | pad(?:left|right) | substring | (?:last)?indexof(?:any)? | compare(?:to)?
+    | contains(?:key|value)? | (?:starts|ends)with | split | replace | equals | where
+    | is(?:match|inrole|nullorempty|nullorwhitespace)
+    | get(?:type|enumerator|hashcode|bytes|string|addressbytes|current|networkcredential|files)
+    | refresh | update | close | dispose | waitforstatus                      # of handles
+    | open(?:sub|base|remotebase)key | get(?:value(?:names|kind)?|subkeynames)  # of registry keys
+    | add(?:second|minute|hour|day)s | subtract                               # of dates
+    | to(?:universaltime|localtime|filetime|datetime|(?:short|long)(?:date|time)string)
+    | get(?:related|relationships|propertyvalue|possibleowners|preferredowners|dependencies)?
+    | get(?:registry|crypto)checkpoints | getgrouptype                        # of WMI
     """,
     re.VERBOSE,
 )
-_STARTING_METHOD = re.compile(r"bringonline|movetonewnode\w*|failresource|drain")
-"""Methods of the MSCluster WMI classes."""
+_STARTING_METHOD = re.compile(
+    r"bringonline|movetonewnode\w*|failresource|drain|read(?:key|line)|promptforchoice"
+)
+"""Methods of the MSCluster WMI classes, and those that wait for an operator."""
 
 # Text that is not parsed: prose, transcripts, and lines with a syntax error.
 _SENTENCE = re.compile(
@@ -251,7 +266,9 @@ def command_name(written: str) -> str:
     """
     folder, _, name = written.strip("'\"").lower().replace("/", "\\").rpartition("\\")
     if name in {"cluster", "cluster.exe"} or _OF_WINDOWS.fullmatch(folder):
-        return name if "-" in name else name.removesuffix(".exe")
+        stem = name.removesuffix(".exe")
+        is_alias = stem in ALIASES and stem not in {"curl", "fc", "sort", "where"}
+        return name if "-" in name or is_alias else stem
     return name if "." in name else f"{name}.exe"
 
 
@@ -268,13 +285,16 @@ def effect_of(name: str, arguments: str = "", *, near_database: bool = False) ->
     >>> effect_of("reg", "import a.reg").name, effect_of("msiexec").name
     ('CHECKPOINTS', 'CHECKPOINTS')
     """
+    name, text = ALIASES.get(name, name), arguments.lower().strip()
+    if name not in APPLIED and runs_code_later(name, text):
+        return Effect.LATER_CODE
     if name == "cluster":
         return _effect_of_call(parse_call(arguments))
     if listed := CMDLETS.get(name) or _OTHER_COMMANDS.get(name):
         return listed
-    if not _is_harmless(name, arguments.lower().strip(), near_database=near_database):
+    if not _is_harmless(name, text, near_database=near_database):
         return Effect.CHECKPOINTS
-    return Effect.STARTS if "clussvc" in arguments.lower() else Effect.HARMLESS
+    return Effect.STARTS if may_move_groups(name, text) else Effect.HARMLESS
 
 
 def _is_harmless(name: str, arguments: str, *, near_database: bool) -> bool:
@@ -289,7 +309,8 @@ def _is_harmless(name: str, arguments: str, *, near_database: bool) -> bool:
     if _WRITES_ITEM.fullmatch(name) and not _REG_READS.match(arguments):
         may_be_database = near_database and not _LITERAL_PATH.search(arguments)
         return not (_REDIRECTS.search(arguments) or names_database(arguments) or may_be_database)
-    return name in commands
+    is_update = name in {"get-windowsupdate", "get-wulist"} and _INSTALLS_UPDATES.search(arguments)
+    return name in commands and not is_update
 
 
 def _effect_of_call(call: ClusterCall) -> Effect:
@@ -365,6 +386,7 @@ def effects_in(line: str, *, is_command: bool) -> dict[str, Effect]:
         name = command_name(line[match.start("name") : match.end()])
         arguments = line[match.end() : match.end() + length]
         is_cmdlet = "-" in name and name.partition("-")[0] in _verbs()
+        is_cmdlet |= name in ALIASES and _ARGUMENT.search(arguments) is not None
         if is_command or is_cmdlet or match["call"] is not None or _CLEARLY_CODE.fullmatch(name):
             found[name + arguments] = effect_of(name, arguments)
     found |= {f".{name}": effect_of_method(name) for name in _METHOD_CALL.findall(code)}

@@ -247,21 +247,22 @@ UNKNOWN_REMOVAL: Final = Change(Action.REMOVE_CHECKPOINT, "")
 
 @dataclass(frozen=True, slots=True)
 class ScriptNotes:
-    """The lines of a script that a comment has `accepted`, and those that change checkpoints."""
+    """The lines of a script that a comment has `accepted`, and those that cannot be."""
 
     comment: str
     accepted: frozenset[int] = frozenset()
     visible: frozenset[int] = frozenset()
 
-    def next_step(self, line: int | None, *, is_call: bool) -> str:
+    def next_step(self, line: int | None, *, calls_file: bool) -> str:
         """Return what the user can do about a line whose effect is not known."""
-        export = "export the cluster after the script ran"
+        export = "export the cluster after the script ran and pass that instead of the script"
         if line in self.visible:
             return (
-                f"use literal arguments, or {export}; a change of a checkpoint cannot be accepted"
+                f"use a cmdlet with literal arguments, or {export}; a change of a checkpoint or "
+                "an owner cannot be accepted"
             )
         accept = f'accept the line with the trailing comment "{self.comment} clusckpt: harmless"'
-        return f"{'pass the called file too, ' * is_call}{export}, or {accept}"
+        return f"{'pass the called file too, ' * calls_file}{export}, or {accept}"
 
 
 @dataclass(frozen=True, slots=True)

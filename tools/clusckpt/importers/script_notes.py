@@ -1,7 +1,7 @@
 """What a user can do about the lines of a script whose effect is not known.
 
-A line can be accepted with a comment, unless it visibly changes a checkpoint. A playbook, a recipe
-or a DSC configuration is not a sequence of commands, so it gets a single report.
+A line can be accepted with a comment, unless it visibly changes a checkpoint or an owner. A
+playbook, a recipe or a DSC configuration is not a sequence of commands, so it gets a single report.
 """
 
 import re
@@ -17,6 +17,14 @@ from clusckpt.importers.script_detection import language_by_name
 _ACCEPTS = re.compile(
     r"""(?:"[^"]*+"|'[^']*+'|[^"'\#])*?  # the code, whose strings are no comments
     (?:\#|&\s*+(?:rem\s|::))\s*+clusckpt:\s*+harmless\b""",
+    re.IGNORECASE | re.VERBOSE,
+)
+_CHANGES_OWNERS = re.compile(
+    r"""set-clusterownernode | move-clusterresource | add-clusternode     # cmdlets
+    | /(?:add|remove)owner | \bcluster\b.*\sres(?:ource)?\s.*/move       # cluster.exe
+    | (?:add|remove)possibleowner | movetonewgroup                       # WMI
+    | (?:add|remove)(?:cluster)?resourcenode | change(?:cluster)?resourcegroup
+    | possibleownernodes\.(?:add|remove)                                 # COM and the C API""",
     re.IGNORECASE | re.VERBOSE,
 )
 _CONTINUES: Final = ("`", "^", "|", ",")
@@ -43,7 +51,7 @@ def with_notes(facts: Facts, contents: FileContents, *, is_batch: bool) -> Facts
         if line.rstrip().endswith(_CONTINUES):
             continue
         code = " ".join(statement.values())
-        if CHANGES_CHECKPOINT.search(code) or names_database(code):
+        if CHANGES_CHECKPOINT.search(code) or _CHANGES_OWNERS.search(code) or names_database(code):
             visible.update(statement)
         elif "clusckpt" in line.lower() and _ACCEPTS.match(line):
             accepted.update(statement)
@@ -80,7 +88,7 @@ def with_one_report(
         for change in facts.changes
         if change.line not in lines or change.action is not Action.CALL
     )
-    step = "export the cluster after it was applied, and review the export"
+    step = "export the cluster after it was applied, and review the export in its place"
     report = Unread(first, "", f"{kind} is not read, and may change checkpoints", next_step=step)
     unread = (part for part in facts.unread if part.line not in lines)
     return replace(facts, changes=tuple(changes), unread=(*unread, report))

@@ -81,6 +81,7 @@ class PlanStep:
         rule: the rule that makes it necessary.
         manual: if only a person can do it, the instruction, which is printed instead of a command.
         optional: the cluster may refuse the step, as when a key is already checkpointed.
+        permanent: the step removes a checkpoint for good, and `reason` says so.
     """
 
     action: Action | None
@@ -88,6 +89,7 @@ class PlanStep:
     rule: RuleID | None = None
     manual: str = ""
     optional: bool = False
+    permanent: bool = False
 
 
 Plan = tuple[PlanStep, ...]

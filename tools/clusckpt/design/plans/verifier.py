@@ -17,15 +17,17 @@ from clusckpt.design.plans.replay import (
     successors,
     with_captures,
 )
+from clusckpt.design.plans.required import required_by
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import FoldedPath, fold, lies_under
 from clusckpt_model.registry import RegistryKey, find
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook
-from clusckpt_model.state import Backup, ClusterState, Container, Node
-from clusckpt_model.steps.elementary import can_host
+from clusckpt_model.state import Backup, Checkpoint, ClusterState, Container, Node
+from clusckpt_model.steps.elementary import can_host, sorted_checkpoints
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import (
     AnyEvent,
+    ClusterResourceControl,
     MoveClusterGroup,
     OfflineClusterResource,
     OnlineClusterResource,
@@ -81,6 +83,7 @@ class Property(StrEnum):
     RUNS = "every step succeeds"
     KEEPS_GOOD_COPY = "the last good copy is never destroyed"
     KEEPS_ONLINE = "every resource that was online is online at the end"
+    KEEPS_CHECKPOINTS = "no checkpoint is lost, except on purpose and if no product requires it"
     FIXES = "the setting is right at the end, and stays right"
     DECIDED = "all states were explored"
 
@@ -169,8 +172,35 @@ def _run(plan: Plan, start: ClusterState, goals: Sequence[Goal], rules: Rulebook
             safe = _always_has_good_copy(after, goal) and _is_stable(start, goal, keys, rules)
             if safe and not _always_has_good_copy(runs, goal):
                 return _lost(number, goal)
-    ends = (_check_end(start, state, goals, rules) for state in {run.state for run in runs})
+    ends = (
+        _lost_checkpoint(plan, start, state) or _check_end(start, state, goals, rules)
+        for state in {run.state for run in runs}
+    )
     return min(filter(None, ends), key=str, default=None)
+
+
+def _lost_checkpoint(plan: Plan, start: ClusterState, end: ClusterState) -> Failure | None:
+    """Find a checkpoint that is gone at the end. One that is back under another name is kept."""
+    intended = {
+        (fold(step.action.resource), fold(step.action.input or ""))
+        for step in plan
+        if step.permanent and isinstance(step.action, ClusterResourceControl)
+    }
+    for name, resource in sorted(start.resources.items()):
+        after = end.resources.get(name)
+        kept = {*map(_subject, after.checkpoints.values())} if after else set()
+        for entry in sorted_checkpoints(resource):
+            product = required_by(entry.folded_root)
+            is_intended = not product and (name, fold(entry.given)) in intended
+            if _subject(entry) not in kept and not is_intended:
+                detail = f"{resource.name} has no checkpoint of {entry.given}"
+                detail += product and f", which {product} requires"
+                return Failure(Property.KEEPS_CHECKPOINTS, None, detail)
+    return None
+
+
+def _subject(entry: Checkpoint) -> object:
+    return entry.folded_root or container_id(entry.given)
 
 
 def _always_has_good_copy(runs: Iterable[Run], goal: Goal) -> bool:

@@ -299,7 +299,10 @@ def _new_checkpoint(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanSte
         added = plans.add_checkpoint(name, change.after, change.view, index.cluster.platform)
         yield PlanStep(added, add, RuleID.KB_CAPTURE_AT_ADD)
         yield PlanStep(
-            plans.remove_checkpoint(name, change.before), remove, RuleID.OFFLINE_OVERWRITTEN
+            plans.remove_checkpoint(name, change.before),
+            remove,
+            RuleID.OFFLINE_OVERWRITTEN,
+            permanent=True,
         )
         return
     # The cmdlet selects containers by provider: it must run before the new one is added, and only
@@ -313,7 +316,9 @@ def _new_checkpoint(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanSte
     )
     removed = plans.remove_crypto_checkpoint(name, change.before)
     alone = provider and providers.count(provider) == 1
-    yield PlanStep(removed, remove, RuleID.OFFLINE_OVERWRITTEN, "" if alone else manual)
+    yield PlanStep(
+        removed, remove, RuleID.OFFLINE_OVERWRITTEN, "" if alone else manual, permanent=True
+    )
     yield PlanStep(plans.add_crypto_checkpoint(name, change.after), add, RuleID.KB_CAPTURE_AT_ADD)
 
 

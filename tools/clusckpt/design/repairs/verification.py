@@ -17,7 +17,17 @@ from msgspec import Struct, structs
 
 from clusckpt.design.collisions import Conflict
 from clusckpt.design.collisions.witness_setup import MARKER_VALUE, marker_of
-from clusckpt.design.plans import Goal, OwnerOf, Plan, PlanStep, Property, successors, verify
+from clusckpt.design.plans import (
+    Goal,
+    OwnerOf,
+    Plan,
+    PlanStep,
+    Property,
+    key_path,
+    successors,
+    verify,
+)
+from clusckpt.design.plans.required import required_by
 from clusckpt.design.repairs.changes import RenamedRoot
 from clusckpt.design.repairs.planning import (
     DesignIndex,
@@ -97,7 +107,11 @@ def violation(
             clusters = [_on_own_nodes(layout, conflict, pair, plan, places)]
         for cluster in clusters:
             replayed = _without_omitted_dependents(cluster, plan)
-            shape = _shape((cluster, keys, [step.action for step in replayed]), {})
+            actions = [(step.action, step.permanent) for step in replayed]
+            required = [
+                bool(required_by(key_path(data.before))) for data in pair if not data.is_container
+            ]
+            shape = _shape((cluster, keys, actions, required), {})
             if violated := _replay(_Case(shape, replayed, cluster, pair)):
                 return violated
     return None

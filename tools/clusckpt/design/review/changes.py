@@ -74,6 +74,8 @@ class ChangeApplier:
     """Changes `resources` in place. `group_of` has their groups before any change.
 
     `collisions` returns the groups of each pair that may collide in the current `resources`.
+    `temporary` gets the pairs that collide only in the middle of a script. An empty one stands for
+    the states that were not analysed.
     """
 
     resources: dict[Folded, PartialResource]
@@ -82,6 +84,7 @@ class ChangeApplier:
     cluster: str
     collisions: Callable[[], Iterable[frozenset[Folded]]]
     uncounted: list[Uncounted] = field(default_factory=list)
+    temporary: set[frozenset[Folded]] = field(default_factory=set)
     _held: dict[Folded, str] = field(default_factory=dict)
     _pairs: list[frozenset[Folded]] | None = None
     _analyses: int = 0
@@ -92,6 +95,8 @@ class ChangeApplier:
         for name, group in self.group_of.items():
             self._installed.setdefault(fold(group), []).append(self.resources[name])
         scripts = _Scripts(files)
+        peaks = [(path, at) for path, changes in files.items() for at in _peaks(changes)]
+        before = {*self.collisions()} if peaks else set()
         for path, changes in files.items():
             last_removal = max(
                 (at for at, c in enumerate(changes) if c.action in _REMOVALS), default=0
@@ -103,6 +108,8 @@ class ChangeApplier:
                     self._held = dict.fromkeys(self._colliding(group), reason) | self._held
                 is_here = fold(change.cluster) in {"", fold(self.cluster)}
                 counts = self._counts(path, change, runs=is_here and scripts.runs(path, change))
+                if (path, at) in peaks[:MAX_ANALYSES]:
+                    self.temporary.update(self.collisions())
                 try:
                     reject_if(
                         change.action is Action.CALL and scripts.provider(change) in {None, path},
@@ -112,6 +119,10 @@ class ChangeApplier:
                     self._apply(replace(change, certain=counts))
                 except UnclearInput as unclear:
                     yield path, change, str(unclear)
+        if self.temporary:
+            self.temporary -= {*before, *self.collisions()}
+        if len(peaks) > MAX_ANALYSES:
+            self.temporary.add(frozenset())
 
     def _group(self, change: Change) -> Folded:
         """Return the group that a change concerns, or "" if the design does not have it."""
@@ -227,6 +238,16 @@ class ChangeApplier:
                 not owners >= {*map(fold, self.nodes)},
                 f"the command may remove {quoted(resource.name)}, which restricts its group",
             )
+
+
+def _peaks(changes: Sequence[Change]) -> Iterator[int]:
+    """Yield the index of each removal that follows an addition, and so may end a new collision."""
+    has_added = False
+    for at, change in enumerate(changes):
+        if change.action in _REMOVALS and has_added and (change.certain or change.guards):
+            has_added = False
+            yield at
+        has_added |= change.action in ADDITIONS
 
 
 def _subject(change: Change) -> object:

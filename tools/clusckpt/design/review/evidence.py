@@ -65,6 +65,16 @@ KEY_RECREATED = AdviceText(
     advice="Create the key before adding the checkpoint, and then change only its values.",
     source="knandu/control-plane-experiment, docs/day-05.6.md",
 )
+TEMPORARY_COLLISION = AdviceText(
+    id="temporary-collision",
+    title="Keys can collide while a script runs",
+    reason=(
+        "The script creates a collision and removes it later. A failover in between, or an error "
+        "that ends the script, can overwrite one resource's data with another's."
+    ),
+    advice="Remove the old checkpoint or restrict the owners first, and add afterwards.",
+    source='MsCS "Checkpointing"',
+)
 
 EVIDENCE_ADVICE: Final = (
     FAILED_RESTORE,
@@ -72,6 +82,7 @@ EVIDENCE_ADVICE: Final = (
     PENDING_OVERWRITE,
     EDIT_BEFORE_START,
     KEY_RECREATED,
+    TEMPORARY_COLLISION,
     FAILOVER_CHANGE,
 )
 """The warnings of this module, in report order. A review reports only those listed here."""
@@ -83,6 +94,7 @@ ALERTS: Final[dict[str, str]] = {
     FAILOVER_CHANGE.id: "the next failover changes settings",
     EDIT_BEFORE_START.id: "a start overwrites an edit",
     KEY_RECREATED.id: "a script recreates a checkpointed key",
+    TEMPORARY_COLLISION.id: "keys can collide while a script runs",
     Gap.MISSING: "a checkpoint is missing",
     Gap.SIBLING: "a checkpoint is missing",
     "uncovered-key": "a checkpoint is missing",
@@ -109,6 +121,11 @@ def evidence_warnings(
         PENDING_OVERWRITE: [*_pending_overwrites(given)],
         EDIT_BEFORE_START: [*_overwritten_edits(given)],
         KEY_RECREATED: [*_recreated_roots(given)],
+        TEMPORARY_COLLISION: [
+            " and ".join(f"group {name}" for name in pair)
+            or "the script has too many steps to check"
+            for pair in given.temporary
+        ],
         FAILOVER_CHANGE: [
             f"{change.resource}: {change.key}{change.value and ', value '}{change.value}"
             for move in failovers

@@ -51,7 +51,8 @@ class ReviewInput:
 
     `movable` names the resources for which it matters where they run, if an unreadable part may
     change that. `uncounted` holds the removals of scripts that were not counted. `script_notes`
-    count the lines of scripts that need no report.
+    count the lines of scripts that need no report. `temporary` has the groups of each collision
+    that exists only in the middle of a script.
     """
 
     cluster: Cluster
@@ -69,6 +70,7 @@ class ReviewInput:
     movable: frozenset[str] = frozenset()
     uncounted: tuple[Uncounted, ...] = ()
     script_notes: tuple[str, ...] = ()
+    temporary: tuple[tuple[str, ...], ...] = ()
 
     def exported(self) -> Cluster:
         """Return the cluster with `not_known` extended to cover unreadable parts of the files."""
@@ -152,6 +154,11 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     moving = [part for part in unreadable if part.moves]
     movable = _movable(files) if moving else frozenset()
     notes = [*_count_lines([*merging.accepted], "accepted as harmless by a comment")]
+    if any(facts.script for facts in files.values()):
+        notes.append(
+            "Each command of a script is assumed to succeed. The services and applications that it "
+            "installs or starts are assumed to change no checkpoint or owner."
+        )
     if not movable:
         unreadable = [part for part in unreadable if not part.moves]
         reason = "can change only where resources run, and no keys overlap"
@@ -189,6 +196,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         movable=movable,
         uncounted=tuple(merging.uncounted),
         script_notes=tuple(notes),
+        temporary=tuple(merging.temporary),
     )
 
 

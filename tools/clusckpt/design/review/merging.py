@@ -30,6 +30,7 @@ from clusckpt.importers.facts import (
 )
 from clusckpt.importers.powershell.columns import LIST_OWNERS
 from clusckpt.importers.powershell.outputs import text_before_key
+from clusckpt.importers.reader import SCRIPT_SUFFIXES
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import CheckpointKind
@@ -96,6 +97,7 @@ class DesignMerger:
         self.unclear_owners: dict[Folded, tuple[str, str]] = {}
         self.accepted: dict[tuple[str, int], None] = {}
         self.uncounted: list[Uncounted] = []
+        self.temporary: list[tuple[str, ...]] = []
         self.whole = NO_KINDS.union(*(facts.whole for facts in all_facts))
         self._first_file: dict[Folded, str] = {}
         # Add files that list the nodes first: they describe a whole cluster, so their spelling
@@ -134,22 +136,35 @@ class DesignMerger:
             is_call = change.action is Action.CALL
             effect = Effect.CHECKPOINTS if is_call or change.checkpoint else Effect.PLACEMENT
             part = Unread(change.line, change.text, reason, effect=effect)
-            unknown |= dict.fromkeys(self._unless_accepted(path, part, is_call=is_call))
+            calls_file = is_call and change.resource.lower().endswith((*SCRIPT_SUFFIXES,))
+            unknown |= dict.fromkeys(self._unless_accepted(path, part, calls_file=calls_file))
         self.unreadable += unknown
         self.uncounted = applier.uncounted
+        names = {
+            fold(name): name
+            for name in (
+                *self.group_of.values(),
+                *(c.group for own in changes.values() for c in own),
+            )
+        }
+        self.temporary = sorted(
+            tuple(sorted(names.get(group, group) for group in pair)) for pair in applier.temporary
+        )
         added = self.resources.keys() - before
         self.every_resource &= all(self.resources[name].get_text("group") for name in added)
         self.group_of = self._groups_of_resources()
 
     def _unless_accepted(
-        self, path: str, part: Unread, *, is_call: bool = False
+        self, path: str, part: Unread, *, calls_file: bool = False
     ) -> Iterator[Unreadable]:
         """Yield a part with its next step, or else count its line as accepted."""
         script = self._files[path].script
         if script and part.line in script.accepted:
             self.accepted[path, part.line or 0] = None
             return
-        step = part.next_step or (script.next_step(part.line, is_call=is_call) if script else "")
+        step = part.next_step or (
+            script.next_step(part.line, calls_file=calls_file) if script else ""
+        )
         renames_only = part.effect is Effect.NAMES and not self._edits_checkpoints
         moves = part.effect is Effect.PLACEMENT or renames_only
         resource = _only_resource(part)

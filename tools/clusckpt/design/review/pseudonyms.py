@@ -37,6 +37,9 @@ def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
         if_corrected=tuple(map(hide.doubt, given.if_corrected)),
         hand_written=given.hand_written,
         uncounted=tuple(map(hide.uncounted, given.uncounted)),
+        temporary=tuple(
+            tuple(stand_ins.of("groups", group) for group in pair) for pair in given.temporary
+        ),
         node_of_file={
             hide.file(restore.live): stand_ins.node(given.node_of_file[restore.live])
             for restore in given.restores

@@ -144,7 +144,7 @@ def unapplied_commands(line: str, *, is_command: bool = True) -> dict[str, Effec
     """
     is_command &= not is_sentence(line.strip())
     return {
-        command: Effect.CHECKPOINTS if effect is Effect.NAMES else effect
+        command: Effect.CHECKPOINTS if effect >= Effect.NAMES else effect
         for command, effect in effects_in(line, is_command=is_command).items()
         if not _EDITS_CHECKPOINT.match(command)
         and not (command.startswith("set-clusterownernode") and _FOR_GROUP.match(line.strip()))

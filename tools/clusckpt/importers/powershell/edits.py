@@ -167,7 +167,7 @@ def _selected(removal: Node, evaluator: Evaluator) -> tuple[Node, dict[str, Argu
     That is `Get-ClusterCheckpoint`, also in a variable, or before `Where-Object Name -eq KEY`.
     """
     listing, key = piped_into(removal), dict[str, Argument]()
-    if listing and name_of(listing) in {"where-object", "where", "?"}:
+    if listing and name_of(listing) == "where-object":
         words = words_of(listing)
         if ["".join(map(source_of, word)).lower() for word in words[:-1]] != ["name", "-eq"]:
             return None

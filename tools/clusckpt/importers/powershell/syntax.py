@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from functools import cache, cached_property
 from typing import TYPE_CHECKING, Final
 
+from clusckpt.importers.aliases import ALIASES
 from clusckpt.importers.effects import command_name
 
 if TYPE_CHECKING:
@@ -37,6 +38,15 @@ _UNQUOTED_LIST = re.compile(
 )
 """The grammar rejects such an argument, so its separators are masked to make it one token."""
 _MASK, _UNMASK = bytes.maketrans(b", ", b"\1\2"), bytes.maketrans(b"\1\2", b", ")
+_COLUMNS = re.compile(
+    rb"(?<=[\s,])(?:[A-Za-z*][\w*]*+ *+,[\s`]*+){1,50}+(?=@\{)"
+    rb"|\}[\s;]*+\}(?: *+,[\s`]*+[A-Za-z*][\w*]*+){1,50}+(?: *+,[\s`]*+(?=@\{))?"
+)
+"""Property names beside a calculated column. The grammar accepts them as separate arguments."""
+_TO_SPACES = bytes.maketrans(b",`\n", b"   ")
+_FOR_EACH = re.compile(rb"(?<=\.foreac)h(?=\()", re.IGNORECASE)
+_SIZE = re.compile(rb"(?:[/*]|-[gl][te]) *+[0-9]++[KMGT]B\b", re.IGNORECASE)
+"""The grammar also rejects a method called ForEach, and a unit in capitals, as in `/1GB`."""
 _CHANGES_DEFAULTS = re.compile(
     r"whatifpreference|confirmpreference|psdefaultparametervalues|\]::exit\(", re.IGNORECASE
 )
@@ -48,6 +58,13 @@ def _language() -> Language:
     from tree_sitter import Language
 
     return Language(tree_sitter_powershell.language())
+
+
+def _parsable(source: bytes) -> bytes:
+    """Respell valid code that the grammar rejects. Every byte keeps its offset."""
+    source = _COLUMNS.sub(lambda m: m[0].translate(_TO_SPACES), source)
+    source = _FOR_EACH.sub(b"_", _SIZE.sub(lambda m: m[0].lower(), source))
+    return _UNQUOTED_LIST.sub(lambda m: m[1] + m[2].translate(_MASK), source)
 
 
 class Script:
@@ -62,8 +79,7 @@ class Script:
 
         self.text = text
         self.source = f"{text}\n".encode("utf-8", "replace")
-        masked = _UNQUOTED_LIST.sub(lambda m: m[1] + m[2].translate(_MASK), self.source)
-        self.root = Parser(_language()).parse(masked).root_node
+        self.root = Parser(_language()).parse(_parsable(self.source)).root_node
         self.nodes: list[Node] = []
         self.too_deep: list[Node] = []
         pending = [(self.root, 1)]
@@ -149,9 +165,10 @@ def source_of(node: Node) -> str:
 
 
 def name_of(command: Node) -> str:
-    """Return the `command_name` of a command."""
+    """Return the `command_name` of a command, or that of the cmdlet if it is an alias."""
     name = command.child_by_field_name("command_name")
-    return command_name(source_of(name)) if name else ""
+    written = command_name(source_of(name)) if name else ""
+    return ALIASES.get(written, written)
 
 
 def arguments_of(command: Node) -> str:

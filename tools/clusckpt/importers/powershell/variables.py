@@ -44,7 +44,7 @@ _MUTATING_TYPES = frozenset(
     | {"post_increment_expression", "post_decrement_expression"}
 )
 _SETS_ANY_VARIABLE = re.compile(
-    r"\.\s|(?:(?:set|new|clear|remove)-variable|sv|nv|set|invoke-expression|iex|tee-object)\s"
+    r"\.\s|(?:(?:set|new|clear|remove)-variable|set|invoke-expression|tee-object)\s"
     r"|.*\s(?:-(?:ov|pv|outv\w*|pipelinev\w*)\b|variable:)",
     re.IGNORECASE,
 )
@@ -75,7 +75,8 @@ class Variables:
             if node.type == "comment":
                 self._unparsed.subtract(map(variable_name, _ASSIGNED.findall(source_of(node))))
             elif node.type == "command" and name_of(node):
-                self._unknown_writes += [node] if _SETS_ANY_VARIABLE.match(source_of(node)) else []
+                spellings = source_of(node), f"{name_of(node)} "
+                self._unknown_writes += [node] * any(map(_SETS_ANY_VARIABLE.match, spellings))
             for name in _written_by(node):
                 self._writes[name].append(node)
                 self._unparsed[name] -= node.type in {"assignment_expression", "script_parameter"}

@@ -13,7 +13,14 @@ from typing import TYPE_CHECKING
 
 from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import Action, Change, EarlyEdit
-from clusckpt.importers.powershell.syntax import Script, ancestors, name_of, source_of, words_of
+from clusckpt.importers.powershell.syntax import (
+    Script,
+    ancestors,
+    arguments_of,
+    name_of,
+    source_of,
+    words_of,
+)
 from clusckpt.importers.powershell.values import Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput
@@ -23,9 +30,9 @@ from clusckpt_spec.formats.cluster import RegistryCheckpoint
 if TYPE_CHECKING:
     from tree_sitter import Node
 
-_WRITES = re.compile(r"(?:set|new|remove|clear|rename)-item(?:property)?|sp|ni|rp|ri|reg")
+_WRITES = re.compile(r"(?:set|new|remove|clear|rename)-item(?:property)?|reg")
 _RECREATES = re.compile(
-    r"(?:new-item|ni)\s.*-fo|(?:remove-item|ri)\s|reg(?:\.exe)?\s+delete\s(?!.*\s/v)",
+    r"new-item\s.*-fo|remove-item\s|reg\s+delete\s(?!.*\s/v)",
     re.IGNORECASE | re.DOTALL,
 )
 _IF_ABSENT = re.compile(r"if\s*+\(\s*+(?:!|-not)[\s(]*+test-path", re.IGNORECASE)
@@ -73,7 +80,8 @@ def early_edits(
 
 def _recreates(command: Node) -> bool:
     conditions = (source_of(node) for node in ancestors(command) if node.type == "if_statement")
-    return bool(_RECREATES.match(source_of(command))) and not any(map(_IF_ABSENT.match, conditions))
+    text = f"{name_of(command)} {arguments_of(command)}"
+    return bool(_RECREATES.match(text)) and not any(map(_IF_ABSENT.match, conditions))
 
 
 def _written_keys(command: Node, evaluator: Evaluator) -> Iterator[str]:

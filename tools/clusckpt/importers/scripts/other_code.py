@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from clusckpt.importers.effects import Effect, effect_of, effect_of_assignment, effect_of_method
+from clusckpt.importers.indirect_effects import names_other_service, runs_code_later
 from clusckpt.importers.powershell.syntax import (
     Script,
     arguments_of,
@@ -30,7 +31,7 @@ _PLAIN_OBJECT = re.compile(
       | @\{ | \[(?:ordered|pscustomobject|xml|hashtable)\]       # a table
       | (?:new-object[ ](?:-typename[ ])?|\[)(?:system\.)?       # an object of .NET
         (?:collections|security|io|text|xml|data|net|diagnostics\.stopwatch|psobject)\b
-      | get-(?:acl|service|date|content)\b[^|]*+$ )              # the result of these cmdlets
+      | (?:get-(?:acl|service|date|content)|gsv|gc|cat|type)\b[^|]*+$ )  # their results
     """,
     re.IGNORECASE | re.VERBOSE,
 )
@@ -52,7 +53,10 @@ _EXPRESSION = re.compile(
 )
 """What the grammar takes for a command, but runs nothing, or only a block of the script."""
 _BLOCK = re.compile(r"\{.*\}", re.DOTALL)
-_WRITES_ITEM = re.compile(r"set-item\w*|sp")
+_WRITES_ITEM = re.compile(r"set-item\w*")
+_SERVICE = re.compile(r"[\s(]*+(?:get-service|gsv)\b([^|)]*+)\)?", re.IGNORECASE)
+_VARIABLE_OR_SPLAT = re.compile(rf"{VARIABLE}|(?<!\S)@\w++")
+_MAX_EXPANSION = 2_000
 
 
 def command_effect(command: Node, variables: Variables, *, near_database: bool) -> Effect:
@@ -65,10 +69,32 @@ def command_effect(command: Node, variables: Variables, *, near_database: bool) 
         lambda variable: "{}" if holds_block(variable[0], variables) else variable[0],
         arguments_of(command),
     )
+    if (
+        source
+        and name_of(source) in {"get-service", "get-process"}
+        and name.endswith(("-service", "-process"))
+    ):
+        arguments = f"{arguments_of(source)} {arguments}"
+    if runs_code_later(name, _expanded(arguments_of(command), variables).lower()):
+        return Effect.LATER_CODE
+    if name in {"new-service", "set-clusterparameter"}:
+        return Effect.HARMLESS  # Their program is known once the variables are expanded.
     effect = effect_of(name, arguments, near_database=near_database)
     if _WRITES_ITEM.fullmatch(name) and source and "-item" not in name_of(source):
         return max(effect, Effect.NAMES)  # it sets a property of the piped object
     return effect
+
+
+def _expanded(text: str, variables: Variables) -> str:
+    """Replace each variable with the source of its values, so that a search sees those too."""
+
+    def values(found: re.Match[str]) -> str:
+        sources = variables.assigned(f"${found[0][1:]}")
+        return " ".join(source or found[0] for source in sources[:10])[:_MAX_EXPANSION] or found[0]
+
+    for _ in range(3):
+        text = _VARIABLE_OR_SPLAT.sub(values, text) if len(text) < _MAX_EXPANSION else text
+    return text
 
 
 def holds_block(variable: str, variables: Variables) -> bool:
@@ -88,10 +114,21 @@ def member_effects(script: Script, variables: Variables) -> Iterator[tuple[Node,
             if not rest or rest[-1].lstrip("( \n").startswith("{"):
                 continue  # .ForEach or .Where with a block, whose code is checked on its own
             receiver, effect = first, effect_of_method(rest[-2] if rest[1:] else "")
+            waits = effect is Effect.STARTS and re.match(r"(?i)\$host\b|\[.*console\]", receiver)
+            if waits or (
+                effect is not Effect.HARMLESS and _may_be_cluster_service(first, variables)
+            ):
+                yield node, Effect.STARTS
         else:
             continue
         if effect is not Effect.HARMLESS and not _is_plain(receiver, variables):
             yield node, effect
+
+
+def _may_be_cluster_service(receiver: str, variables: Variables) -> bool:
+    values = variables.assigned(receiver) if re.fullmatch(VARIABLE, receiver) else [receiver]
+    services = filter(None, map(_SERVICE.fullmatch, values))
+    return not all(names_other_service(service[1].lower()) for service in services)
 
 
 def unparsed_lines(script: Script) -> set[int]:

@@ -67,12 +67,19 @@ if TYPE_CHECKING:
     from tree_sitter import Node
 
 _CALL = re.compile(rf"{EDIT_CMDLET.pattern}|\bcluster(?:\.exe)? (?=.*/add)", re.IGNORECASE)
-_ONLY_PRINTS = re.compile(r"write-\w+|echo|throw|get-clustercheckpoint|where(?:-object)?|\?")
+_ONLY_PRINTS = re.compile(r"write-\w+|throw|get-clustercheckpoint|where-object")
 _CODE = frozenset({"command", "invokation_expression", "assignment_expression", "ERROR"})
 _NAMES_REMOVED = frozenset({Action.REMOVE_CHECKPOINT, Action.REMOVE_RESOURCE, Action.REMOVE_GROUP})
 _PROSE = re.compile(r"(?!(?:Cluster|Reg|Net)\s)[A-Z][a-z]++(?:[\s:,]|\Z)")
 """The start of a sentence, which parses as a command. It may make the next command optional."""
 _METHOD = re.compile(r"\.(?:add|remove)\w*checkpoint", re.IGNORECASE)
+_FUNCTION = re.compile(r"^[ \t]*+(?:function|filter)[ \t]++([\w:-]++)\s*+[({]", re.MULTILINE)
+_TEXT = re.compile(
+    r"""@(['"])[ \t]*+\n(?s:.*?)(?:^\1@|\Z) | <\#(?s:.*?)(?:\#>|\Z)   # a here-string or comment
+    | (?<!\w)(?:'[^'\n]*+'|"(?:`.|[^"\n])*+")                        # a string in one line
+    | ^[ \t@]*+(?:echo|write-\w++)[ ][^;\n]*+                         # what is printed""",
+    re.MULTILINE | re.VERBOSE | re.IGNORECASE,
+)
 _NATIVE_TEXT = re.compile(r"""'([^']*+)'|(?:"[^"]*+"|[^'"])++""")
 
 
@@ -107,7 +114,10 @@ class _ScriptReader:
         self._cluster = ""
         self._unread: dict[int, Unread] = {}
         self._changes_of: dict[Node, list[Change]] = {}
-        names = (source_of(node).lower() for node in script.nodes if node.type == "function_name")
+        names = [source_of(node).lower() for node in script.nodes if node.type == "function_name"]
+        self._without_text = _without_text(script)
+        if script.root.has_error:  # The parser may have skipped the rest of the file.
+            names += _FUNCTION.findall("\n".join(self._without_text).lower())
         self._functions = {name.rpartition(":")[2] for name in names} - {*CMDLETS, "cluster"}
         self._unparsed = unparsed_lines(script)
         for node in script.too_deep[:1]:
@@ -143,6 +153,8 @@ class _ScriptReader:
                 self._read_other(command, name, effect)
             return
         self._changes_of[command] = changes = self._changes_in(script, command, evaluator, line)
+        if effect is Effect.LATER_CODE:
+            self.report(line, NOT_KNOWN[effect], effect)
         for node in {command, *evaluator.used}:
             # A nested call is read on its own, or else must remain to be reported.
             if len(named_effects(source_of(node))) <= (node == command):
@@ -190,7 +202,9 @@ class _ScriptReader:
                 verb = "adds" if edit.adds else "removes"
                 self.report(line, f"a command {verb} a checkpoint, but {edit.unclear}")
                 changes += [] if edit.adds else [UNKNOWN_REMOVAL]
-        return changes
+        # A new role is brought online at once, before a later command can restrict its owners.
+        roles = [change for change in changes if change.action is Action.ADD_ROLE]
+        return [*changes, *(replace(role, action=Action.START) for role in roles)]
 
     def _add(self, line: int, change: Change, command: Node | None = None) -> None:
         cluster = short_name(change.cluster)
@@ -239,6 +253,12 @@ class _ScriptReader:
 
     def recover(self, line: int, rest: str) -> None:
         """Read an addition in prose or in code that the parser rejected, or else report it."""
+        code = "".join(self._without_text[line - 1 : line])
+        if _CALL.search(rest) and not self.is_prose(line) and not _CALL.search(code):
+            self.report(
+                line, "a string has a command that changes a checkpoint if something runs it"
+            )
+            return
         call = _CALL.search(rest)
         script = Script(rest[call.start() :].rstrip("`*_ ") if call else "")
         evaluator = Evaluator(Variables(script))
@@ -251,7 +271,7 @@ class _ScriptReader:
         ]
         for change in added:
             self._add(line, replace(change, certain=False))
-        # In a string or after other code, the command may be completed or changed before it runs.
+        # After other code, the command may be completed or changed before it runs.
         alone = call and re.fullmatch(r"[\s`*-]*+(?:[0-9]+[.)])?[\s`*]*+", rest[: call.start()])
         is_quoted = (
             rest.count("`") % 2 == 0 and self._source.lines[line - 1].strip() == rest.strip()
@@ -274,6 +294,17 @@ class _ScriptReader:
         )
 
 
+def _without_text(script: Script) -> list[str]:
+    """Return the lines without their strings. Those that the parser missed are found by pattern."""
+    source = bytearray(script.source)
+    for node in script.nodes:
+        if node.type in {"string_literal", "comment"}:
+            span = slice(node.start_byte, node.end_byte)
+            source[span] = re.sub(b"[^\n]", b" ", source[span])
+    code = source.decode("utf-8", "replace")
+    return _TEXT.sub(lambda text: "\n" * text[0].count("\n"), code).split("\n")
+
+
 def _is_applied(command: Node) -> bool:
     if name_of(command) == "cluster":
         return effect_of("cluster", arguments_of(command)) in NOT_KNOWN
@@ -283,7 +314,7 @@ def _is_applied(command: Node) -> bool:
 def _called(command: Node, name: str) -> str:
     """Return the file or function that a command runs. That of an import is the module."""
     first = arguments_of(command).split()[:1]
-    is_import = name in {"import-module", "ipmo"} and first and not first[0].startswith("-")
+    is_import = name == "import-module" and first and not first[0].startswith("-")
     return command_name(first[0]).removesuffix(".exe") if is_import else name
 
 

@@ -18,8 +18,9 @@ from clusckpt.importers.reader import FileContents
 MAX_SCRIPT_BYTES: Final = 1024 * 1024
 CLUSTER_EXE_EDIT: Final = re.compile("/(?:add|remove)(?:crypto)?check", re.IGNORECASE)
 
-_FENCE = re.compile(r"[ >]*+(?:`{3,}+|~{3,}+) *+(?P<language>[\w-]*+)[^`]*+")
+_FENCE = re.compile(r"[ \t>]*+(?:`{3,}+|~{3,}+) *+(?P<language>[\w-]*+)[^`]*+")
 _OTHER_LANGUAGES = frozenset({"json", "yaml", "yml", "xml", "ini", "sql", "csharp", "mermaid"})
+_POWERSHELL_LANGUAGES = frozenset({"powershell", "pwsh", "posh", "ps", "ps1"})
 _COMMENT_OR_HERE_STRING = re.compile(
     r"<#(?s:.*?)(?:#>|\Z)|^[ \t]*+#.*|@['\"]$(?s:.*?)(?:^['\"]@|\Z)", re.MULTILINE
 )
@@ -99,11 +100,27 @@ def source_in(contents: FileContents) -> Source:
             line = written.lstrip("> ") if quoted else written
             if prompt := PROMPT.match(line.lstrip()):
                 line, prompts = prompt["command"], True
+            if language not in _POWERSHELL_LANGUAGES:
+                line = _from_batch(line)
         code.append(line)
     if not blocks:
         code = lines = _split(contents.text)
     has_steps = blocks > 1 or prompts or _INDENTED_BLOCK.search("\n".join(code))
     return Source(lines, _rejoined(code), fences, not has_steps)
+
+
+def _from_batch(line: str) -> str:
+    """Respell the comments and continuations of a batch file as those of PowerShell."""
+    line = re.sub(r"(?i)(?:^\s*+@?|\s&\s*+)(?:rem\b|::)|^\s*+@?echo o(?:n|ff)\s*+$", " #", line)
+    return re.sub(r"\^\s*+$", "`", re.sub(r"^\s*+@(?=\w++\s++[^\s`|-])", "", line))
+
+
+def has_commands_in_blocks(contents: FileContents) -> bool:
+    """Return whether a file is a guide with code blocks, and with no output of cluster commands."""
+    if len(contents.raw) > MAX_SCRIPT_BYTES or not contents.may_have_prose:
+        return False
+    source = source_in(contents)
+    return len(source.fences) > 1 and any(source.code) and not any(map(_is_output, source.lines))
 
 
 def _split(text: str) -> list[str]:
