@@ -2,7 +2,9 @@
 
 import gc
 import os
+import sys
 from contextlib import suppress
+from unittest.mock import patch
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -60,3 +62,14 @@ def pytest_collection_finish() -> None:
     """Exclude the collected tests from garbage collection, since they live until the end."""
     gc.freeze()
     gc.set_threshold(100_000, 50)
+
+
+@pytest.fixture(autouse=True, scope="session")
+def _captured_progress():
+    """Let pytest capture the progress lines of machines, whose violations are expected here."""
+    with patch("clusckpt.stateful.shrinking.print_uncaptured", _print_to_stderr):
+        yield
+
+
+def _print_to_stderr(text):
+    sys.stderr.write(f"{text}\n")

@@ -21,7 +21,7 @@ from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.check import CheckReport, TraceReport
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.commands import run
+from tests.support.commands import run, unwrapped
 
 DATA = Path(__file__).parents[1] / "data" / "realistic"
 FAILURE = str(DATA / "unlogged-failure.jsonl")
@@ -67,13 +67,13 @@ def test_the_first_lines_name_the_assumption(name, kind):
     path = DATA / f"{name}.jsonl"
     done = run("check", str(path))
     first, second, *rest = done.stdout.splitlines()
-    third = next(line for line in rest if not line.startswith("  assumed "))
+    third = next(line for line in rest if not line.startswith(("  assumed ", "    ")))
 
     assert (done.returncode, done.stderr) == (0, "")
     assert ", but only under " in first
     assert second.startswith("  assumed ")
     assert third.startswith("  to decide      record ")
-    assert "The trace violates" not in done.stdout
+    assert "The trace violates" not in unwrapped(done.stdout)
     assert {assumption.kind for assumption in _report(path).assumptions} == {kind}
 
 

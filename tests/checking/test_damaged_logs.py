@@ -111,7 +111,7 @@ def test_reports_and_errors_name_the_file_and_its_line():
     text = run("check", *saved(N1, LOST, HEADER)).stdout
     again = shlex.split(text.partition("rerun")[2].splitlines()[0])
 
-    assert " f1:1 " in text.splitlines()[0]
+    assert " f1:1 " in text.splitlines()[1]
     assert run(*again[1:]).stdout == text
     assert result(HEADER, N1, KEPT + stopped(10, "N9")) == 'f2:2: unknown node "N9" at node'
 
@@ -218,7 +218,7 @@ def test_each_cut_line_explains_one_write():
 
     assert result(HEADER, RUNNING + "{", n2 + "{", back) == "undecided, cut line, cut line"
     assert result(HEADER, RUNNING + "{", n2, back) == "violates, cut line"
-    assert " f3:1 " in run("check", "f0", "f1", "f2", "f3").stdout.splitlines()[1]
+    assert " f3:1 " in run("check", "f0", "f1", "f2", "f3").stdout.splitlines()[2]
     assert result(HEADER + N1 + LOST + "{") == "violates, cut line"
 
 

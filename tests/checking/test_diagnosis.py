@@ -1,6 +1,7 @@
 """`check` diagnoses a lost setting only on request, and only if one was lost."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -31,12 +32,12 @@ def _lost(*lines):
 
 
 @pytest.mark.parametrize("options", [[], ["--diagnose"]])
-def test_nothing_lost_prints_two_lines(options):
+def test_nothing_lost_prints_only_the_verdict_and_the_rules(options):
     """The resource moves while it is offline, and gets its value at the next start."""
     result = run("check", NOTHING_LOST, *options)
 
     assert result.returncode == 0
-    assert [line.split()[0] for line in result.stdout.splitlines()] == ["conforms", "rules"]
+    assert re.findall(r"^ {,2}(\S+)", result.stdout, re.MULTILINE) == ["conforms", "rules"]
 
 
 def test_a_pass_has_its_diagnosis_only_on_request_and_in_json():

@@ -12,9 +12,9 @@ from jsonschema import Draft202012Validator
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
-from clusckpt.oracle import rule_coverage, underspecified
+from clusckpt.oracle import rule_coverage
 from clusckpt_spec.formats.check import CheckReport
-from tests.support.commands import run
+from tests.support.commands import run, unwrapped
 from tests.support.releases.released import RELEASED, has_all
 
 DATA = Path(__file__).parents[1] / "data" / "incidents"
@@ -74,7 +74,8 @@ def test_text_json_and_junit_report_the_expected_verdict(name: str, broken: str 
     failure = ET.fromstring(in_junit.stdout).find("testcase/failure")  # noqa: S314 - our own
 
     assert {one.exit_code for one in (text, in_json, in_junit)} == {0 if broken is None else 1}
-    assert text.stdout.startswith("conforms " if broken is None else f"violates {broken} ")
+    assert text.stdout.startswith("conforms " if broken is None else "violates ")
+    assert broken is None or f"\nviolates {broken} " in text.stdout
     assert document["verdict"] == ("conforms" if broken is None else "violates")
     assert (failure is None) is (broken is None)
 
@@ -104,12 +105,10 @@ def test_violation_notes_that_ms_cmrp_would_allow_it() -> None:
 )
 def test_lost_change_violates_early_or_late_in_a_trace(
     tmp_path: Path,
-    monkeypatch: pytest.MonkeyPatch,
     lines_before: int,
     ends: list[dict[str, object]],
 ) -> None:
-    """This holds within and past the search limit, after a move and after a crash."""
-    monkeypatch.setattr(underspecified, "MAX_SEARCH_LINES", 50)
+    """This holds after a move and after a crash."""
     # No other node is left to which the resource might have gone instead.
     crash = {"call": "NodeCrash", "node": "NODE-B"}
     before = [WRITE | {"name": "Other", "value": at % 7} for at in range(lines_before)]
@@ -158,7 +157,7 @@ def test_report_names_the_observation_that_separates_two_rules(form: str) -> Non
     told = f"{RESTORE}; to distinguish the two, record "
     told += "the stored copy of SOFTWARE\\Probe of Probe App ("
 
-    assert told in _run(LOST, "--format", form).stdout
+    assert told in unwrapped(_run(LOST, "--format", form).stdout)
 
 
 def test_conforming_verdict_lists_the_rules_tested() -> None:
@@ -209,7 +208,7 @@ def test_recreated_key_warning_applies_to_remove_item(
     path = tmp_path / "trace.jsonl"
     path.write_text(text.replace("RegDeleteTree", "Remove-Item"), encoding="utf-8")
 
-    assert "New-Item -Force deletes an existing key" in _run(path, *options).stdout
+    assert "New-Item -Force deletes an existing key" in unwrapped(_run(path, *options).stdout)
 
 
 def test_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> None:

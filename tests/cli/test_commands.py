@@ -18,7 +18,7 @@ from clusckpt.cli.rules import REVIEW_ADVICE, UNEXPLAINED
 from clusckpt.design.advice import ALL_ADVICE
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES
-from tests.support.commands import run
+from tests.support.commands import run, unwrapped
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
 CONFORMING = DATA / "incidents" / "rc03-optimizer-edits-lost.jsonl"
@@ -124,7 +124,7 @@ def test_check_reads_a_trace_from_a_pipe() -> None:
     os.close(read)
 
     assert result.exit_code == 1
-    assert result.stdout.startswith("violates CKPT-RESTORE-BEFORE-ONLINE ")
+    assert "\nviolates CKPT-RESTORE-BEFORE-ONLINE " in result.stdout
 
 
 def test_evidence_lists_supported_and_refuted_choices() -> None:
@@ -148,11 +148,13 @@ def test_check_warns_about_a_recreated_key() -> None:
     advice = "New-Item -Force deletes an existing key"
     (document,) = json.loads(_run("check", "--format", "json", MADE_ANEW).stdout)["traces"]
 
-    assert advice in _run("check", MADE_ANEW).stdout
+    assert advice in unwrapped(_run("check", MADE_ANEW).stdout)
     assert advice in _run("check", "--format", "html", MADE_ANEW).stdout
     assert advice in _run("check", "--format", "junit", MADE_ANEW).stdout
     assert [advice in one for one in document["advice"]] == [True]
-    assert advice not in _run("check", DATA / "incidents" / "rc09-root-deleted-online.jsonl").stdout
+    assert advice not in unwrapped(
+        _run("check", DATA / "incidents" / "rc09-root-deleted-online.jsonl").stdout
+    )
 
 
 @pytest.mark.parametrize(
@@ -364,7 +366,7 @@ def test_demo_prints_proved_rules_within_two_screens() -> None:
         (("check", CONFORMING, "--reading", "nonsense"), "expected one of mscs-page"),
         (("prove", "--reading", "nonsense"), "expected one of mscs-page"),
         (("rules", "CKPT-CAPTURE-ONLIN"), "CKPT-CAPTURE-ONLINE"),
-        (("rules", "--advice", "nonsense"), 'unknown advice ID "nonsense"; expected one of:'),
+        (("rules", "--advice", "nonsense"), 'unknown warning ID "nonsense"; expected one of:'),
         (("prove", "--only", "CKPT-NONE"), "CKPT-NONE"),
         (("review", CONFORMING), "clusckpt check"),
         (("check", CONFORMING, "--output", "/missing/out.txt"), "/missing/out.txt"),

@@ -85,7 +85,7 @@ def test_the_verdict_survives_a_full_disk(command, status, verdict):
         (SLICE, "testkit.regression_files.dump_trace", "violates"),
         (ARTIFACTS, "testkit.conformance.artifacts.replay_script", "violates"),
         (ARTIFACTS, "testkit.conformance.artifacts.minimize_trace", "violates"),
-        (CONFORM, "testkit.conformance.program._shrink", "violates"),
+        (CONFORM, "testkit.conformance.program._with_fewer_calls", "violates"),
         (REVIEW, "design.review.findings.repair_design", "1 finding"),
         ((*REVIEW, "--witness"), "design.review.document._witness", "1 finding"),
     ],

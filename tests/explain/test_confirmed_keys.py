@@ -12,6 +12,7 @@ from clusckpt.design.advice import ALL_ADVICE, places_of_advice
 from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.plans import physical_key
 from clusckpt.design.review.inputs import read_design
+from clusckpt.explain.objections import NEVER_CHECKPOINTED
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from tests.support.explain.confirmed_keys import (
@@ -184,7 +185,7 @@ def test_changing_commands_name_only_confirmed_keys():
     ids=lambda advice: advice.id,
 )
 def test_checkpoint_with_a_warning_is_neither_added_nor_lost(tmp_path, advice):
-    """A repair puts back what it removes, and adds only a checkpoint that is missing."""
+    """A repair puts back what it removes, or says why not. It adds only a missing checkpoint."""
     design = advice.example
     (place, *_) = places_of_advice(design)[advice.id]
     resource, key = place.resource, physical_key(place.entry.key, place.entry.view)
@@ -195,6 +196,9 @@ def test_checkpoint_with_a_warning_is_neither_added_nor_lost(tmp_path, advice):
         answer = ask(history, key, resource.name, [write(tmp_path, before)])
         is_missing = history == UNLISTED and advice.id in {"uncovered-key", "sibling-key-missing"}
         removed = named(answer, "CheckpointName")
+        if advice in NEVER_CHECKPOINTED and removed:
+            assert "Remove the checkpoint permanently, because" in str(answer["now"])
+            removed = []
 
         assert named(answer, "RegistryCheckpoint") == ([key] if is_missing else removed)
 

@@ -7,7 +7,7 @@ plain dictionaries (`ExpectedCluster`). The run then continues from one outcome.
 Under `windows-observed` the first rule is weaker: a change must be stored only once the capture
 delay has passed, or the resource has stopped in order.
 
-`test_seven_rules_bugs.py` shows that the machine finds planted bugs.
+The last tests show that the machine finds planted bugs.
 """
 
 from collections import Counter
@@ -37,6 +37,7 @@ from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.register.checkpointing_page import PAGE_RULES
+from tests.support import seven_rules_bugs as planted
 from tests.support.actual_cluster import Actual, copies_in
 from tests.support.expected_cluster import ExpectedCluster, is_under, subtree
 
@@ -390,3 +391,26 @@ def test_the_model_obeys_the_seven_rules(rulebook):
         for name in (*SEVEN, THEOREM, "collisions", "deletions", "overwrites")
         if exercised[name] < 25
     ] == []
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("bug", planted.BUGS.values(), ids=planted.BUGS)
+def test_a_planted_bug_is_found_shrunk_and_named(bug):
+    name, length = planted.shrunk_failure(run, bug, 0)
+
+    assert name == planted.NAMED[bug.rule]
+    assert length <= 10
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("refused", planted.NEEDED_CALLS)
+def test_a_model_cannot_pass_by_refusing_calls(refused):
+    def model(state, event, rules):
+        return frozenset() if isinstance(event, refused) else step(state, event, rules)
+
+    with pytest.raises(AssertionError, match=SUCCEEDS):
+        run(MSCS_PAGE_RULES, model)
+
+
+if __name__ == "__main__":
+    planted.print_table(run)

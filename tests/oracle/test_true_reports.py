@@ -8,7 +8,7 @@ from clusckpt import check, load_trace, replay
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.register import RuleID
 from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, trace_file
-from tests.support.commands import run
+from tests.support.commands import run, unwrapped
 
 DATA = Path(__file__).parents[1] / "data" / "verdicts"
 SUB, OUTSIDE, BOX = f"{KEY}\\Sub", "Software\\Other", "1\\\\Box"
@@ -58,7 +58,7 @@ def test_write_that_reads_back_wrong_is_a_fault_of_the_registry():
     result = run("check", DATA / "write-read-back-wrong.jsonl")
 
     assert result.returncode == 1
-    assert result.stdout.startswith("violates CKPT-LOCAL-REGISTRY ")
+    assert "\nviolates CKPT-LOCAL-REGISTRY " in result.stdout
     assert "the registry itself is wrong" in result.stdout
     assert "OFFLINE" not in result.stdout
 
@@ -198,7 +198,7 @@ def test_header_hint_knows_a_write_that_came_earlier_by_its_time():
     done = run("check", "--strict", path)
 
     assert done.returncode == 1
-    assert "the header has no value" not in done.stdout
+    assert "the header has no value" not in unwrapped(done.stdout)
 
 
 @pytest.mark.parametrize("is_read", [False, True])
@@ -236,8 +236,8 @@ def test_headline_names_both_the_capture_and_the_restore(form, tmp_path):
     lines = run("check", path, "--format", form).stdout.splitlines()
 
     headline = next(line for line in lines if CAPTURE in line and "<title>" not in line)
-    assert f", or else {RESTORE}" in headline
-    assert form != "text" or lines[0].startswith(f"violates {CAPTURE} ")
+    assert f" or {RESTORE} (one of these two)" in (lines[2] if form == "text" else headline)
+    assert form != "text" or lines[1].startswith(f"violates {CAPTURE} ")
 
 
 SLOW_MOVE = MOVE | {"returned": 997}

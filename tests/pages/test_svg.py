@@ -14,7 +14,7 @@ def test_there_is_a_lane_for_each_node_and_the_quorum() -> None:
     """The quorum comes last, and no lane covers another."""
     drawn = picture(ONLINE)
 
-    assert [lane.title for lane in drawn.lanes] == ["N1", "N2", "Quorum"]
+    assert [lane.title for lane in drawn.lanes] == ["N1", "N2", "Stored copy"]
     assert all(
         left.x + left.width < right.x
         for left, right in zip(drawn.lanes, drawn.lanes[1:], strict=False)

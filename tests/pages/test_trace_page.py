@@ -50,11 +50,12 @@ def hostile() -> Trace:
     return Trace(told, (TraceLine(2, event, 0), TraceLine(3, event, 0, seen)))
 
 
-def test_sections_are_ordered_verdict_reasons_diagram() -> None:
-    """The verdict comes first, then the violation, the diagram, the readings and the steps."""
+def test_sections_are_ordered_verdict_diagram_reasons() -> None:
+    """The wrong value and the verdict come first, then the diagram, and then the details."""
     text = violating().text
-    order = ["Violates CKPT-RESTORE-BEFORE-ONLINE at line 3", "observed", "expected", "because"]
-    order += ["Timeline", "Verdict under each reading", "Steps"]
+    order = ["Mismatch in Software\\App on N2: v = 'new' (expected: v = 'old')"]
+    order += ["Violates CKPT-RESTORE-BEFORE-ONLINE at line 3", "Timeline", "expected", "because"]
+    order += ["Verdict under each reading", "Steps"]
     places = [text.index(one) for one in order]
 
     assert places == sorted(places)
@@ -64,7 +65,7 @@ def test_violation_shows_values_rule_source_and_command() -> None:
     """The report has both values, the rule, its source and a command to reproduce it."""
     text = violating().text
 
-    assert text[text.index("observed") + 1] == "Software\\App on N2: v = 'new'"
+    assert text[text.index("observed", text.index("where")) + 1] == "Software\\App on N2: v = 'new'"
     assert text[text.index("expected") + 1] == "Software\\App on N2: v = 'old'"
     assert any(one.startswith("If the resource moves to another node") for one in text)
     assert any(one.startswith('MsCS "Checkpointing"') for one in text)

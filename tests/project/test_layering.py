@@ -7,6 +7,8 @@ function or under `TYPE_CHECKING` counts as much as one at the top.
 """
 
 import ast
+import subprocess
+import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cache
@@ -109,7 +111,7 @@ FORBIDDEN = {
     "oracle": {"importers"},
     "testkit": {"design", "explain"},
     "stateful": {"design", "explain", "checking"},
-    "pytest_plugin": {"design", "explain", "testkit", "stateful"},
+    "pytest_plugin": {"design", "explain", "stateful"},
     "queries": {"mutation"},
 }
 """Lower layers that a layer must not import either."""
@@ -393,11 +395,17 @@ def test_upward_import_is_flagged(source: str, fault: str) -> None:
     ]
 
 
-def test_the_pytest_plugin_may_not_import_the_test_kit():
+def test_the_pytest_plugin_may_not_import_the_review():
     """A lower layer can be forbidden too."""
-    (fault,) = wrong_layers(Module("clusckpt.pytest_plugin.oracle", "import clusckpt.testkit"))
+    (fault,) = wrong_layers(Module("clusckpt.pytest_plugin.oracle", "import clusckpt.design"))
 
-    assert "layer 'pytest_plugin' imports clusckpt.testkit" in fault
+    assert "layer 'pytest_plugin' imports clusckpt.design" in fault
+
+
+def test_the_pytest_oracle_loads_the_test_kit_only_for_watch():
+    code = "import sys, clusckpt.pytest_plugin.oracle; sys.exit('clusckpt.testkit' in sys.modules)"
+
+    assert subprocess.call([sys.executable, "-c", code]) == 0  # noqa: S603
 
 
 def test_unknown_layer_is_flagged() -> None:

@@ -99,7 +99,7 @@ def test_how_to_examples_give_the_documented_verdicts(tmp_path):
         (tmp_path / "mine.py").write_text(block, "utf-8")
         queries |= {query.name: query for query in load_queries(tmp_path / "mine.py")}
     expected = {
-        "deletion_leaves_no_copy": "proved",
+        "who_has_a_copy": "violated",
         "checkpoint_without_a_copy": "reachable",
         "only_a_stopped_resource_moves": "proved",
     }

@@ -139,7 +139,7 @@ def test_swallowed_violation_still_fails_the_test(pytester: pytest.Pytester) -> 
     result = pytester.runpytest_inprocess()
 
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["*RuleBroken: CKPT-*", "1 trace checked: 1 violates"])
+    result.stdout.fnmatch_lines(["* CKPT-* is violated*", "1 trace checked: 1 violates"])
 
 
 def test_plugin_imports_only_three_modules() -> None:

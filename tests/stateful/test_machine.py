@@ -112,9 +112,8 @@ def test_a_bug_shrinks_to_five_steps(bug):
         run_state_machine_as_test(machine, settings=bounded(100, 50))
     notes = failure.value.__notes__
     steps = [note for note in notes if note.startswith("state.") and "teardown" not in note]
-    headline = str(failure.value).partition("\n")[0]
 
-    assert (", or else CKPT-" in headline) is ("\n   or else  " in str(failure.value))
+    assert (", or CKPT-" in str(failure.value)) is ("\n   or rule  " in str(failure.value))
     assert 1 < len(steps) <= 5
     assert any("skipped operations: delete_value" in note for note in notes)
     with pytest.raises(RuleBroken, match=failure.value.rule):

@@ -30,6 +30,11 @@ def run(*arguments: str | Path) -> CommandResult:
         return CommandResult(status, written.getvalue().decode("utf-8"), stderr)
 
 
+def unwrapped(text: str) -> str:
+    """Return a report on one line, to search it for a sentence."""
+    return " ".join(text.split())
+
+
 def run_into(stdout: TextIO, *arguments: str | Path) -> tuple[int, str]:
     """Run `clusckpt` with the given stdout, and return its exit status and standard error."""
     with (

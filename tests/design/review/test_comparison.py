@@ -58,7 +58,9 @@ def invoke(new: Cluster, *options: str, since: str = "old.json") -> str:
 def comparison_output(new: Cluster, *options: str, since: str = "old.json") -> str:
     """Return the output up to the first finding."""
     output = invoke(new, *options, since=since)
-    return "\n".join(line.rstrip() for line in output.partition("\n1  ")[0].split("\n")).rstrip()
+    return "\n".join(
+        line.rstrip() for line in output.partition("\nFinding 1: ")[0].split("\n")
+    ).rstrip()
 
 
 ENDED = r"""

@@ -21,8 +21,8 @@ KEY = r"Software\X"
 
 WHOLE = r"""Review of Example: 1 finding, 1 resource without key collision
 
-1  eeb70a28f6aa  can lose data now
-Instances that share a key: A, B
+Finding 1: A and B share a key
+  can lose data now (fingerprint eeb70a28f6aa)
   key           checkpointed by       common nodes
   Software\X\Y  A (as Software\X); B  N1, N2
   Data is lost
@@ -94,8 +94,8 @@ For the complete lists, run: clusckpt review --format json 'a b.yaml'"""
 
 CROWD = r"""Review of Example: 1 finding
 
-1  15a287e517d4  can lose data now
-Instances that share a key: 25 resources
+Finding 1: 25 resources share a key
+  can lose data now (fingerprint 15a287e517d4)
   Software\X
   node  current resources
   N1    I0, I4, I8, I12, I16, I20, I24

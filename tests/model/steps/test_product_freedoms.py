@@ -11,7 +11,7 @@ from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
-from tests.support.drive import ADD_CRYPTO, Driver, rules_with, with_root
+from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with, with_root
 
 KEY, BOX = "Software\\Acme", "1\\\\Box"
 
@@ -52,3 +52,32 @@ def test_an_unmonitored_container_need_not_be_saved_at_offline(of_product):
     cluster.do(events.OfflineClusterResource("A"))
 
     assert cluster.copied_keys("A", BOX) == ("old" if of_product else "new")
+
+
+def test_adding_a_missing_key_may_store_nothing(of_product):
+    cluster = Driver(replace(rules_with({AmbiguityID.A6: "succeeds-empty"}), of_product=of_product))
+    states = states_after(cluster, events.ClusterResourceControl("A", ADD, KEY))
+
+    assert {len(state.copies) for state in states} == {1, *[0] * of_product}
+
+
+def stale_peer(of_product):
+    """Return a cluster that replicates eagerly, after N2 has overwritten what it received."""
+    cluster = with_root(replace(rules_with({AmbiguityID.A31: "eager"}), of_product=of_product))
+    cluster.do(events.OnlineClusterResource("A"))
+    cluster.write("N2", KEY, "local")
+    return cluster
+
+
+def test_an_unchanged_copy_may_be_replicated_again(of_product):
+    states = states_after(stale_peer(of_product), events.CaptureCheckpoint("A", KEY))
+
+    assert any(state.registry("N2")[KEY]["v"] == "first" for state in states) is of_product
+
+
+def test_replication_may_skip_a_node_whose_key_is_open(of_product):
+    cluster = stale_peer(of_product)
+    cluster.do(events.RegOpenKeyEx("N2", KEY))
+    cluster.write("N1", KEY, "second")
+
+    assert cluster.value("N2", KEY) == ("local" if of_product else "second")

@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt_model.names import fold
 from clusckpt_model.rules import LogEntry
-from clusckpt_model.steps.restore import REGISTRY_RESTORE_FAILED
+from clusckpt_model.steps.restore import REGISTRY_RESTORE_FAILED, TooManyOrders
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
@@ -256,3 +256,22 @@ def test_mscs_page_reading_has_no_side_effects() -> None:
     cluster = cluster_with()
 
     assert not cluster.rules.has_side_effects
+
+
+def test_nested_roots_are_restored_at_a_move_in_either_order() -> None:
+    cluster = cluster_with(A30="at-move")
+    cluster.write("N1", CACHE, "inner")
+    cluster.control("A", ADD, CACHE)  # The older copy of the outer root lacks this key.
+    ends = [end.state for end in cluster.outcomes(MoveClusterGroup("GA", "N2"))]
+
+    assert {CACHE in end.registry("N2") for end in ends if end.owner("A") == "N2"} == {False, True}
+
+
+def test_too_many_orders_at_a_move_are_refused() -> None:
+    cluster = cluster_with(A30="at-move")
+    for number in range(12):
+        cluster.write("N1", f"{KEY}\\{number}", "inner")
+        cluster.control("A", ADD, f"{KEY}\\{number}")
+
+    with pytest.raises(TooManyOrders, match="13 overlapping roots"):
+        cluster.outcomes(MoveClusterGroup("GA", "N2"))

@@ -63,7 +63,7 @@ def test_downstream_tests_detect_a_bug(replicator: Path) -> None:
     }
     # The service does not expose its saved settings, so either rule can be at fault.
     assert re.search(
-        "RuleBroken: CKPT-CAPTURE-ONLINE is violated .*, or else CKPT-RESTORE-BEFORE-ONLINE",
+        "CKPT-CAPTURE-ONLINE is violated .*, or CKPT-RESTORE-BEFORE-ONLINE",
         ended.stdout,
     )
 

@@ -111,15 +111,15 @@ def test_counterexample_is_printed_as_numbered_steps() -> None:
     assert title in text(report(broken()))
 
 
-def test_first_line_of_a_finding_names_a_second_rule() -> None:
+def test_a_finding_names_a_second_rule() -> None:
     """Without stored copies, a lost change does not show whether it was captured."""
     document = report(broken())
     finding = msgspec.structs.replace(document.findings[0], or_else="CKPT-RESTORE-BEFORE-ONLINE")
 
     lines = text(msgspec.structs.replace(document, findings=(finding,)))
 
-    title = "violates CKPT-CAPTURE-ONLINE, or else CKPT-RESTORE-BEFORE-ONLINE: no reading allows"
-    assert any(line.startswith(title) for line in lines)
+    second = lines.index("      or CKPT-RESTORE-BEFORE-ONLINE (one of these two)")
+    assert lines[second - 1].startswith("violates CKPT-CAPTURE-ONLINE: no reading allows")
 
 
 def test_artifacts_reproduce_the_violation(tmp_path: Path) -> None:
@@ -225,10 +225,8 @@ def test_a_slow_run_has_counts_and_says_where_the_rules_are_listed() -> None:
     tested = sum(rule.verdict != "not exercised" for rule in slow.rules)
 
     assert "  2 programs, 3 executions in 60.0 s; budget 8 programs, seed 0" in text(slow)
-    assert text(slow)[-1] == (
-        f'conforms: 2 programs in 60.0 s, {tested} of 33 rules tested ("clusckpt rules" lists '
-        "all 33); --coverage lists what was tested"
-    )
+    assert text(slow)[-1] == f"conforms: 2 programs in 60.0 s, {tested} of 33 rules tested"
+    assert '"clusckpt rules" lists all 33 rules; --coverage lists what was tested' in text(slow)
 
 
 def test_only_a_run_without_a_violation_says_that_it_is_none() -> None:

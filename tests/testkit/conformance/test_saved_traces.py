@@ -1,6 +1,7 @@
 """`check` gives the verdict of `conform` on a saved trace, and reports are coherent."""
 
 import json
+import re
 import shlex
 from contextlib import closing
 from dataclasses import replace
@@ -45,9 +46,11 @@ def only(monkeypatch):
 
 
 def rerun(command):
-    """Run a printed command, and return its exit status and its first two words."""
+    """Run a printed command, and return its exit status and the words of its verdict."""
     done = run(*shlex.split(command)[1:])
-    return done.returncode, *done.stdout.split()[:2]
+    return done.returncode, *re.search(
+        r"^(violates|conforms) (?!the rules)(\S+)", done.stdout, re.MULTILINE
+    ).groups()
 
 
 def session(**capabilities):
@@ -232,5 +235,6 @@ def test_a_violation_comes_first_and_a_summary_last(only):
     lines = text(report(run_quick(done, done.initialize(), Plan((MSCS_PAGE,)), QuickOptions())))
 
     assert lines[0].startswith("violates: ")
-    assert lines[2].startswith("violates CKPT-CAPTURE-ONLINE: no reading allows")
+    assert lines[2].startswith("Mismatch in ")
+    assert "\nviolates CKPT-CAPTURE-ONLINE: no reading allows" in "\n".join(lines[2:5])
     assert lines[-1].startswith("violates CKPT-CAPTURE-ONLINE: 1 case in ")

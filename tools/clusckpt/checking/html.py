@@ -12,7 +12,7 @@ from clusckpt.oracle.budget import default_budget, work_budget
 from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.underspecified import count_checkpoints
-from clusckpt.pages.descriptions import describe_other_rule, or_other_rule
+from clusckpt.pages.descriptions import describe_mismatch, describe_other_rule, or_other_rule
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.diagram_builder import MAX_ROOTS, MAX_STEPS, build_diagram
 from clusckpt.pages.figure import SCRIPT, STYLE, figure
@@ -88,6 +88,7 @@ def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
         symbols=SYMBOLS,
         rule=rule,
         describe_other_rule=describe_other_rule,
+        describe_mismatch=describe_mismatch,
         or_other_rule=or_other_rule,
         words=descriptions,
     )

@@ -21,8 +21,8 @@ from clusckpt.checking.descriptions import (
 )
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.files.messages import shell_command
-from clusckpt.pages.console import printed
-from clusckpt.pages.descriptions import describe_other_rule, or_other_rule
+from clusckpt.pages.console import printed, wrapped
+from clusckpt.pages.descriptions import describe_mismatch, describe_other_rule
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
     CheckReport,
@@ -56,9 +56,9 @@ def show_report(console: Console, report: CheckReport, *, diagnose: bool = False
     for trace in report.traces:
         _print_verdict_and_warnings(console, trace)
         for heading, text in (*describe_assumptions(trace), *describe_coverage(trace.rests_on)):
-            console.print(f"  {heading:<14} {escape(text)}")
+            _print(console, f"  {heading:<13}  {text}")
         for text in trace.advice:
-            console.print(f"  {escape(text)}")
+            _print(console, f"  {text}")
         if by_several:
             _print_readings(console, trace)
         if trace.evidence is not None:
@@ -71,6 +71,11 @@ def show_report(console: Console, report: CheckReport, *, diagnose: bool = False
         _print_together(console, report, report.together)
     for entry in report.unreadable:
         console.print(f"[red]unreadable[/red] {escape(unreadable_error(entry).message)}")
+
+
+def _print(console: Console, *lines: str) -> None:
+    for line in wrapped(lines, console.width):
+        console.print(line, markup=False, emoji=False)
 
 
 def _print_verdict_and_warnings(console: Console, trace: TraceReport) -> None:
@@ -140,9 +145,11 @@ def _print_open_choices(console: Console, trace: TraceReport) -> None:
     name = escape(trace.trace)
     console.print(f"[yellow]unspecified[/yellow] {name}: the sources do not rule it out")
     for option in trace.silences or ():
-        chosen = escape(f"{option.choice} (a variant of {option.reading})")
-        console.print(f"  {option.ambiguity}  {escape(question_of(option))} Allowed by: {chosen}")
-        console.print(f"       {escape(AMBIGUITIES[AmbiguityID(option.ambiguity)].evidence)}")
+        chosen = f"{option.choice} (a variant of {option.reading})"
+        _print(
+            console, f"  {option.ambiguity}  {question_of(option)}", f"       Allowed by: {chosen}"
+        )
+        _print(console, f"       {AMBIGUITIES[AmbiguityID(option.ambiguity)].evidence}")
     console.print("  no built-in reading makes that choice; without it:")
 
 
@@ -156,29 +163,37 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
             f"  {len(report.violations)} violations; checking resumed from each observed state"
         )
     if trace.strict:
-        console.print("  strict   only the ordinary run was checked; a slow cluster may be allowed")
+        _print(
+            console,
+            "  strict   each operation is taken as finished unless the trace shows otherwise",
+        )
     if not trace.all_choices_tried:
         console.print("  a limit was reached, so not every choice for ambiguous rules was tried")
     if also := other_readings_note(trace):
-        console.print(f"  note     {escape(also)}")
+        _print(console, f"  note     {also}")
     if trace.slice is not None:
         heading, *lines = describe_counterexample(trace.slice, trace.files)
-        console.print(f"  slice    {heading}")
-        for line in lines:
-            console.print(f"           {escape(line)}")
+        _print(console, f"  slice    {heading}", *(f"           {line}" for line in lines))
     console.print(f"  rerun    {escape(trace.again)}")
 
 
 def _print_violation(console: Console, where: str, violation: ViolationRecord) -> None:
     broken = rule(violation.rule)
-    console.print(f"[red]violates {broken.id}[/red] {where}{or_other_rule(violation)}")
-    console.print(f"  got      {violation.event}: {escape(violation.got)}")
-    for number, allowed in enumerate(violation.allowed):
-        console.print(f"  {'allowed' if number == 0 else 'or     '}  {escape(allowed)}")
-    console.print(f"  because  {broken.title}: “{escape(violation.sentence)}”")
-    console.print(f"           {escape(violation.source)}")
+    lead = "violates the rules"  # Scripts rely on the verdict being the first word.
+    _print(console, describe_mismatch(violation.got, violation.allowed, violation.event, lead))
+    console.print(f"[red]violates {broken.id}[/red] {where}")
     if violation.or_else is not None:
-        console.print(f"  or else  {escape(describe_other_rule(violation.or_else))}")
+        console.print(f"      [red]or {violation.or_else.rule}[/red] (one of these two)")
+    _print(console, f"  got      {violation.event}: {violation.got}")
+    for number, allowed in enumerate(violation.allowed):
+        _print(console, f"  {'allowed' if number == 0 else 'or     '}  {allowed}")
+    _print(
+        console,
+        f"  because  {broken.title}: “{violation.sentence}”",
+        f"           {violation.source}",
+    )
+    if violation.or_else is not None:
+        _print(console, f"  or rule  {describe_other_rule(violation.or_else)}")
     console.print(f"  rule     clusckpt rules {broken.id}")
 
 

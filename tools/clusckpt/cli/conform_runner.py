@@ -307,7 +307,7 @@ def _write_report(result: Result, options: RunOptions, saved: Sequence[Path]) ->
     document = report(result, saved, dict(zip(names, options.readings, strict=False)))
 
     def as_text(console: Console) -> None:
-        for line in text(document, coverage=options.coverage):
+        for line in text(document, coverage=options.coverage, width=console.width):
             console.out(line, highlight=False)
 
     if options.form is ReportFormat.JUNIT:

@@ -102,10 +102,10 @@ def _test(console: Console) -> bool:
         ):
             run_state_machine_as_test(ReplicatorMachine, settings=settings)
     except RuleBroken as violation:
-        # The last line has the sources of the rule.
-        headline, *lines, _ = str(violation).splitlines()
-        _print(console, f"   {headline}, as expected. Shrunk counterexample:")
-        _print(console, *(f"    {line}" for line in lines))
+        # The sentence of the rule and its sources would not fit on the screen.
+        text = str(violation).partition("\n   because")[0]
+        text = text.replace(" is violated:", " is violated, as expected. Shrunk counterexample:")
+        _print(console, *(f"   {line}" for line in text.splitlines()))
         return True
     return False
 

@@ -53,7 +53,7 @@ def select_advice(identifier: str | None) -> tuple[AdviceText, ...]:
     chosen = tuple(advice for advice in REVIEW_ADVICE if identifier in {None, advice.id})
     if not chosen:
         allowed = ", ".join(advice.id for advice in REVIEW_ADVICE)
-        message = f"unknown advice ID {quoted(identifier or '')}; expected one of: {allowed}"
+        message = f"unknown warning ID {quoted(identifier or '')}; expected one of: {allowed}"
         raise typer.BadParameter(message, param_hint="ID")
     return chosen
 
@@ -159,7 +159,7 @@ Identifier = Annotated[
     typer.Argument(
         metavar="[ID]",
         help="Show only this rule, such as CKPT-CAPTURE-ONLINE, or ambiguity, such as A23. With "
-        "--advice, an advice ID.",
+        "--advice, the ID of a warning.",
         show_default=False,
     ),
 ]

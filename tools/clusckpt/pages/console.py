@@ -1,9 +1,11 @@
 """A Rich console for text reports, and the same text as a string."""
 
-from collections.abc import Callable, Iterable
+import re
+from collections.abc import Callable, Iterable, Iterator
 from io import StringIO
 from typing import Any
 
+from rich.cells import cell_len
 from rich.console import Console
 from rich.segment import Segment
 from rich.text import Text
@@ -11,7 +13,11 @@ from rich.text import Text
 from clusckpt.files.messages import printable
 
 PLAIN_WIDTH = 100
-"""The width of tables when the output is not a terminal."""
+"""The width of a report when the output is not a terminal."""
+
+_LABEL = re.compile(r" *(?:\d+\. |[a-z]{1,12}(?: [a-z]{1,12})?  +)?")
+_VERBATIM = re.compile(r" *(?:rerun|check|stderr)\b|.*: clusckpt ")
+_SINGLE_SPACE = re.compile(r"(?<=[^\s=]) (?=[^\s=])")
 
 
 class PlainConsole(Console):
@@ -41,6 +47,27 @@ def printed(show: Callable[[Console], None]) -> str:
         )
     )
     return text.getvalue().removesuffix("\n")
+
+
+def wrapped(lines: Iterable[str], width: int = PLAIN_WIDTH) -> Iterator[str]:
+    """Wrap the lines of a report, and indent each continuation to the end of the line's label.
+
+    Commands stay whole, to be copied. A break replaces exactly one space, so no data is hidden.
+
+    >>> [*wrapped(["  got  a  b c d", "  rerun  clusckpt check a"], 11)]
+    ['  got  a  b', '       c d', '  rerun  clusckpt check a']
+    """
+    for line in lines:
+        current, *words = [line] if _VERBATIM.match(line) else _SINGLE_SPACE.split(line)
+        label = _LABEL.match(line)
+        indent = " " * (label.end() if label and label.end() else 4)
+        for word in words:
+            if cell_len(f"{current} {word}") <= width:
+                current += f" {word}"
+            else:
+                yield current
+                current = indent + word
+        yield current
 
 
 def without_padding(text: str) -> str:

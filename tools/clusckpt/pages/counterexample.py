@@ -15,7 +15,14 @@ from clusckpt.pages.abbreviation import (
     without_middle,
     wrapped_items,
 )
-from clusckpt.pages.descriptions import describe_event, describe_status, describe_violation
+from clusckpt.pages.console import PLAIN_WIDTH, wrapped
+from clusckpt.pages.descriptions import (
+    describe_event,
+    describe_mismatch,
+    describe_status,
+    describe_violation,
+    or_other_rule,
+)
 from clusckpt.pages.relevance import MAX_WRONG_VALUES, Focus
 from clusckpt_model.names import fold
 from clusckpt_model.registry import describe_value
@@ -53,6 +60,22 @@ def counterexample_lines(trace: Trace, violation: Violation) -> tuple[str, ...]:
     if attempt.failed:
         return (f"error: {attempt.error}", *_violation_lines(violation, condensed=True))
     return lines
+
+
+def failure_message(trace: Trace, violation: Violation, condition: str = "") -> str:
+    """Return the message of a failed test: what is wrong, the rule, and the counterexample."""
+    lines = (
+        describe_mismatch(violation.got, violation.allowed, violation.event),
+        f"{violation.rule} is violated{condition}{or_other_rule(violation)}:",
+        *counterexample_lines(trace, violation),
+    )
+    return "\n".join(fitted(lines, PLAIN_WIDTH - len("E   ")))  # pytest adds that prefix
+
+
+def fitted(lines: Sequence[str], width: int) -> Sequence[str]:
+    """Wrap a counterexample, unless that makes it too long: one line per step is then clearer."""
+    narrow = [*wrapped(lines, width)]
+    return narrow if len(narrow) <= MAX_LINES else lines
 
 
 def program_lines(start: ResetParams, calls: Sequence[events.AnyEvent]) -> list[str]:

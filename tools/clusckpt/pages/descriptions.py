@@ -1,10 +1,11 @@
 """Describe events, observations and violations in English sentences."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Final
 
 import msgspec
 
+from clusckpt.files.messages import counted
 from clusckpt.files.trace_line import status_number
 from clusckpt.importers.logs.findings import KEEP_KEY_ADVICE
 from clusckpt.oracle import Report, Violation
@@ -13,12 +14,16 @@ from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.observation_text import describe_observation
 from clusckpt.oracle.ordinary.advice import LOG_MISSING_EVENTS
 from clusckpt.oracle.verdict import Slice, status_name
+from clusckpt.pages.abbreviation import around_difference, without_middle
 from clusckpt_model.registry import describe_value
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionRecord, OtherRuleRecord, ViolationRecord
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.register import RuleID, rule
+
+_PART_WIDTH: Final = 80
+"""The most characters of a key or value in the first line of a report."""
 
 _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
     events.RegCreateKeyEx: lambda event: f"On {event.node} a process creates {event.key}",
@@ -178,13 +183,37 @@ def describe_violation(violation: Violation | ViolationRecord) -> tuple[str, ...
         *allowed,
         f"   because  {broken.id} {broken.title}: “{broken.sentence}”",
         f"            {broken.source}",
-        *([f"   or else  {describe_other_rule(violation.or_else)}"] if violation.or_else else []),
+        *([f"   or rule  {describe_other_rule(violation.or_else)}"] if violation.or_else else []),
+    )
+
+
+def describe_mismatch(
+    got: str, allowed: Sequence[str], call: str = "", lead: str = "Mismatch"
+) -> str:
+    r"""Return the first line of a report: what is wrong, and where.
+
+    >>> describe_mismatch("Acme on N2: Port = 1", ["Acme on N2: Port = 2"])
+    'Mismatch in Acme on N2: Port = 1 (expected: Port = 2)'
+    >>> describe_mismatch("0", ["5", "6"], "NodeJoin")
+    'Mismatch in NodeJoin: 0 (expected: 5, or 1 other result)'
+    """
+    expected, *others = allowed or ["nothing"]
+    subject, separator, found = got.partition(": ")
+    if separator and expected.startswith(subject + separator):
+        expected = expected.removeprefix(subject + separator)
+    else:
+        subject, found = call or "the last call", got
+    more = f", or {counted(len(others), 'other result')}" if others else ""
+    return (
+        f"{lead} in {without_middle(subject, _PART_WIDTH)}: "
+        f"{around_difference(found, expected, _PART_WIDTH)} "
+        f"(expected: {around_difference(expected, found, _PART_WIDTH)}{more})"
     )
 
 
 def or_other_rule(violation: Violation | ViolationRecord) -> str:
-    """Return what ends a report's first line if a second rule can be the violated one."""
-    return f", or else {violation.or_else.rule}" if violation.or_else else ""
+    """Return what follows the name of a rule if a second rule can be the violated one."""
+    return f", or {violation.or_else.rule} (one of these two)" if violation.or_else else ""
 
 
 def describe_other_rule(other: OtherRule | OtherRuleRecord) -> str:

@@ -65,7 +65,7 @@ def lanes(diagram: Diagram) -> tuple[Lane, ...]:
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> diagram = build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)
     >>> [lane.title for lane in lanes(diagram)]
-    ['NODE1', 'NODE2', 'Quorum']
+    ['NODE1', 'NODE2', 'Stored copy']
     """
     node_lanes: list[Lane] = []
     trees = first_of_name(diagram.roots).values()
@@ -81,13 +81,13 @@ def lanes(diagram: Diagram) -> tuple[Lane, ...]:
         ]
         node_lanes.append(_lane(diagram, node, diagram.names[node], places, node_lanes))
     copies = [Place("copy", NOWHERE, root) for root in diagram.roots]
-    return (*node_lanes, _lane(diagram, NOWHERE, "Quorum", copies, node_lanes))
+    return (*node_lanes, _lane(diagram, NOWHERE, "Stored copy", copies, node_lanes))
 
 
 def width(columns: Sequence[Lane]) -> float:
     """Return the width of the whole diagram.
 
-    >>> width([Lane(NOWHERE, "Quorum", 352, 108, ())])
+    >>> width([Lane(NOWHERE, "Stored copy", 352, 108, ())])
     472
     """
     return columns[-1].x + columns[-1].width + GAP
@@ -117,11 +117,12 @@ def _lane(
     diagram: Diagram, node: Folded, title: str, places: list[Place], left: list[Lane]
 ) -> Lane:
     x = left[-1].x + left[-1].width + GAP if left else TEXT_WIDTH
+    pad = PAD if node or len(places) > 1 else 2 * PAD  # "Stored copy" is wider than one column.
     columns = tuple(
-        Column(place, x + PAD + COLUMN * (index + 0.5), _heading(diagram, place))
+        Column(place, x + pad + COLUMN * (index + 0.5), _heading(diagram, place))
         for index, place in enumerate(places)
     )
-    return Lane(node, title, x, max(len(columns), 1) * COLUMN + 2 * PAD, columns)
+    return Lane(node, title, x, max(len(columns), 1) * COLUMN + 2 * pad, columns)
 
 
 def _heading(diagram: Diagram, place: Place) -> tuple[str, ...]:
@@ -130,7 +131,7 @@ def _heading(diagram: Diagram, place: Place) -> tuple[str, ...]:
     numbers = _numbers(diagram, place.root, alone=place.kind == "copy")
     given = escaped(diagram.roots[place.root]).rstrip("\\").rsplit("\\", 1)[-1]
     (short,) = wrap_text(given, COLUMN, 1, HEADING_SIZE)
-    return f"root{'s' * (len(numbers) > 1)} {', '.join(numbers)}", short
+    return f"key{'s' * (len(numbers) > 1)} {', '.join(numbers)}", short
 
 
 def _numbers(diagram: Diagram, shown: Root, *, alone: bool) -> list[str]:

@@ -10,6 +10,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.oracle.api import checked_header
+from clusckpt_model.registry.serialization import tree_from_written, written_tree
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -54,6 +55,8 @@ class SmallCluster:
     >>> cluster = SmallCluster()
     >>> cluster.nodes, cluster.header.registry
     (('N1', 'N2'), {'N1': {'Software\\Acme': {'Port': 1}}})
+    >>> cluster.initial[1]
+    {'N1': {'Software': {}, 'Software\\Acme': {'Port': 1}}, 'N2': {}}
     >>> cluster(nodes=("A",), resources={"Web": ()}).header.cluster.resources[0].name
     'Web'
     """
@@ -106,6 +109,13 @@ class SmallCluster:
         cluster = Cluster(CLUSTER_FORMAT, tuple(self.nodes), self._groups(), self._resources())
         header = Header(TRACE_FORMAT, cluster, registry=registry, containers=dict(self.containers))
         return checked_header(FIXTURE_NAME, header)
+
+    @property
+    def initial(self) -> tuple[Cluster, dict[str, WrittenTree]]:
+        """The effective cluster and registry, as `CheckpointMachine.create_system` gets them."""
+        header = self.header
+        trees = {node: tree_from_written(header.registry.get(node, {})) for node in self.nodes}
+        return header.cluster, {node: written_tree(tree) for node, tree in trees.items()}
 
     def _groups(self) -> tuple[Group, ...]:
         named = {

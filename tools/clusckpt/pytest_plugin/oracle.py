@@ -27,8 +27,7 @@ from clusckpt.oracle.rule_coverage import rules_of_line, rules_tested
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.underspecified import failure_of
 from clusckpt.oracle.verdict import RuleBroken
-from clusckpt.pages.counterexample import counterexample_lines
-from clusckpt.pages.descriptions import or_other_rule
+from clusckpt.pages.counterexample import failure_message
 from clusckpt.pytest_plugin.arguments import line_fields
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt_spec.formats.check import AssumptionRecord
@@ -85,7 +84,8 @@ class CheckpointOracle:
     >>> oracle.saw("RegSetValueEx", node="N1", key="Software\\Acme", name="Port", value=2,
     ...     stored={"SQL": {"Software\\Acme": {"Software\\Acme": {"Port": 1}}}})
     Traceback (most recent call last):
-    clusckpt.oracle.verdict.RuleBroken: CKPT-CAPTURE-ONLINE is violated under mscs-page:
+    clusckpt.oracle.verdict.RuleBroken: Mismatch in stored copy of ...
+    CKPT-CAPTURE-ONLINE is violated under mscs-page:
     ...
     """
 
@@ -407,10 +407,9 @@ class CheckpointOracle:
             return ""
         names = ", ".join(self._followers)
         run = ", in the ordinary run" if self._options.strict and not self._is_rejected else ""
-        other = or_other_rule(report.violation)
-        head = f"{report.violation.rule} is violated under {names}{run}{other}:"
+        message = failure_message(self.trace, report.violation, f" under {names}{run}")
         pointer = f'   trace    in the report section "{TRACE_SECTION}", and from text()'
-        return "\n".join((head, *counterexample_lines(self.trace, report.violation), pointer))
+        return f"{message}\n{pointer}"
 
 
 def _header_of(cluster: SmallCluster | Header | Cluster | str | PathLike[str]) -> Header:

@@ -23,8 +23,7 @@ from clusckpt.oracle import Judgement
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
 from clusckpt.oracle.underspecified import failure_of, with_open_choices
 from clusckpt.oracle.verdict import RuleBroken
-from clusckpt.pages.counterexample import counterexample_lines
-from clusckpt.pages.descriptions import or_other_rule
+from clusckpt.pages.counterexample import failure_message
 from clusckpt.stateful.coverage import (
     Examples,
     current_examples,
@@ -268,10 +267,9 @@ class CheckpointMachine(Operations, PrintingMachine):
             return
         execution = run.execution(None)
         if execution.violation and (broken := execution.violation.violation):
-            head = f"{broken.rule} is violated{or_other_rule(broken)}"
-            lines = (head, *counterexample_lines(execution.trace, broken))
+            message = failure_message(execution.trace, broken)
             errors = output_lines("stderr", error_output(self._adapter))
-            text = "\n".join((*lines, *cluster_notes(self.cluster), *errors))
+            text = "\n".join((message, *cluster_notes(self.cluster), *errors))
             error = failure_of(self._judgement(execution), broken.rule, text)
             if self._examples is None:
                 for note in self._artifacts().trace_notes(self._trace()):

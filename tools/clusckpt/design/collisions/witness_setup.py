@@ -135,7 +135,7 @@ def initial_header(cluster: Cluster, roles: Roles) -> Header:
     """
     title = f"{roles.replacing.resource} overwrites the data of {roles.replaced.resource}"
     start = _initial_cluster(cluster, roles)
-    header = Header("clusckpt-trace/1", start, title, "witness of a conflict (CKPT-INSTANCES)")
+    header = Header("clusckpt-trace/1", start, title, "witness of a collision (CKPT-INSTANCES)")
     needs = dependency_closures(start)
     needed = {
         name for entry in (roles.replaced, roles.replacing) for name in needs[fold(entry.resource)]

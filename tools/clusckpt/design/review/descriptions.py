@@ -65,7 +65,7 @@ def group_notes(review: ReviewDocument, cluster: Cluster | None) -> dict[str, st
         if resource.name in names
     }
     return {
-        resource.name: f"(its group has {problem}, and it may use that key)"
+        resource.name: f"(its group has {problem}, which matters if it reads that key)"
         for resource in resources
         if (problem := problems.get(fold(resource.group)))
     }
@@ -184,11 +184,11 @@ def loss_condition(conflict: Conflict) -> str:
         )
     if not conflict.cross_node:
         return f"when {first} or {second} comes online on {where} while the other is online"
+    when = f"when {first} or {second} comes online on {where} while the other is online there"
+    if len(conflict.nodes) == 1:  # Either group may be unable to leave that node.
+        return when
     groups = join_names((conflict.first.group, conflict.second.group))
-    return (
-        f"when {first} or {second} comes online on {where} while the other is online there, for "
-        f"example after a move or failover of {groups}"
-    )
+    return f"{when}, for example after a move or failover of {groups}"
 
 
 def event_text(event: AnyEvent) -> str:

@@ -200,14 +200,10 @@ def _finding_line(finding: Finding) -> str:
 
 
 def _finding(finding: Finding, number: int, review: ReviewDocument) -> Iterator[RenderableType]:
-    title = f"{number}  {finding.fingerprint}  {SEVERITY_TEXT[finding.severity]}"
-    yield plain(title, STYLES[finding.severity])
-    if len(finding.resources) <= MAX_NAMES:
-        yield plain(f"{finding.title}: {', '.join(finding.resources)}")
-        yield from _small_finding(finding)
-    else:
-        yield plain(f"{finding.title}: {len(finding.resources)} resources")
-        yield from _large_finding(finding)
+    subject = _names_or_count(finding.resources, "resource", limit=MAX_NAMES)
+    yield plain(f"Finding {number}: {subject} share a key", STYLES[finding.severity])
+    yield indented(plain(f"{SEVERITY_TEXT[finding.severity]} (fingerprint {finding.fingerprint})"))
+    yield from (_small_finding if len(finding.resources) <= MAX_NAMES else _large_finding)(finding)
     if finding.repair is not None:
         yield from map(indented, _repair(finding.repair))
     if finding.witness is not None:

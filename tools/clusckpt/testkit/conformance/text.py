@@ -5,6 +5,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 
 from clusckpt.files.messages import counted
+from clusckpt.pages.console import PLAIN_WIDTH, wrapped
+from clusckpt.pages.counterexample import fitted
+from clusckpt.pages.descriptions import describe_mismatch
 from clusckpt_spec.formats.conformance import (
     NOT_SELECTED,
     ConformanceReport,
@@ -25,11 +28,13 @@ def as_text(document: ConformanceReport) -> str:
     return "\n".join(text(document))
 
 
-def text(document: ConformanceReport, *, coverage: bool = False) -> tuple[str, ...]:
+def text(
+    document: ConformanceReport, *, coverage: bool = False, width: int = PLAIN_WIDTH
+) -> tuple[str, ...]:
     """Return the lines of the report. `coverage` adds what was tested."""
     lines = (
         _headline(document),
-        *_findings(document),
+        *_findings(document, width),
         *_faults(document),
         "",
         *_details(document),
@@ -39,9 +44,10 @@ def text(document: ConformanceReport, *, coverage: bool = False) -> tuple[str, .
         *((*_coverage(document), *_pairs(document), *_rules(document)) if coverage else ()),
         "",
         *_not_tested_lines(document),
-        *_warning_lines(document),
-        f'{_summary(document)} ("clusckpt rules" lists all {len(document.rules)})'
+        f'"clusckpt rules" lists all {len(document.rules)} rules'
         + ("" if coverage else "; --coverage lists what was tested"),
+        *_warning_lines(document),
+        _summary(document),
     )
     return tuple(map(_escaped, lines))
 
@@ -219,7 +225,7 @@ def _pairs(document: ConformanceReport) -> Iterator[str]:
         )
 
 
-def _findings(document: ConformanceReport) -> Iterator[str]:
+def _findings(document: ConformanceReport, width: int) -> Iterator[str]:
     findings = document.findings
     # One bug usually fails many cases of a suite, and the list of cases names them all.
     shown = (
@@ -229,10 +235,12 @@ def _findings(document: ConformanceReport) -> Iterator[str]:
         whole = len(document.readings) > len(finding.readings)
         what = "the closest reading does not allow" if whole else "no reading allows"
         yield ""
-        named = ", or else ".join(filter(None, (finding.rule, finding.or_else)))
+        yield from wrapped([describe_mismatch(finding.got, finding.allowed)], width)
         program = f"the case {finding.case}" if finding.case else "this program"
-        yield f"violates {named}: {what} the result of {program} ({_calls(finding)})"
-        yield from finding.story
+        yield f"violates {finding.rule}: {what} the result of {program} ({_calls(finding)})"
+        if finding.or_else:
+            yield f"      or {finding.or_else} (one of these two)"
+        yield from fitted(finding.story, width)
         if finding.instead_of:
             rules = ", ".join(finding.instead_of)
             yield (

@@ -1,4 +1,4 @@
-"""A plain Python object as a system under test (see docs/how-to/test-with-hypothesis.md)."""
+"""A plain Python object as a system under test (see docs/reference/classes.md)."""
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
