@@ -3,10 +3,10 @@
 from adapter import Cluster, serve
 
 
-class NeverCaptures(Cluster):
-    def set_value(self, node, key, name, value):
-        self.create(node, key.lower())[name.lower()] = value  # the bug: no capture follows
+class NeverRestores(Cluster):
+    def online(self, resource):
+        self.running.add(resource)  # the bug: the stored copy is not restored first
 
 
 if __name__ == "__main__":
-    serve(NeverCaptures)
+    serve(NeverRestores)

@@ -10,13 +10,6 @@ from tests.support.documents import DOCS, page
 ADAPTER = page("examples/adapter.py")
 
 
-def test_the_page_quotes_the_file():
-    text = page("how-to/verify-an-implementation.md")
-
-    assert text.partition("```python fragment\n")[2].partition("```")[0].strip() in ADAPTER
-    assert "def serve(" in text
-
-
 def test_the_adapter_passes_a_run_that_tests_capture_and_restore():
     report = clusckpt.conform(
         [

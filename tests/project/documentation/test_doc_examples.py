@@ -5,7 +5,6 @@ A block that is incomplete on purpose has `fragment` after its language.
 
 import doctest
 import re
-import shutil
 from functools import partial
 from textwrap import dedent
 from typing import NamedTuple
@@ -23,8 +22,6 @@ from clusckpt_spec.formats.stand_ins import StandInFile
 from clusckpt_spec.formats.vectors import VectorFile
 from tests.support.documents import DOCS
 
-pytest_plugins = ["pytester"]
-
 REPOSITORY = DOCS.parent
 PAGES = [
     *sorted(REPOSITORY.glob("*.md")),
@@ -38,15 +35,7 @@ PYTHON_LINE = re.compile(
     r"^(>>> |import \w|from \S+ import |def \w+\(|class \w+[(:])", re.MULTILINE
 )
 DATA_LANGUAGES = {"yaml", "json", "jsonl", "toml"}
-OTHER_LANGUAGES = {"", "text", "console", "sh", "ini", "powershell", "mermaid"}
-
-# The page's state machine would otherwise run 100 examples. tests/stateful runs it at length.
-FEW_EXAMPLES = """
-from hypothesis import settings
-
-settings.register_profile("docs", max_examples=3, derandomize=True, database=None, deadline=None)
-settings.load_profile("docs")
-"""
+OTHER_LANGUAGES = {"", "text", "console", "diff", "sh", "ini", "powershell", "mermaid"}
 
 
 class Block(NamedTuple):
@@ -144,17 +133,13 @@ def test_query_examples_load(block, tmp_path):
     assert [query.name for query in load_queries(path)] == re.findall(r"def (\w+)", block.text)
 
 
-def test_other_python_examples_pass_under_pytest(pytester):
-    """Each block runs as a file of its own, and every test that it defines passes."""
-    shutil.copy(DOCS / "examples/replicator.py", pytester.path)
-    pytester.makeconftest(FEW_EXAMPLES)
-    for number, block in enumerate(MODULES):
-        name = re.sub(r"\W", "_", f"test_{number:02}_{block}")
-        (pytester.path / f"{name}.py").write_text(block.text, encoding="utf-8")
-    tests = re.findall(r"^(?:def test_|Test\w+ =)", "".join(b.text for b in MODULES), re.MULTILINE)
+@pytest.mark.parametrize("block", MODULES, ids=str)
+def test_other_python_examples_are_steps_of_a_guide(block):
+    """test_tutorial.py saves and runs each block that its page tells the reader to save."""
+    lines = (REPOSITORY / block.page).read_text("utf-8").splitlines()
 
-    # A subprocess keeps the Hypothesis profile out of this test run.
-    pytester.runpytest_subprocess().assert_outcomes(passed=len(tests))
+    assert block.page.startswith(("docs/tutorial", "docs/how-to/"))
+    assert re.search(r" as `\w+\.py`", lines[block.line - 3])
 
 
 @pytest.mark.parametrize("block", [b for b in BLOCKS if b.info in DATA_LANGUAGES], ids=str)

@@ -108,29 +108,20 @@ def test_event_object_example_detects_unsaved_change(pytester: pytest.Pytester) 
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(
         [
-            "*RuleBroken: CKPT-CAPTURE-ONLINE is violated under windows-observed, or else *:",
+            "*RuleBroken: Mismatch in Software?Acme on N2: Port = 1 (expected: Port = 2)",
+            "* CKPT-CAPTURE-ONLINE is violated under windows-observed, or CKPT-RESTORE-*",
             "* 4. Group G is moved to N2 (MoveClusterGroup)",
             "*   got      Software?Acme on N2: Port = 1",
             "*   allowed  Software?Acme on N2: Port = 2",
             "*   because  CKPT-CAPTURE-ONLINE Capture on change while online: “Whenever *",
             "*MsCS*learn.microsoft.com*",
-            "*   or else  CKPT-RESTORE-BEFORE-ONLINE; to distinguish the two, record the stored *",
+            "*   or rule  CKPT-RESTORE-BEFORE-ONLINE; to distinguish the two, record the stored *",
             "*Captured trace for clusckpt check call*",
             '{"call":"MoveClusterGroup",*',
             "2 traces checked: 1 conforms, 1 violates",
             "4 rules exercised: CKPT-CAPTURE-ONLINE, CKPT-MOVE-GROUP, CKPT-ONLINE-STATES, CKPT-RE*",
         ]
     )
-
-
-@pytest.mark.parametrize(
-    ("port", "outcome"), [('settings["N1"]}}', "passed"), ('{"Port": 1}}}', "failed")]
-)
-def test_fixture_example_passes_and_detects_a_stale_port(pytester, port, outcome):
-    (example,) = re.findall(r"```python\n(.*?)```", page("how-to/use-the-oracle.md"), re.DOTALL)
-    pytester.makepyfile(example.replace('settings["N1"]}}', port))
-
-    pytester.runpytest_inprocess().assert_outcomes(**{outcome: 1})
 
 
 def test_the_trusted_parts_have_the_stated_sizes():

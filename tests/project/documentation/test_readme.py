@@ -36,11 +36,11 @@ def test_the_two_commands_follow_the_picture():
     assert all((REPOSITORY / script).is_file() for script in scripts)
 
 
-def test_the_rule_and_the_theorem_are_quoted_from_the_specification():
+def test_the_rule_is_quoted_from_the_specification():
     specification = (REPOSITORY / "spec/README.md").read_text(encoding="utf-8")
     quoted = [*re.findall(r"^> .*\n", README, re.MULTILINE), *blocks("text")]
 
-    assert [text in specification for text in quoted] == [True, True, True]
+    assert [text in specification for text in quoted] == [True, True]
     assert quoted[1] in specification.partition(quoted[0])[2].partition("###")[0]
 
 
@@ -48,12 +48,14 @@ def test_the_design_is_the_example_file():
     assert blocks("yaml") == [page("examples/cluster.yaml")]
 
 
-@pytest.mark.parametrize(("port", "outcome"), [(1, "failed"), (2, "passed")])
-def test_the_pytest_example_fails_only_for_the_old_value(pytester, port, outcome):
+@pytest.mark.parametrize(
+    ("bug", "outcome"), [("Replicator.restore = print", "failed"), ("", "passed")]
+)
+def test_the_pytest_example_fails_only_with_a_bug(pytester, bug, outcome):
     (example,) = blocks("python fragment")
-    pytester.makepyfile(example.replace('"Port": 1', f'"Port": {port}'))
+    pytester.makepyfile(f"{page('examples/replicator.py')}\n{bug}\n{example}")
 
-    pytester.runpytest_subprocess().assert_outcomes(**{outcome: 1})
+    pytester.runpytest_subprocess("--clusckpt-strict").assert_outcomes(**{outcome: 1})
 
 
 def test_the_faulty_replicator_fails_with_names_as_they_were_written():
@@ -66,7 +68,7 @@ def test_the_faulty_replicator_fails_with_names_as_they_were_written():
     )
 
     assert done.returncode == 1
-    assert "allowed  Software\\App on N2: Port = 100" in done.stdout
+    assert re.search(r"allowed  Software\\App\\.+ on N.: the key exists", done.stdout)
 
 
 @pytest.mark.parametrize("block", blocks("console"), ids=lambda block: block.split()[2])
@@ -102,10 +104,10 @@ def test_the_demo_shows_a_collision_and_a_shrunk_bug(tmp_path, monkeypatch):
 def test_the_demo_fails_if_its_replicator_has_no_bug(monkeypatch):
     """The violation comes from the planted bug: with a restore that replaces, none is found."""
 
-    def replace_tree(system, keys):
-        for key in [key for key in keys if f"{key}\\".startswith(f"{system.root}\\")]:
-            del keys[key]
-        keys.update(deepcopy(system.copy))
+    def replace_tree(system, node, root, copy):
+        for key in system.capture(node, root):
+            del system.keys[node][key]
+        system.keys[node].update(deepcopy(copy))
 
     monkeypatch.setattr(MergingReplicator, "restore", replace_tree)
     done = run("demo", "--quick")

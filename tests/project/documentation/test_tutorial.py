@@ -1,8 +1,9 @@
-"""The commands in the tutorial and the how-to pages give the exit status and output shown."""
+"""The tutorial and the guides work as written, from top to bottom."""
 
 import re
 import shlex
 import shutil
+import subprocess
 import sys
 from pathlib import Path
 
@@ -11,20 +12,61 @@ import pytest
 from tests.support.commands import run
 
 REPOSITORY = Path(__file__).resolve().parents[3]
-TUTORIAL = (REPOSITORY / "docs" / "tutorial.md").read_text(encoding="utf-8")
-PAGES = TUTORIAL + "".join(
-    path.read_text(encoding="utf-8") for path in sorted(REPOSITORY.glob("docs/how-to/*.md"))
-)
-STEPS = re.findall(
-    r"^```console\n\$ clusckpt (.*)\n((?:[^`].*\n)*)```\n\nThe exit status is (\d)",
-    PAGES,
+PAGES = [REPOSITORY / "docs/tutorial.md", *sorted(REPOSITORY.glob("docs/how-to/*.md"))]
+TUTORIAL = PAGES[0].read_text(encoding="utf-8")
+BLOCK = re.compile(
+    r"(?:(?:as|in|of) `(?P<file>\w+\.\w+)`[^`\n]*:\n\n)?^```(?P<language>\w+)\n"
+    r"(?P<text>(?s:.*?))^```\n(?:\nThe exit status is (?P<status>\d))?",
     re.MULTILINE,
 )
+"""A code block, with the file that the text before it names and the exit status after it."""
 
 
-def test_every_command_is_tested():
-    """No command is skipped because its block or its exit status is missing."""
-    assert len(STEPS) == PAGES.count("$ clusckpt ") > 0
+def edit(path, diff):
+    old, new = (
+        "".join(line[1:] for line in diff.splitlines(keepends=True) if line[0] != other)
+        for other in "+-"
+    )
+    text = path.read_text(encoding="utf-8")
+    assert text.count(old) == 1
+    path.write_text(text.replace(old, new), encoding="utf-8")
+
+
+def execute(command):
+    _, program, *words = (sys.executable if w == "python" else w for w in shlex.split(command))
+    if program == "clusckpt":
+        return run(*words)
+    # Our conftest seeds Hypothesis.
+    arguments = [sys.executable, "-B", "-m", program, "-p", "tests.conftest", *words]
+    return subprocess.run(arguments, capture_output=True, encoding="utf-8", check=False)  # noqa: S603
+
+
+def matches(shown, output):
+    """Compare line by line, where `...` is any number of lines or any part of one."""
+    pattern = "".join(
+        r"(?:.*\n)*" if line == "..." else re.escape(line).replace(r"\.\.\.", ".*") + "\n"
+        for line in shown
+    )
+    return re.fullmatch(pattern, "".join(f"{x.rstrip()}\n" for x in output.rstrip().splitlines()))
+
+
+@pytest.mark.parametrize("path", PAGES, ids=lambda path: path.stem)
+def test_a_reader_can_follow_the_page(path, tmp_path, monkeypatch):
+    monkeypatch.chdir(shutil.copytree(REPOSITORY / "docs/examples", tmp_path / "examples"))
+    monkeypatch.setenv("PYTHONPATH", str(REPOSITORY))
+    text, commands = path.read_text(encoding="utf-8"), 0
+    for block in BLOCK.finditer(text):
+        if block["language"] == "console":
+            command, *shown = block["text"].splitlines()
+            done, commands = execute(command), commands + 1
+            assert done.returncode == int(block["status"]), done.stdout + done.stderr
+            assert matches(shown, done.stdout), done.stdout
+        elif block["language"] == "diff":
+            edit(Path(block["file"]), block["text"])
+        elif block["file"]:
+            Path(block["file"]).write_text(block["text"], encoding="utf-8")
+
+    assert commands == text.count("\n$ ")
 
 
 def test_the_design_is_the_example_file():
@@ -59,21 +101,3 @@ def test_the_sample_log_becomes_a_trace(tmp_path):
 
     assert run("export", *files, "--to", "trace", "--output", trace).returncode == 0
     assert "(1 event, " in run("check", trace).stdout
-
-
-@pytest.mark.parametrize(
-    ("command", "shown", "status"), STEPS, ids=[step[0].split()[0] for step in STEPS]
-)
-def test_step_output_matches_the_page(command, shown, status, tmp_path, monkeypatch):
-    """The output matches line by line, where `...` is any number of lines or the rest of one."""
-    shutil.copytree(REPOSITORY / "docs/examples", tmp_path / "docs/examples")
-    monkeypatch.chdir(tmp_path)
-    done = run(*(sys.executable if word == "python" else word for word in shlex.split(command)))
-    printed = "".join(f"{line.rstrip()}\n" for line in done.stdout.splitlines())
-    pattern = "".join(
-        r"(?:.*\n)*" if line == "..." else re.escape(line).replace(r"\.\.\.", ".*") + "\n"
-        for line in shown.splitlines()
-    )
-
-    assert done.returncode == int(status), done.stderr
-    assert re.match(pattern, printed), printed
