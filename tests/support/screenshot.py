@@ -16,7 +16,7 @@ from tests.support.programs import program
 REPOSITORY = Path(__file__).parents[2]
 TRACE = REPOSITORY / "docs/examples/pacemaker/traces/one-write.jsonl"
 PICTURE = REPOSITORY / "docs/images/lost-write.png"
-WIDTH = 900
+WIDTH = 916
 
 TIMELINE = """
 document.querySelector(".panel").remove();

@@ -56,7 +56,8 @@ def test_other_implementations_get_the_expected_verdicts(name, expected):
     path = KIT / f"{name}.jsonl"
     output = check(path)
 
-    assert output.startswith(expected)
+    assert output.startswith(expected.split()[0])
+    assert expected in output
     assert (f".jsonl:{load_trace(path).lines[-1].number} " in output) == (expected != "conforms")
 
 

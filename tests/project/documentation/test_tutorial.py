@@ -36,8 +36,8 @@ def execute(command):
     _, program, *words = (sys.executable if w == "python" else w for w in shlex.split(command))
     if program == "clusckpt":
         return run(*words)
-    # Our conftest seeds Hypothesis.
-    arguments = [sys.executable, "-B", "-m", program, "-p", "tests.conftest", *words]
+    Path("conftest.py").write_text("import tests.conftest  # seeds Hypothesis", encoding="utf-8")
+    arguments = [sys.executable, "-B", "-m", program, *words]
     return subprocess.run(arguments, capture_output=True, encoding="utf-8", check=False)  # noqa: S603
 
 

@@ -16,7 +16,7 @@ PLAIN_WIDTH = 100
 """The width of a report when the output is not a terminal."""
 
 _LABEL = re.compile(r" *(?:\d+\. |[a-z]{1,12}(?: [a-z]{1,12})?  +)?")
-_VERBATIM = re.compile(r" *(?:rerun|check|stderr)\b|.*: clusckpt ")
+_VERBATIM = re.compile(r" *(?:got|allowed|or|rerun|check|stderr)  |.*: clusckpt ")
 _SINGLE_SPACE = re.compile(r"(?<=[^\s=]) (?=[^\s=])")
 
 
@@ -52,10 +52,10 @@ def printed(show: Callable[[Console], None]) -> str:
 def wrapped(lines: Iterable[str], width: int = PLAIN_WIDTH) -> Iterator[str]:
     """Wrap the lines of a report, and indent each continuation to the end of the line's label.
 
-    Commands stay whole, to be copied. A break replaces exactly one space, so no data is hidden.
+    Commands and compared values stay whole, to be copied. A break replaces exactly one space.
 
-    >>> [*wrapped(["  got  a  b c d", "  rerun  clusckpt check a"], 11)]
-    ['  got  a  b', '       c d', '  rerun  clusckpt check a']
+    >>> [*wrapped(["  note  a  b c d", "  rerun  clusckpt check a"], 12)]
+    ['  note  a  b', '        c d', '  rerun  clusckpt check a']
     """
     for line in lines:
         current, *words = [line] if _VERBATIM.match(line) else _SINGLE_SPACE.split(line)

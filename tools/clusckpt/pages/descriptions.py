@@ -195,19 +195,18 @@ def describe_mismatch(
     >>> describe_mismatch("Acme on N2: Port = 1", ["Acme on N2: Port = 2"])
     'Mismatch in Acme on N2: Port = 1 (expected: Port = 2)'
     >>> describe_mismatch("0", ["5", "6"], "NodeJoin")
-    'Mismatch in NodeJoin: 0 (expected: 5, or 1 other result)'
+    'Mismatch in NodeJoin: 0 (expected: 5 or 6)'
     """
-    expected, *others = allowed or ["nothing"]
     subject, separator, found = got.partition(": ")
-    if separator and expected.startswith(subject + separator):
-        expected = expected.removeprefix(subject + separator)
-    else:
+    if not (separator and any(text.startswith(subject + separator) for text in allowed)):
         subject, found = call or "the last call", got
-    more = f", or {counted(len(others), 'other result')}" if others else ""
+    results = [text.removeprefix(subject + separator) for text in allowed] or ["nothing"]
+    expected = [around_difference(text, found, _PART_WIDTH) for text in results[:2]]
+    if others := results[2:]:
+        expected.append(counted(len(others), "other result"))
     return (
         f"{lead} in {without_middle(subject, _PART_WIDTH)}: "
-        f"{around_difference(found, expected, _PART_WIDTH)} "
-        f"(expected: {around_difference(expected, found, _PART_WIDTH)}{more})"
+        f"{around_difference(found, results[0], _PART_WIDTH)} (expected: {' or '.join(expected)})"
     )
 
 
