@@ -11,7 +11,7 @@ import pytest
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
 from clusckpt.explain.traces import incident_in_trace
-from clusckpt.oracle import judge, with_open_choices
+from clusckpt.oracle import JudgementKind, judge, with_open_choices
 from clusckpt.oracle.budget import (
     BASE_LINES,
     BASE_UNITS,
@@ -28,8 +28,9 @@ from clusckpt.oracle.evidence import evidence
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.minimization import minimize_trace
 from clusckpt.oracle.replay import Follower
-from clusckpt_spec.formats.events import BackupClusterDatabase
-from clusckpt_spec.formats.trace import Trace, TraceLine
+from clusckpt.pytest_plugin import SmallCluster
+from clusckpt_spec.formats.events import BackupClusterDatabase, MoveClusterGroup
+from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 from tests.support.benchmarks.hard_traces import SHAPES, Shape, hard_trace
 from tests.support.benchmarks.oracle import NEW, write_trace
@@ -200,16 +201,19 @@ def test_minimization_returns_the_best_slice_so_far(generated):
     assert {check(found.trace).violation.got for found in slices} == {violation.got}
 
 
-def test_the_search_for_open_choices_is_marked_incomplete(generated):
-    """Without work, no choice was tried."""
-    trace = generated(SMALL)
+def test_the_search_for_open_choices_is_marked_incomplete():
+    """Only a restore at the move (A30) explains the trace, and trying that takes work."""
+    seen = Observation(registry={"N2": {"Software\\Acme": {"Port": 1}}})
+    trace = Trace(SmallCluster().header, (TraceLine(2, MoveClusterGroup("G", "N2"), 0, seen),))
     readings = [WINDOWS_OBSERVED]
     judgement = judge(trace.header, trace.lines, readings)
     work = partial(with_open_choices, judgement, trace.header, trace.lines, readings)
     full, results = cut_short(work, 3)
 
     assert full.all_tried
-    assert not any(result.all_tried or result.open_choices for result in results)
+    assert full.open_choices
+    assert (results[0].kind, results[0].all_tried) == (JudgementKind.UNDECIDED, False)
+    assert JudgementKind.VIOLATES not in {result.kind for result in results}
 
 
 def test_an_undecided_trial_refutes_no_choice(generated):

@@ -81,7 +81,8 @@ class Coverage:
         )
         present = [name for name in OPERATIONS if name not in {*self.lacking, *self.disabled}]
         remedies = {
-            "Set `cluster = clusters(dependencies=False)`, or run more examples": _SITUATIONS,
+            "Set `cluster = clusters(dependencies=False)`, from clusckpt.stateful, "
+            "or run more examples": _SITUATIONS,
             "Implement each in your system": self.lacking,
             "Remove each from `left_out`": self.disabled,
             "These kinds of input are excluded": self.excluded,

@@ -24,6 +24,9 @@ class Copier(ABC):
 
     Attributes:
         excluded_inputs: the kinds of input that the tests must leave out, such as "nuls".
+
+    >>> Copier.from_bytes(*Copier.to_bytes("text"))
+    'text'
     """
 
     excluded_inputs: Collection[str] = ()
