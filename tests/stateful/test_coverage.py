@@ -97,7 +97,7 @@ def test_only_user_supplied_values_are_written():
 
     run_machine(Recording, values=st.sampled_from((1, 2)))
 
-    assert {1, 2} <= written <= {1, 2, "first on N1"}
+    assert {1, 2} <= written <= {1, 2, "first on N1", "first"}  # also the initial values
 
 
 def test_pytest_prints_the_report_and_the_warning(tmp_path):

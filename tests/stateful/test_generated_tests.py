@@ -88,7 +88,7 @@ def test_a_failure_is_not_carried_into_the_next_run():
     """The same machine and the same draws pass once the bug is fixed."""
     options = {"bug": "failover_reads_snapshot_only"}
     machine = machine_for(lambda *arguments: Replicator(*arguments, **options))
-    few = settings(bounded(8, 50), phases=[Phase.generate])
+    few = settings(bounded(30, 50), phases=[Phase.generate])
     with pytest.raises(RuleBroken):
         run_state_machine_as_test(machine, settings=few)
     options.clear()

@@ -63,14 +63,17 @@ def reduce_case(
         needed = [name for name in sizes if not with_size(name, 0)]
         start = ResetParams(case.cluster)
         shrink_calls(Program(start, case.events), lambda p: attempt(events=p.events), own_value)
-        while case.cluster != simplest and any(attempt(cluster=c) for c in _smaller_clusters(case)):
+        while case.cluster != simplest and any(
+            attempt(cluster=c) for c in _smaller_clusters(case, simplest)
+        ):
             pass
         for name in needed:
             bisect_left(range(sizes[name]), 1, key=partial(with_size, name))
 
 
-def _smaller_clusters(case: Case) -> Iterator[Cluster]:
-    """The system may need its number of nodes, so those stay."""
+def _smaller_clusters(case: Case, simplest: Cluster) -> Iterator[Cluster]:
+    """The system may need the nodes of its simplest cluster, so those stay."""
+    needed = {*simplest.nodes, *case.large_tree.get("nodes", ())}
     for start in simpler_starts(ResetParams(case.cluster), case.events):
-        if start.cluster.nodes == case.cluster.nodes:
+        if start.cluster.nodes == case.cluster.nodes or needed <= {*start.cluster.nodes}:
             yield start.cluster
