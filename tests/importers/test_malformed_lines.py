@@ -94,7 +94,7 @@ def test_wrapped_list_is_joined():
     status, text, unreadable = review(BIRCH, DESIGNS / "wmi-list-wrapped.txt")
 
     assert (status, unreadable) == (1, [])
-    assert "share a key: Ledger, Stock" in text
+    assert "Ledger and Stock share a key" in text
 
 
 @pytest.mark.parametrize(

@@ -33,10 +33,10 @@ def status_of(folder, script):
 @pytest.mark.parametrize(
     ("name", "status", "message"),
     [
-        ("install-and-uninstall.ps1", 1, "share a key: Ledger, Stock"),
-        ("key-in-variable.ps1", 1, "share a key: Ledger, Stock"),
-        ("role-command.ps1", 1, "share a key: Ledger, Orders"),
-        ("guide-page.md", 1, "share a key: GateRole, Ledger"),
+        ("install-and-uninstall.ps1", 1, "Ledger and Stock share a key"),
+        ("key-in-variable.ps1", 1, "Ledger and Stock share a key"),
+        ("role-command.ps1", 1, "Ledger and Orders share a key"),
+        ("guide-page.md", 1, "GateRole and Ledger share a key"),
         ("edit-before-first-start.ps1", 0, "edits a checkpointed key before it starts"),
     ],
 )
