@@ -190,15 +190,15 @@ def _correct(facts: Facts, setting: Setting) -> list[PlanStep]:
     return steps
 
 
-def _remove(setting: Setting, for_good_because: str = "") -> list[PlanStep]:
+def _remove(setting: Setting, why_permanent: str = "") -> list[PlanStep]:
     reason = "Remove the checkpoint, so that no start restores it. Note its resource and key."
-    if for_good_because:
+    if why_permanent:
         reason = (
-            f"Remove the checkpoint permanently, because {for_good_because}. No value below it "
+            f"Remove the checkpoint permanently, because {why_permanent}. No value below it "
             "will follow the service any more."
         )
     return [
-        PlanStep(remove_checkpoint(name, entry.key), reason, permanent=bool(for_good_because))
+        PlanStep(remove_checkpoint(name, entry.key), reason, permanent=bool(why_permanent))
         for name, entry in setting.topology.holders
     ]
 

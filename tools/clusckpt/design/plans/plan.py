@@ -81,7 +81,7 @@ class PlanStep:
         rule: the rule that makes it necessary.
         manual: if only a person can do it, the instruction, which is printed instead of a command.
         optional: the cluster may refuse the step, as when a key is already checkpointed.
-        permanent: the step removes a checkpoint for good, and `reason` says so.
+        permanent: the step removes a checkpoint permanently, and `reason` says so.
     """
 
     action: Action | None
