@@ -8,6 +8,7 @@ import pytest
 from hypothesis.stateful import run_state_machine_as_test
 
 import clusckpt
+from clusckpt.cli.demo_replicator import MergingReplicator
 from clusckpt.files.errors import UnusableInput
 from clusckpt.stateful import RuleBroken, clusters
 from clusckpt.testkit.exclusions import kinds_of
@@ -136,3 +137,14 @@ def test_the_oracle_checks_each_call_of_a_watched_copier(checkpoint_oracle):
     assert fail_over(checkpoint_oracle.watch(Deleting)) == {"port": 1, "größe": 2}
     with checkpoint_oracle.breaks("CKPT-CAPTURE-ONLINE"), pytest.raises(RuleBroken, match="Größe"):
         fail_over(checkpoint_oracle.watch(AsciiOnly))
+
+
+def test_the_initial_registry_may_name_a_node_in_another_case(
+    checkpoint_cluster, checkpoint_oracle
+):
+    cluster = checkpoint_cluster(registry={"n1": {"Software\\Acme": {"Port": 5}}})
+    system = checkpoint_oracle.watch(MergingReplicator, cluster)
+    system.online("SQL")
+
+    assert system.read_key("N1", "Software\\Acme") == {"port": 5}
+    assert cluster.initial[1]["N1"]["Software\\Acme"] == {"Port": 5}

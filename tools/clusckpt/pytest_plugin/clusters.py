@@ -10,7 +10,6 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.oracle.api import checked_header
-from clusckpt_model.registry.serialization import tree_from_written, written_tree
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -113,9 +112,10 @@ class SmallCluster:
     @property
     def initial(self) -> tuple[Cluster, dict[str, WrittenTree]]:
         """The effective cluster and registry, as `CheckpointMachine.create_system` gets them."""
+        from clusckpt.testkit.systems import objects  # noqa: PLC0415 - slow to import
+
         header = self.header
-        trees = {node: tree_from_written(header.registry.get(node, {})) for node in self.nodes}
-        return header.cluster, {node: written_tree(tree) for node, tree in trees.items()}
+        return header.cluster, objects.initial_registry(header.cluster.nodes, header.registry)
 
     def _groups(self) -> tuple[Group, ...]:
         named = {

@@ -89,6 +89,14 @@ def method_of(event: AnyEvent) -> str:
     return _METHODS.get(type(event), "")
 
 
+def initial_registry(
+    nodes: tuple[str, ...], registry: Mapping[str, WrittenTree]
+) -> dict[str, WrittenTree]:
+    """Return the registry that a new object gets: every node, with the parents of every key."""
+    trees = {fold(node): tree for node, tree in registry.items()}
+    return {node: written_tree(tree_from_written(trees.get(fold(node), {}))) for node in nodes}
+
+
 def event_of(method: str, /, *arguments: Any, **keywords: Any) -> AnyEvent:  # noqa: ANN401 - fields
     """Return the event for a call of a method, whose parameters are named as the machine's are."""
     kind, fields = OPERATIONS[method]
@@ -167,13 +175,7 @@ class ObjectSystem:
             for resource in resources
             for root in resource.registry_checkpoints
         }
-        self.target = self._factory(
-            start.cluster,
-            {
-                node: written_tree(tree_from_written(start.registry.get(node, {})))
-                for node in self._nodes
-            },
-        )
+        self.target = self._factory(start.cluster, initial_registry(self._nodes, start.registry))
         if missing := [name for name in REQUIRED if not self.has(name)]:
             message = (
                 f"{type(self.target).__name__} has no method {', '.join(missing)}; it needs "
