@@ -16,6 +16,7 @@ from clusckpt.checking.descriptions import (
     reading_reports,
 )
 from clusckpt.checking.inputs import unreadable_error
+from clusckpt.files.messages import escaped
 from clusckpt.pages.descriptions import describe_violation, or_other_rule
 from clusckpt.pages.junit import DECLARATION, replace_invalid_xml
 from clusckpt_spec.formats.check import CheckReport, TraceReport
@@ -55,7 +56,7 @@ def _add_case(suite: ET.Element, path: str) -> ET.Element:
 
 def _add_result(case: ET.Element, trace: TraceReport) -> None:
     deciding = deciding_report(trace)
-    details = replace_invalid_xml("\n".join(_details(trace)))
+    details = replace_invalid_xml("\n".join(map(escaped, _details(trace))))
     if trace.verdict == "violates":
         first = deciding.violations[0]
         where = f"at {describe_line(first.line, trace.files)} ({deciding.reading})"
@@ -68,7 +69,9 @@ def _add_result(case: ET.Element, trace: TraceReport) -> None:
     if trace.verdict in INCONCLUSIVE:
         message = replace_invalid_xml(deciding.decisive or "the sources do not rule it out")
         ET.SubElement(case, "error", type=trace.verdict, message=message).text = details
-    ET.SubElement(case, "system-out").text = replace_invalid_xml("\n".join(_output(trace)))
+    ET.SubElement(case, "system-out").text = replace_invalid_xml(
+        "\n".join(map(escaped, _output(trace)))
+    )
 
 
 def _warnings(trace: TraceReport) -> list[str]:

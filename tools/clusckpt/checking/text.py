@@ -20,7 +20,7 @@ from clusckpt.checking.descriptions import (
     reading_reports,
 )
 from clusckpt.checking.inputs import unreadable_error
-from clusckpt.files.messages import shell_command
+from clusckpt.files.messages import escaped, shell_command
 from clusckpt.pages.console import printed, wrapped
 from clusckpt.pages.descriptions import describe_mismatch, describe_other_rule
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
@@ -54,7 +54,7 @@ def show_report(console: Console, report: CheckReport, *, diagnose: bool = False
     """
     by_several = any(len(trace.deciding) > 1 for trace in report.traces)
     for trace in report.traces:
-        _print_verdict_and_warnings(console, trace)
+        show_verdict(console, trace)
         for heading, text in (*describe_assumptions(trace), *describe_coverage(trace.rests_on)):
             _print(console, f"  {heading:<13}  {text}")
         for text in trace.advice:
@@ -70,7 +70,12 @@ def show_report(console: Console, report: CheckReport, *, diagnose: bool = False
     if by_several and report.together is not None:
         _print_together(console, report, report.together)
     for entry in report.unreadable:
-        console.print(f"[red]unreadable[/red] {escape(unreadable_error(entry).message)}")
+        console.print(f"[red]unreadable[/red] {_literal(unreadable_error(entry).message)}")
+
+
+def _literal(text: str) -> str:
+    """Escape markup and line breaks, with which a name in a trace could forge a verdict."""
+    return escape(escaped(text))
 
 
 def _print(console: Console, *lines: str) -> None:
@@ -78,18 +83,13 @@ def _print(console: Console, *lines: str) -> None:
         console.print(line, markup=False, emoji=False)
 
 
-def _print_verdict_and_warnings(console: Console, trace: TraceReport) -> None:
-    """A defect of the log comes before a verdict that it could explain."""
-    if trace.verdict == "conforms":
-        show_verdict(console, trace)
+def _print_warnings(console: Console, trace: TraceReport) -> None:
     for text in describe_warnings(trace):
-        console.print(f"[yellow]warning[/yellow] {escape(text)}")
-    if trace.verdict != "conforms":
-        show_verdict(console, trace)
+        console.print(f"[yellow]warning[/yellow] {_literal(text)}")
 
 
 def _print_together(console: Console, report: CheckReport, together: TogetherReport) -> None:
-    names = escape(", ".join(together.consistent_with) or "none of the readings")
+    names = _literal(", ".join(together.consistent_with) or "none of the readings")
     console.print(f"all {len(report.traces)} traces together are consistent with {names}")
     reports = {
         (trace.trace, entry.reading): entry
@@ -98,7 +98,7 @@ def _print_together(console: Console, report: CheckReport, together: TogetherRep
     }
     for against in together.against:
         rejection = _rejection_line(reports[against.trace, against.reading])
-        console.print(escape(f"{rejection}, {against.trace}"))
+        console.print(_literal(f"{rejection}, {against.trace}"))
 
 
 def _may_have_diagnosis(trace: TraceReport) -> bool:
@@ -113,36 +113,38 @@ def _print_recovery_steps(console: Console, trace: TraceReport) -> None:
     """Print how to recover a lost setting, or only the command that prints those steps."""
     if trace.recovery:
         console.print()
-        console.out("\n".join(trace.recovery), highlight=False)
+        console.out("\n".join(map(escaped, trace.recovery)), highlight=False)
     elif trace.lost_setting:
         command = shell_command(("clusckpt", "explain", "--file", trace.trace))
         if trace.files or trace.warnings or trace.trace.endswith((".gz", "-")):
             command = f"{trace.again} --diagnose"  # `explain` reads only plain, complete traces
-        console.print(f"  a setting was lost; for recovery steps, run: {escape(command)}")
+        console.print(f"  a setting was lost; for recovery steps, run: {_literal(command)}")
 
 
 def show_verdict(console: Console, trace: TraceReport) -> None:
-    """Print the verdict on one trace."""
-    name, deciding, but = escape(trace.trace), deciding_report(trace), qualification(trace)
+    """Print the verdict on one trace, and the defects of its log. Scripts read the first line."""
+    name, deciding, but = _literal(trace.trace), deciding_report(trace), qualification(trace)
     extent = f"{deciding.explained} {'event' if deciding.explained == 1 else 'events'}"
     match trace.verdict:
         case "conforms":
-            by = escape(f", {deciding.reading}") if len(deciding_reports(trace)) == 1 else ""
+            by = _literal(f", {deciding.reading}") if len(deciding_reports(trace)) == 1 else ""
             console.print(f"[green]conforms[/green] {name} ({extent}{by}){but}")
         case "allowed only under readings":
-            listed = escape(f"{{{allowing_readings(trace)}}}")
+            listed = _literal(f"{{{allowing_readings(trace)}}}")
             console.print(f"[yellow]allowed only under readings[/yellow] {listed} {name}{but}")
         case "unspecified":
             _print_open_choices(console, trace)
             _print_violations(console, trace)
         case "undecided":
-            console.print(f"[yellow]undecided[/yellow] {name}: {escape(deciding.decisive)}")
+            console.print(f"[yellow]undecided[/yellow] {name}: {_literal(deciding.decisive)}")
         case "violates":
             _print_violations(console, trace)
+    if trace.verdict not in {"violates", "unspecified"}:
+        _print_warnings(console, trace)
 
 
 def _print_open_choices(console: Console, trace: TraceReport) -> None:
-    name = escape(trace.trace)
+    name = _literal(trace.trace)
     console.print(f"[yellow]unspecified[/yellow] {name}: the sources do not rule it out")
     for option in trace.silences or ():
         chosen = f"{option.choice} (a variant of {option.reading})"
@@ -155,9 +157,13 @@ def _print_open_choices(console: Console, trace: TraceReport) -> None:
 
 def _print_violations(console: Console, trace: TraceReport) -> None:
     report = deciding_report(trace)
-    for violation in report.violations:
+    for index, violation in enumerate(report.violations):
         where = f"{locate(trace.trace, trace.files, violation.line)} ({report.reading})"
-        _print_violation(console, escape(where), violation)
+        console.print(f"[red]violates {violation.rule}[/red] {_literal(where)}")
+        _print(console, f"  {describe_mismatch(violation.got, violation.allowed, violation.event)}")
+        if index == 0:  # A defect of the log could explain the violation.
+            _print_warnings(console, trace)
+        _print_violation(console, violation)
     if len(report.violations) > 1:
         console.print(
             f"  {len(report.violations)} violations; checking resumed from each observed state"
@@ -174,16 +180,13 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
     if trace.slice is not None:
         heading, *lines = describe_counterexample(trace.slice, trace.files)
         _print(console, f"  slice    {heading}", *(f"           {line}" for line in lines))
-    console.print(f"  rerun    {escape(trace.again)}")
+    console.print(f"  rerun    {_literal(trace.again)}")
 
 
-def _print_violation(console: Console, where: str, violation: ViolationRecord) -> None:
+def _print_violation(console: Console, violation: ViolationRecord) -> None:
     broken = rule(violation.rule)
-    lead = "violates the rules"  # Scripts rely on the verdict being the first word.
-    _print(console, describe_mismatch(violation.got, violation.allowed, violation.event, lead))
-    console.print(f"[red]violates {broken.id}[/red] {where}")
     if violation.or_else is not None:
-        console.print(f"      [red]or {violation.or_else.rule}[/red] (one of these two)")
+        console.print(f"  rules    {broken.id} or {violation.or_else.rule} (one of these two)")
     _print(console, f"  got      {violation.event}: {violation.got}")
     for number, allowed in enumerate(violation.allowed):
         _print(console, f"  {'allowed' if number == 0 else 'or     '}  {allowed}")
@@ -199,10 +202,10 @@ def _print_violation(console: Console, where: str, violation: ViolationRecord) -
 
 def _print_readings(console: Console, trace: TraceReport) -> None:
     names = ", ".join(trace.consistent_with or ()) or "none of the readings"
-    console.print(f"  consistent with  {escape(names)}")
+    console.print(f"  consistent with  {_literal(names)}")
     for report in reading_reports(trace):
         if report.verdict != "conforms":
-            console.print(escape(_rejection_line(report)))
+            console.print(_literal(_rejection_line(report)))
 
 
 def _rejection_line(report: ReadingReport) -> str:
@@ -220,8 +223,10 @@ def _print_evidence(console: Console, evidence: EvidenceRecord) -> None:
     if evidence.outcome == "inferred":
         console.print("  the outcome was inferred, not reported, so this is not evidence:")
     if not evidence.ambiguities:
-        console.print(f"  no evidence for or against any choice (base: {escape(evidence.next_to)})")
+        console.print(
+            f"  no evidence for or against any choice (base: {_literal(evidence.next_to)})"
+        )
     for item in evidence.ambiguities:
-        console.print(f"  {item.ambiguity}  {escape(item.question)}")
+        console.print(f"  {item.ambiguity}  {_literal(item.question)}")
         console.print(f"       supported  {', '.join(item.supported)}")
         console.print(f"       refuted    {', '.join(item.refuted)}")

@@ -10,7 +10,7 @@ from rich.console import Console
 from rich.segment import Segment
 from rich.text import Text
 
-from clusckpt.files.messages import printable
+from clusckpt.files.messages import escaped, printable
 
 PLAIN_WIDTH = 100
 """The width of a report when the output is not a terminal."""
@@ -53,11 +53,12 @@ def wrapped(lines: Iterable[str], width: int = PLAIN_WIDTH) -> Iterator[str]:
     """Wrap the lines of a report, and indent each continuation to the end of the line's label.
 
     Commands and compared values stay whole, to be copied. A break replaces exactly one space.
+    A line break within a line comes from a name in the input, and is escaped.
 
     >>> [*wrapped(["  note  a  b c d", "  rerun  clusckpt check a"], 12)]
     ['  note  a  b', '        c d', '  rerun  clusckpt check a']
     """
-    for line in lines:
+    for line in map(escaped, lines):
         current, *words = [line] if _VERBATIM.match(line) else _SINGLE_SPACE.split(line)
         label = _LABEL.match(line)
         indent = " " * (label.end() if label and label.end() else 4)

@@ -75,7 +75,7 @@ def failure_message(trace: Trace, violation: Violation, condition: str = "") -> 
 def fitted(lines: Sequence[str], width: int) -> Sequence[str]:
     """Wrap a counterexample, unless that makes it too long: one line per step is then clearer."""
     narrow = [*wrapped(lines, width)]
-    return narrow if len(narrow) <= MAX_LINES else lines
+    return narrow if len(narrow) <= MAX_LINES else [*map(escaped, lines)]
 
 
 def program_lines(start: ResetParams, calls: Sequence[events.AnyEvent]) -> list[str]:

@@ -187,10 +187,8 @@ def describe_violation(violation: Violation | ViolationRecord) -> tuple[str, ...
     )
 
 
-def describe_mismatch(
-    got: str, allowed: Sequence[str], call: str = "", lead: str = "Mismatch"
-) -> str:
-    r"""Return the first line of a report: what is wrong, and where.
+def describe_mismatch(got: str, allowed: Sequence[str], call: str = "") -> str:
+    r"""Summarize a violation in one line: what is wrong, and where.
 
     >>> describe_mismatch("Acme on N2: Port = 1", ["Acme on N2: Port = 2"])
     'Mismatch in Acme on N2: Port = 1 (expected: Port = 2)'
@@ -205,7 +203,7 @@ def describe_mismatch(
     if others := results[2:]:
         expected.append(counted(len(others), "other result"))
     return (
-        f"{lead} in {without_middle(subject, _PART_WIDTH)}: "
+        f"Mismatch in {without_middle(subject, _PART_WIDTH)}: "
         f"{around_difference(found, results[0], _PART_WIDTH)} (expected: {' or '.join(expected)})"
     )
 

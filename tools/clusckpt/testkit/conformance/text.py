@@ -4,7 +4,7 @@ import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 
-from clusckpt.files.messages import counted
+from clusckpt.files.messages import counted, escaped
 from clusckpt.pages.console import PLAIN_WIDTH, wrapped
 from clusckpt.pages.counterexample import fitted
 from clusckpt.pages.descriptions import describe_mismatch
@@ -49,18 +49,13 @@ def text(
         *_warning_lines(document),
         _summary(document),
     )
-    return tuple(map(_escaped, lines))
+    return tuple(map(escaped, lines))  # Names and messages come from the implementation.
 
 
 def caveats(document: ConformanceReport) -> tuple[str, ...]:
     """Return the lines that qualify the verdict: what was not tested, and any errors."""
     resumed = [_resumed(document)] if document.resumed else []
     return (*resumed, *_not_tested_lines(document), *_warning_lines(document))
-
-
-def _escaped(line: str) -> str:
-    """Escape unprintable characters: names and messages come from the implementation."""
-    return "".join(char if char.isprintable() else f"\\u{ord(char):04x}" for char in line)
 
 
 def _resumed(document: ConformanceReport) -> str:
