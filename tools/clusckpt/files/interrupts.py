@@ -1,5 +1,6 @@
 """Raise `KeyboardInterrupt` safely: at Ctrl-C, or at SIGTERM, with which CI ends a job."""
 
+import os
 import signal
 import threading
 from collections.abc import Iterator
@@ -45,3 +46,28 @@ def _is_unsafe_to_interrupt(frame: FrameType) -> bool:
     name = frame.f_code.co_name
     is_partly_initialized = name == "__init__" and hasattr(frame.f_locals.get("self"), "__del__")
     return is_partly_initialized or name in {"__del__", "from_param", "__hash__", "__eq__"}
+
+
+_forking = threading.local()
+
+
+def _before_fork() -> None:
+    """Hold SIGTERM back. A child would otherwise lose one that comes before `_after_fork`."""
+    is_ours = signal.getsignal(signal.SIGTERM) is _interrupt
+    _forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM]) if is_ours else None
+
+
+def _after_fork(*, is_child: bool) -> None:
+    """Let SIGTERM end a worker of the system under test, as it does without our handler."""
+    if _forking.mask is not None:
+        if is_child:
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        signal.pthread_sigmask(signal.SIG_SETMASK, _forking.mask)
+
+
+if hasattr(os, "register_at_fork"):  # Windows cannot fork.
+    os.register_at_fork(
+        before=_before_fork,
+        after_in_parent=lambda: _after_fork(is_child=False),
+        after_in_child=lambda: _after_fork(is_child=True),
+    )
