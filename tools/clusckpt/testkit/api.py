@@ -1,5 +1,7 @@
 """`clusckpt.conform`: the conformance run as a function."""
 
+import sys
+import warnings
 from collections.abc import Iterable, Sequence
 from contextlib import closing
 from signal import SIGTERM
@@ -22,7 +24,7 @@ from clusckpt.testkit.conformance.sandbox import Sandbox
 from clusckpt.testkit.exclusions import input_kinds
 from clusckpt.testkit.systems.objects import Factory, ReportingSystem
 from clusckpt.testkit.systems.process import ProcessSystem
-from clusckpt.testkit.systems.system import SystemUnderTest
+from clusckpt.testkit.systems.system import Fault, FaultKind, SystemUnderTest
 from clusckpt_spec.formats.conformance import ConformanceReport
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import rule
@@ -54,7 +56,8 @@ def conform(  # noqa: PLR0913 - the options of the command
     `CheckpointMachine` tests it; or an object with the adapter protocol's methods (`initialize`,
     `reset`, `call`, `observe`, `close`); or an adapter command as a list of words. By default, only
     the random suite shrinks its failures, with at most 1,000 resets of a class and 100 of an
-    adapter. `print(report)` prints the text report.
+    adapter. `print(report)` prints the text report. If a method of the class raises an exception,
+    the report has a fault, and a `RuntimeWarning` shows the traceback.
 
     >>> import sys
     >>> conform([sys.executable, "-m", "clusckpt.testkit.systems"], budget=1).verdict
@@ -101,7 +104,20 @@ def conform(  # noqa: PLR0913 - the options of the command
             interrupt = KeyboardInterrupt()
             interrupt.add_note(str(report(result)))
             raise interrupt
+        for fault in (recorded.fault for recorded in result.faults):
+            if fault.kind is FaultKind.RAISES:
+                _warn_of_exception(fault)
         return report(result)
+
+
+def _warn_of_exception(fault: Fault) -> None:
+    """Show the traceback, because a script may never look at the report."""
+    head = f"clusckpt.conform: the class under test raised an exception at {fault.method}"
+    message = "\n".join((head, *fault.output))
+    try:
+        warnings.warn(message, RuntimeWarning, stacklevel=3)
+    except RuntimeWarning:  # With `-W error`, the call must still return its report.
+        sys.stderr.write(f"RuntimeWarning: {message}\n")
 
 
 def _open_system(
