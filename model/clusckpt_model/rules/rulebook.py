@@ -58,6 +58,8 @@ class Rulebook:
             implementations. For example, they may capture at any time while a resource is online,
             or leave an unmonitored key container unsaved.
         captures_any_time: allows the first of those freedoms alone.
+        may_skip_early_restores: makes each restore at a move (A30) and each eager replication
+            (A31) optional, as they are when they are an open choice.
     """
 
     reading: Reading
@@ -74,6 +76,7 @@ class Rulebook:
     target: Target = owner_node
     of_product: bool = False
     captures_any_time: bool = False
+    may_skip_early_restores: bool = False
 
     def chooses(self, ambiguity: AmbiguityID, choice: str) -> bool:
         """Return whether the reading makes a choice. New code uses the predicates of `Reading`."""

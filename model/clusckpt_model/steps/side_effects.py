@@ -42,8 +42,8 @@ def with_side_effects(
     if outcome.rule is not RuleID.RESTORE_DATABASE:
         ends = replicate_captures(rules, before, transition)
     if isinstance(event, RegistryWrite):
-        # A write has one outcome, which skips blocked nodes. `resendable` allows the others.
-        ends = [min(ends, key=lambda end: len(end.moves))]
+        # A write has one outcome, in which a product skips what it may. `resendable` has the rest.
+        ends = [(min if rules.of_product else max)(ends, key=lambda end: len(end.moves))]
     if rules.restores_at_move and (moved := _moved_resources(before, outcome.state)):
         ends = [end for start in ends for end in _restore_at_move(rules, start, moved)]
     for end in ends:
@@ -120,7 +120,9 @@ def _replicate(
     state = transition.state
     entry = state.resources[name].checkpoints[checkpoint]
     written = write_stored_copy(transition, node, name, entry, rules.replacing(state, name, entry))
-    if rules.of_product and restore_blocker(rules, state, name, node, entry) is not None:
+    if rules.may_skip_early_restores or (
+        rules.of_product and restore_blocker(rules, state, name, node, entry) is not None
+    ):
         yield transition
     yield written.to(written.state, move=Move("replicate", (name, checkpoint, node)))
 
@@ -161,6 +163,7 @@ def _try_at_move(
     rules: Rulebook, transitions: frozenset[Transition], name: Folded, entry: Checkpoint
 ) -> Iterator[Transition]:
     """Restore one checkpoint. It may be skipped if it is blocked, or if its batch is (A26)."""
+    yield from transitions if rules.may_skip_early_restores else ()
     for transition in transitions:
         state, node = transition.state, transition.state.owner_of(name)
         yield write_stored_copy(transition, node, name, entry, rules.replacing(state, name, entry))

@@ -74,14 +74,16 @@ class ConformSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True, o
     """How `clusckpt conform` checked a trace: it allowed whatever no document forbids.
 
     `own_choices` lists, by reading, the choices in which the implementation differs from it.
-    `settled` is true if no resource is pending after a line, as the adapter protocol guarantees.
+    `settled` is true if each call has finished by the end of its line, as an adapter promises.
     `all_choices` is true if the run ruled out every further choice. Releases up to 0.6.0 could miss
     one, so `clusckpt check` completes their lists.
+    `tries_choices` is true if the run adopted no choices, and reported one as `unspecified`.
     """
 
     own_choices: dict[str, tuple[OwnChoice, ...]] = {}
     settled: bool = False
     all_choices: bool = False
+    tries_choices: bool = False
 
 
 class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -8,10 +8,11 @@ from random import Random
 
 import pytest
 
+from clusckpt.checking.decision import decision_for
 from clusckpt.checking.options import CheckOptions
-from clusckpt.checking.search import BudgetedLines, decide
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle.budget import work_budget
+from clusckpt.oracle.decide import BudgetedLines
 from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.histories.plan import Plan, plans_for
@@ -30,7 +31,7 @@ def verdict(text, *, strict=False):
     """Return the verdict word of `check`, with a question mark if it needs an assumption."""
     trace = parse_trace(text, "generated")
     options = CheckOptions(other_readings=False, strict=strict)
-    done = decide(trace.header, BudgetedLines(trace.lines), options)
+    done = decision_for(trace.header, BudgetedLines(trace.lines), options)
     return done.judgement.kind.value + "?" * bool(done.assumptions)
 
 

@@ -8,11 +8,12 @@ from random import Random
 import pytest
 from msgspec import structs
 
+from clusckpt.checking.decision import decision_for
 from clusckpt.checking.options import CheckOptions
-from clusckpt.checking.search import BudgetedLines, decide
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.budget import work_budget
+from clusckpt.oracle.decide import BudgetedLines
 from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.histories import search
 from clusckpt.oracle.histories.expansion import history_of
@@ -43,7 +44,7 @@ def verdict(text, *, strict=False):
     """Return the verdict word of `check`, with a question mark if it needs an assumption."""
     trace = parse_trace(text, "generated")
     options = CheckOptions(other_readings=False, strict=strict)
-    done = decide(trace.header, BudgetedLines(trace.lines), options)
+    done = decision_for(trace.header, BudgetedLines(trace.lines), options)
     return done.judgement.kind.value + "?" * bool(done.assumptions)
 
 

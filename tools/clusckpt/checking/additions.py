@@ -10,10 +10,9 @@ from msgspec import structs
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.messages import quoted
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, Violation, evidence
+from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, Violation, evidence, judge
 from clusckpt.oracle.accepted_run import exact_header
 from clusckpt.oracle.capture_delay import WithCaptureDelay
-from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.histories.plan import solutions_at
 from clusckpt.oracle.histories.runs import Semantics
@@ -22,7 +21,7 @@ from clusckpt.oracle.ordinary import OrdinaryRun
 from clusckpt.oracle.ordinary.run import longest_delay
 from clusckpt.oracle.partial_order import resource_of
 from clusckpt.oracle.passes import ordinary_report
-from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
+from clusckpt.oracle.policy import rulebook_for, with_choice
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt_model.names import fold_path, parse_path
 from clusckpt_model.rules import Part
@@ -82,7 +81,7 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
     except NotViolated:
         # The violation depends on unlogged events, or on a call that is in progress.
         return checked
-    if checked.options.strict:
+    if checked.is_strict:
         # The trials do not look ahead, so a slice may show a resource as pending and be ordinary.
         short = minimized.trace
         if ordinary_report(OrdinaryRun(short.header, short.lines, checked.rules)).violation is None:
@@ -106,7 +105,7 @@ def _steps_to_slice(
     has_choices = isinstance(history, History) and history.has_choices
     rules = {violation.rule, violation.or_else and violation.or_else.rule}
     for subset in relevant_steps(header.cluster, steps, violation) if has_choices else ():
-        has_bound = header.capture_delay is not None and not checked.options.strict
+        has_bound = header.capture_delay is not None and not checked.is_strict
         timed = [*WithCaptureDelay(subset, longest_delay(header))] if has_bound else subset
         plain = _plain_run(timed)
         own = checked.follower(exact_header(header), checked.rules).follow_all(plain).violation
@@ -171,14 +170,14 @@ def with_other_readings(checked: CheckedTrace) -> CheckedTrace:
     others = [other for other in WINDOWS_READINGS if other.name not in judgement.reports]
     if checked.slice is not None:
         short = checked.slice.trace
-        allowing = judge_as_saved(short.header, short.lines, others, keep_going=False).consistent
+        allowing = judge(short.header, short.lines, others, keep_going=False).consistent
         others = [reading for reading in others if reading.name in allowing]
         is_long = next(islice(checked.lines, MAX_SMALL_TRACE, None), None) is not None
         if allowing and (is_long or count_checkpoints(checked.header) > MAX_SMALL_TRACE):
             names = ", ".join(allowing)
             note = f"{names} would allow these lines, but observed Windows behaviour differs"
             return replace(checked, advice=(note, *checked.advice))
-    reports = judge_as_saved(checked.header, checked.lines, others, keep_going=False).reports
+    reports = judge(checked.header, checked.lines, others, keep_going=False).reports
     return replace(checked, judgement=replace(judgement, reports={**reports, **judgement.reports}))
 
 
@@ -187,7 +186,7 @@ def loses_recreated_key(file: TraceFile, checked: CheckedTrace) -> bool:
     if WINDOWS_OBSERVED.name not in checked.judgement.consistent or not _may_delete_root(file):
         return False
     followed = [with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")]
-    judgement = judge_as_saved(checked.header, checked.lines, followed, followed, keep_going=False)
+    judgement = judge(checked.header, checked.lines, followed, followed, keep_going=False)
     return judgement.kind is JudgementKind.VIOLATES
 
 

@@ -15,9 +15,9 @@ from typing import Any, Final
 
 import msgspec
 
+from clusckpt.checking.decision import decision_for
 from clusckpt.checking.log_defects import is_before, node_of
 from clusckpt.checking.options import CheckOptions
-from clusckpt.checking.search import BudgetedLines, Decision, decide
 from clusckpt.files.call_aliases import event_of_cmdlet
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.line_notations import seconds_of
@@ -26,6 +26,7 @@ from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import CutLine, TraceFile
 from clusckpt.files.trace_line import LINE_CALLS, line_of
 from clusckpt.oracle import JudgementKind, VerdictKind, Violation
+from clusckpt.oracle.decide import BudgetedLines, Decision
 from clusckpt.oracle.refused_writes import without_refused_writes
 from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats import events
@@ -123,7 +124,7 @@ class _Completions:
 
     def decision(self, added: Sequence[TraceLine], options: CheckOptions) -> Decision:
         lines = without_refused_writes(self._trace.header, self.merged(added))
-        return decide(self._trace.header, BudgetedLines(lines, options.budget), options)
+        return decision_for(self._trace.header, BudgetedLines(lines, options.budget), options)
 
     def whole_line(self, cut: CutLine) -> TraceLine | None:
         """Return the line if it is certain. A crash during `Stopped` is not an orderly stop."""

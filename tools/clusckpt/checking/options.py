@@ -7,6 +7,7 @@ from typing import Final
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import invalid, shell_command
 from clusckpt.oracle import WINDOWS_READINGS
+from clusckpt.oracle.policy import Policy
 from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
@@ -41,7 +42,7 @@ class CheckOptions:
         reading_argument: the value of `--reading` that selects it.
         by_all: whether the trace passes if any Windows reading allows it.
         assume_failures: whether a resource that is observed as Failed may have failed for a reason
-            of its own. None selects the default, see `assumes_failures`.
+            of its own. None selects the default, see `Policy.for_trace`.
         other_readings: whether to replay every trace under the readings that do not decide. If
             false, they check violations only.
         evidence: whether to report which ambiguity choices the trace supports or refutes.
@@ -73,24 +74,17 @@ class CheckOptions:
         is_every = self.by_all or self.other_readings or self.evidence
         return tuple(READINGS.values()) if is_every and self.reading is None else self.deciding
 
-    def assumes_failures(self, header: Header) -> bool:
-        """Return whether unlogged resource failures are assumed in the trace with this header.
-
-        By default they are under `windows-observed`, named or not, which describes real clusters.
-        `conform` records every failure that it causes, so its traces need no assumption.
-        Strict mode assumes nothing.
-        """
-        if self.assume_failures is not None:
-            return self.assume_failures
-        return not self.strict and header.conform is None and self.deciding == (WINDOWS_OBSERVED,)
-
-    def tries_open_choices(self, header: Header) -> bool:
-        """Return whether a violation is `unspecified` if a choice that no source forbids avoids it.
-
-        A named reading is applied as it is. So is strict mode, and so is a trace that `conform`
-        saved, whose header has the implementation's choices.
-        """
-        return self.reading is None and not self.strict and header.conform is None
+    def policy(self, header: Header) -> Policy:
+        """Return the policy for the trace that has this header."""
+        return Policy.for_trace(
+            header,
+            self.deciding,
+            is_named=self.reading is not None,
+            reported=self.readings,
+            strict=self.strict,
+            assume_failures=self.assume_failures,
+            budget=self.budget,
+        )
 
     def named(self, name: str) -> Reading:
         """Return the reading that a report names."""

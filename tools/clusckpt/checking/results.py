@@ -10,8 +10,8 @@ from clusckpt.oracle import Evidence, Judgement
 from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.ordinary import OrdinaryFollower
 from clusckpt.oracle.passes import Findings
+from clusckpt.oracle.policy import rulebook_for
 from clusckpt.oracle.rule_coverage import VerdictBasis
-from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import Slice
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.check import AssumptionRecord, LogFile, LogWarning
@@ -84,9 +84,14 @@ class CheckedTrace:
         return rulebook_for(self.header, self.options.named(self.judgement.deciding_report.reading))
 
     @property
+    def is_strict(self) -> bool:
+        """Whether the verdict is about the ordinary run alone."""
+        return self.findings.is_strict if self.findings else self.options.strict
+
+    @property
     def follower(self) -> FollowerFactory:
         """What replays the lines, or a slice of them, with the same result."""
-        return OrdinaryFollower if self.options.strict else follower_for
+        return OrdinaryFollower if self.is_strict else follower_for
 
     def numbered_slice(self) -> list[TraceLine]:
         """Return the lines of the slice, with their numbers in the whole trace."""

@@ -44,7 +44,7 @@ def _why_no_vector(result: CheckedTrace, found: Slice) -> str:
     """A vector binds every implementation, so a violation of the ordinary run is not enough."""
     trace = found.trace
     if (
-        result.options.strict
+        result.is_strict
         and not follower_for(trace.header, result.rules).follow_all(trace.lines).violation
     ):
         return "no vector: the rules allow these lines outside the ordinary run"

@@ -6,10 +6,10 @@ from dataclasses import replace
 from typing import Final
 
 from clusckpt.checking import additions
+from clusckpt.checking.decision import decision_for, with_missed_choices
 from clusckpt.checking.log_defects import log_defects
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
-from clusckpt.checking.search import BudgetedLines, Decision, decide, with_missed_choices
 from clusckpt.checking.time_outs import time_out_advice
 from clusckpt.checking.unobserved import WriteCoverage
 from clusckpt.files.errors import UnusableInput
@@ -17,13 +17,14 @@ from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import JudgementKind
 from clusckpt.oracle.budget import OutOfWork, Progress
+from clusckpt.oracle.decide import BudgetedLines, Decision
 from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.initial_values import header_hint
 from clusckpt.oracle.ordinary import causes
+from clusckpt.oracle.policy import is_from_system, tolerance_notes
 from clusckpt.oracle.refused_writes import without_refused_writes
 from clusckpt.oracle.resource_failures import is_failure
 from clusckpt.oracle.rule_coverage import verdict_basis
-from clusckpt.oracle.saved_by_conform import tolerance_notes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 from clusckpt_spec.formats.trace import TraceLine
 
@@ -60,11 +61,11 @@ def check_trace(
         coverage = WriteCoverage(trace.header, trace.lines)
         effective = without_refused_writes(trace.header, coverage.lines)
         lines = BudgetedLines(effective, options.budget, searching)
-        done = done or decide(trace.header, lines, options)
+        done = done or decision_for(trace.header, lines, options)
         if (header := with_missed_choices(trace.header, lines, done, options)) != trace.header:
-            trace, done = replace(trace, header=header), decide(header, lines, options)
+            trace, done = replace(trace, header=header), decision_for(header, lines, options)
         checked = _Additions(trace, lines, done, options).added(progress)
-        if done.has_passed and trace.header.conform is None:
+        if done.has_passed and not is_from_system(trace.header):
             with secondary_output(f"list the untested writes of {trace.path}", requested=False):
                 checked = replace(checked, advice=(*checked.advice, *coverage.advice()))
     return replace(checked, errors=tuple(errors))
@@ -145,7 +146,7 @@ class _Additions:
                 advice += additions.crash_after_stop(checked)
             with self._part("look for a value that the header lacks"):
                 advice += filter(None, [header_hint(trace.header, trace.lines, report.violation)])
-        if self._options.strict and (found := self._done.deciding).ordinary.violation:
+        if (found := self._done.deciding).is_strict and found.ordinary.violation:
             with self._part("look for a cause"):
                 advice += filter(None, [causes.suggestion(found.run, found.ordinary)])
         return advice
@@ -156,8 +157,9 @@ class _Additions:
         violation = judgement.deciding_report.violation
         if judgement.kind not in additions.SLICEABLE or violation is None:
             return None
-        if self._options.assumes_failures(header) or header.conform or not is_failure(violation):
+        is_assumed = self._options.policy(header).assumes_failures
+        if is_assumed or is_from_system(header) or not is_failure(violation):
             return None
         options = replace(self._options, assume_failures=True, other_readings=False, evidence=False)
-        lenient = decide(header, self._lines, options)
+        lenient = decision_for(header, self._lines, options)
         return violation.line if lenient.progress > self._done.progress else None

@@ -22,8 +22,8 @@ from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched, follower_for
 from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.histories.steps import Run
+from clusckpt.oracle.policy import rulebook_for
 from clusckpt.oracle.refused_writes import without_refused_writes
-from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt_model.names import (
     Folded,
     FoldedPath,

@@ -3,6 +3,9 @@
 The oracle tracks every model state that is consistent with the lines so far. A line that leaves no
 state is a violation. `replay` checks a trace under one reading, and `judge` under several.
 
+Every entry point builds a `policy`. `decide` gives the verdict on a whole trace under it, and
+`live` follows a running system and hands its rejections to `decide`.
+
 Start with the module `replay`, which defines the follower (the object that consumes a trace line by
 line), and `line`, which applies one line to a list of states. `factored` is the faster
 implementation that the commands use. `observation` compares states with what was observed, `blame`
@@ -35,9 +38,9 @@ from clusckpt.oracle.judgement import (
     Judgement,
     JudgementKind,
     OpenChoice,
-    for_products,
     judge,
 )
+from clusckpt.oracle.policy import for_products
 from clusckpt.oracle.underspecified import with_open_choices
 from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
 

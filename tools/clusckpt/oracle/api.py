@@ -7,8 +7,8 @@ Code inside the project calls the unchecked functions directly.
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
-from itertools import chain, islice, takewhile, tee
 from typing import Any, Final, cast
 
 from clusckpt.files.conversion import plain
@@ -22,12 +22,11 @@ from clusckpt.files.trace_line import LINE_CALLS, event_of, is_extended, line_of
 from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.factored import replay as unchecked_replay
 from clusckpt.oracle.factored.bounded import is_standard
-from clusckpt.oracle.followers import follower_for
-from clusckpt.oracle.histories.expansion import History, history_of
-from clusckpt.oracle.ordinary import OrdinaryRun
-from clusckpt.oracle.passes import binds_every_run, counted_report, ordinary_report
-from clusckpt.oracle.refused_writes import without_refused_write, without_refused_writes
-from clusckpt.oracle.saved_by_conform import rulebook_for
+from clusckpt.oracle.histories.expansion import history_of
+from clusckpt.oracle.live import LiveCheck
+from clusckpt.oracle.passes import counted_report
+from clusckpt.oracle.policy import Policy, is_settled, rulebook_for
+from clusckpt.oracle.refused_writes import without_refused_writes
 from clusckpt.oracle.verdict import Report
 from clusckpt_model.initial import initial_state as unchecked_state
 from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook
@@ -168,34 +167,22 @@ def replay(
         is_history = isinstance(lines, Sequence) and any(
             isinstance(line, TraceLine) and orders_by_time(line) for line in lines
         )
-        if header.capture_delay is None and header.skew is None and not is_history:
-            # Read only as far as needed, unless the trace turns out to be a history.
-            checked, every = tee(checked)
-            effective = map(partial(without_refused_write, header), takewhile(_is_plain, checked))
-            report = _replay(header, rules, effective)
-            first = [*islice(every, report.explained + 1)]
-            if all(map(_is_plain, first)):
-                return report
-            checked = chain(first, every)
-        every_line = tuple(without_refused_writes(header, tuple(checked)))
-        timed = with_stated_delay(header, history_of(header, every_line) or every_line)
-        if header.capture_delay is not None and isinstance(timed, History) and is_standard(rules):
-            # Without a fixed order, only the ordinary run can describe a late capture.
-            run = OrdinaryRun(header, timed, rules)
-            if binds_every_run(run, report := ordinary_report(run)):
-                return report
-        return counted_report(partial(_replay, header, rules), timed)
-
-
-def _replay(header: Header, rules: Rulebook, lines: Iterable[TraceLine]) -> Report:
-    """Apply the header's `conform` field, unless the rulebook has clauses of its own."""
-    if header.conform is None or rules != unchecked_rulebook(rules.reading):
-        return unchecked_replay(header, lines, rules)
-    return follower_for(header, rulebook_for(header, rules.reading)).follow_all(lines)
-
-
-def _is_plain(line: TraceLine) -> bool:
-    return not is_extended(line)
+        if not is_standard(rules):  # Only the reference follower can apply clauses of its own.
+            every = tuple(without_refused_writes(header, tuple(checked)))
+            timed = with_stated_delay(header, history_of(header, every) or every)
+            return counted_report(partial(unchecked_replay, header, rules=rules), timed)
+        if rules == unchecked_rulebook(rules.reading):
+            rules = rulebook_for(header, rules.reading)
+        live = LiveCheck(header, Policy((rules,), calls_finish=is_settled(header)))
+        live.is_history |= is_history or header.capture_delay is not None
+        for line in checked:
+            # An earlier line must learn of a value that only a later one names.
+            live.is_history |= is_extended(line)
+            live.follow(line)
+            if live.followers[rules.reading.name].has_ended:
+                break
+        report = live.judgement.deciding_report
+        return replace(report, violations=report.violations[:1])
 
 
 def rulebook(reading: Reading) -> Rulebook:

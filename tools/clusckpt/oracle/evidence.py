@@ -5,11 +5,11 @@ ambiguity's choices explain every line and others do not. A choice is not refute
 reading that makes it explains the trace, or if a trial is undecided.
 """
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from types import MappingProxyType
 
 from clusckpt.oracle.followers import follower_for
+from clusckpt.oracle.policy import is_from_system, with_choice
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.rules import Rulebook, rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
@@ -85,18 +85,7 @@ def record_ambiguities(
     return answer, tuple(choices)
 
 
-def with_choice(reading: Reading, ambiguity: AmbiguityID, choice: str) -> Reading:
-    """Return a copy of a reading with a different choice for one ambiguity.
-
-    >>> from clusckpt_spec.readings import MSCS_PAGE
-    >>> with_choice(MSCS_PAGE, AmbiguityID.A43, "since-2008").name
-    'mscs-page with A43 since-2008'
-    """
-    choices: Mapping[AmbiguityID, str] = MappingProxyType({**reading.choices, ambiguity: choice})
-    return replace(reading, name=f"{reading.name} with {ambiguity} {choice}", choices=choices)
-
-
 def _verdict(trace: Trace, rules: Rulebook) -> VerdictKind:
-    if trace.header.conform is not None:
+    if is_from_system(trace.header):
         rules = replace(rules, of_product=True)
     return follower_for(trace.header, rules).follow_all(trace.lines).kind

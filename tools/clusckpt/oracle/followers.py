@@ -11,7 +11,7 @@ from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.histories.steps import Step
-from clusckpt.oracle.line import is_settled
+from clusckpt.oracle.policy import is_settled
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Report
 from clusckpt_model.rules import Rulebook

@@ -1,34 +1,21 @@
 """Check a trace under several readings in one pass, and combine their verdicts."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
 
-from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.histories.expansion import history_of
+from clusckpt.oracle.policy import rulebook_for
 from clusckpt.oracle.verdict import Report, VerdictKind
-from clusckpt_model.rules import Rulebook, rulebook
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 
 WINDOWS_READINGS: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED)
 """The readings that describe Windows. A trace of a Windows cluster should satisfy one of them."""
-
-
-def for_products(reading: Reading) -> Reading:
-    """Return the variant of a reading that applies to third-party products, with the same name.
-
-    Windows stops capturing a root that was deleted and recreated (A45), but no document forbids a
-    product from continuing.
-
-    >>> for_products(WINDOWS_OBSERVED)[AmbiguityID.A45], for_products(MSCS_PAGE) is MSCS_PAGE
-    ('either', True)
-    """
-    if not reading.ignores_recreated_root:
-        return reading
-    return replace(reading, choices={**reading.choices, AmbiguityID.A45: "either"})
 
 
 PRODUCT_READINGS: Final = (MSCS_PAGE, KB174070, WINDOWS_OBSERVED)
@@ -145,13 +132,14 @@ def judge(
         deciding: the readings that determine the combined verdict.
         keep_going: whether to continue after the first violation.
     """
-    reports = _reports_by_reading(header, lines, map(rulebook, readings), keep_going=keep_going)
+    rulebooks = [rulebook_for(header, reading) for reading in readings]
+    reports = reports_by_reading(header, lines, rulebooks, keep_going=keep_going)
     return Judgement(
         reports, tuple(reading.name for reading in deciding if reading.name in reports)
     )
 
 
-def _reports_by_reading(
+def reports_by_reading(
     header: Header,
     lines: Iterable[TraceLine],
     rulebooks: Iterable[Rulebook],
@@ -167,7 +155,7 @@ def _reports_by_reading(
         keep_going: whether to continue after the first violation.
     """
     followers = {
-        rules.reading.name: FactoredFollower(header, rules, keep_going=keep_going)
+        rules.reading.name: follower_for(header, rules, keep_going=keep_going)
         for rules in rulebooks
     }
     history = history_of(header, lines)

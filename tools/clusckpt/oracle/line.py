@@ -30,14 +30,16 @@ from clusckpt_model.registry import (
     put_key,
     value_of,
 )
-from clusckpt_model.rules import Rulebook
-from clusckpt_model.state import CheckpointKind, CheckpointName, ClusterState, Container
+from clusckpt_model.rules import Part, Rulebook
+from clusckpt_model.state import STOPPED, CheckpointKind, CheckpointName, ClusterState, Container
+from clusckpt_model.steps.dependencies import should_auto_start, transitive_dependencies
 from clusckpt_model.steps.elementary import enter_state
+from clusckpt_model.steps.ownership import failover_targets
 from clusckpt_spec.api.states import ResourceState, state_from_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import Header, Observation, ObservedKey, ObservedTree, TraceLine
+from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree, TraceLine
 
 MAX_REPAIRED: Final = 8
 """The most states that are repaired and kept after a violation."""
@@ -173,7 +175,7 @@ def apply_line(
         line: the event, with its status and the observation made right after it.
         rules: the rulebook of the reading to apply.
         earlier: the observation right before the line, which shows what the event changed.
-        settled: whether every move has ended by the end of its line, as an adapter guarantees.
+        settled: whether the call has finished by the end of its line; see `has_finished`.
 
     Raises:
         TooManyCandidates: if the number of possible states exceeds the limit.
@@ -189,6 +191,8 @@ def apply_line(
     results = apply_event(before, line.event, rules, slow_move=slow_move)
     returned = [candidate for candidate in results if status_matches(candidate, line)]
     possible = closure(returned, rules, with_log=log_observed, online=observed_online(line))
+    if settled:
+        possible = [found for found in possible if has_finished(found, line.event)] or possible
     comparer = ObservationComparer(line, rules.reading)
     mismatches_by_candidate = [list(comparer.mismatches(candidate)) for candidate in possible]
     matching = [
@@ -223,9 +227,28 @@ def is_pending_move(line: TraceLine) -> bool:
     return is_move and has_status(line, Status.ERROR_IO_PENDING)
 
 
-def is_settled(header: Header) -> bool:
-    """Return whether a header guarantees that nothing is in progress after a line."""
-    return header.conform is not None and header.conform.settled
+def has_finished(candidate: Candidate, event: AnyEvent) -> bool:
+    """Return whether a call that promises to finish can have returned in this state.
+
+    No resource is starting or stopping, unless it waits for a dependency that has failed. No group
+    is left on the node that has just crashed, and one that changed its owner has started there.
+    """
+    state = candidate.state
+    crashed = fold(event.node) if isinstance(event, events.NodeCrash) else None
+    for name, resource in state.resources.items():
+        match resource.state:
+            case ResourceState.ONLINE_PENDING:
+                providers = transitive_dependencies(state, [name])
+                is_due = not any(state.resources[other].state in STOPPED for other in providers)
+            case ResourceState.OFFLINE:
+                is_due = should_auto_start(state, name) and candidate.touches(
+                    Part.OWNER, resource.group
+                )
+            case other_state:
+                is_due = other_state is ResourceState.OFFLINE_PENDING
+        if is_due or (state.owner_of(name) == crashed and failover_targets(state, resource.group)):
+            return False
+    return True
 
 
 def status_matches(candidate: Candidate, line: TraceLine) -> bool:

@@ -4,7 +4,7 @@
 can change them. Most conforming traces need only the first.
 
 Within the full pass, the follower raises its own precision where a line needs it, which can mean
-reading the earlier lines again; see `factored.bounded`. `checking.search` takes the passes a second
+reading the earlier lines again; see `factored.bounded`. `decide` takes the passes a second
 time if a trace shows a failed resource without the failure.
 """
 
@@ -21,9 +21,9 @@ from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.histories.plan import solutions_at
 from clusckpt.oracle.histories.runs import Semantics
 from clusckpt.oracle.histories.steps import Run
-from clusckpt.oracle.line import is_settled
 from clusckpt.oracle.ordinary.run import OrdinaryFollower, OrdinaryRun, longest_delay, position_of
 from clusckpt.oracle.ordinary.unfinished import unfinished_work
+from clusckpt.oracle.policy import is_settled
 from clusckpt.oracle.resource_failures import recounted
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.rules import Rulebook
@@ -115,14 +115,20 @@ def _without_guesses(found: Findings) -> None:
 def _full(found: Findings) -> None:
     """Follow every run that the rules allow. In strict mode, only a violation counts."""
     run, ordinary = found.run, found.ordinary
-    if ordinary.kind is VerdictKind.CONFORMS or (found.is_strict and ordinary.violation):
+    if ordinary.kind is VerdictKind.CONFORMS:
         return
-    if binds_every_run(run, ordinary):
+    # If calls finish and no clock limits a capture, the cluster cannot be slow. The other runs
+    # have a blocked restore or a restart, which a class cannot log, so they assume nothing.
+    is_ordinary = is_settled(run.header) and all(line.at is None for line in run.lines)
+    found.is_strict &= not is_ordinary
+    if (found.is_strict and ordinary.violation) or binds_every_run(run, ordinary):
         return
     lines = with_stated_delay(run.header, run.lines)
     report = counted_report(follower_for(run.header, run.rules, keep_going=True).follow_all, lines)
     if report.violation or not found.is_strict:
         found.full, found.follower = report, follower_for
+    if is_ordinary:
+        found.ordinary = report
 
 
 def binds_every_run(run: OrdinaryRun, report: Report) -> bool:

@@ -10,13 +10,14 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from clusckpt.files.trace_line import is_extended, is_refused_write
+from clusckpt.oracle.policy import is_from_system
 from clusckpt_spec.formats.events import Observe
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
 def without_refused_write(header: Header, line: TraceLine) -> TraceLine:
     """Return an `Observe` line for a write that failed, and any other line unchanged."""
-    if line.returned and header.conform is None and is_refused_write(line):
+    if line.returned and not is_from_system(header) and is_refused_write(line):
         return replace(line, event=Observe(), returned=None)
     return line
 

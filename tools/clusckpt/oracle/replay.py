@@ -31,12 +31,12 @@ from clusckpt.oracle.histories.plan import Plan, plans_for
 from clusckpt.oracle.histories.reduction import Choice
 from clusckpt.oracle.histories.runs import Semantics
 from clusckpt.oracle.histories.search import Focus, OrderSearch
-from clusckpt.oracle.line import is_settled
 from clusckpt.oracle.missing.backtracking import backtrack
 from clusckpt.oracle.missing.exhaustive import can_enumerate, shortest_run
 from clusckpt.oracle.missing.log import IncompleteLog
 from clusckpt.oracle.missing.run import Step, apply_lines, apply_with_inference, assumptions_of
 from clusckpt.oracle.partial_order import ONLINE
+from clusckpt.oracle.policy import is_settled
 from clusckpt.oracle.state_set import ExplicitStates, States
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation, simultaneous_runs
 from clusckpt_model.initial import initial_state

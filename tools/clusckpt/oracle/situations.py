@@ -10,6 +10,7 @@ from typing import Final
 
 from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.line import call_failed
+from clusckpt.oracle.policy import is_from_system
 from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded, fold, overlap
@@ -114,7 +115,7 @@ class _Places:
         self._arrived: set[tuple[Folded, Folded]] = set()
         # Normally a start overwrites an earlier restore, and the header has all roots.
         self._is_plain = True
-        self._is_settled = header.conform is not None
+        self._is_settled = is_from_system(header)
         self._has_moved = self._may_be_pending = self.had_blocked_start = False
         self._blocked: set[Folded] = set()
         self.has_views = any(

@@ -13,22 +13,19 @@ from functools import partial
 from types import UnionType
 from typing import Final
 
-from msgspec import structs
-
 from clusckpt.oracle.budget import is_out_of_work
-from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.judgement import Judgement, JudgementKind, OpenChoice
 from clusckpt.oracle.ordinary.run import Exceptions, OrdinaryRun
 from clusckpt.oracle.passes import binds_every_run, ordinary_report, take_passes
-from clusckpt.oracle.saved_by_conform import rulebook_for
+from clusckpt.oracle.policy import rulebook_for, system_header, varied, with_choice
 from clusckpt.oracle.situations import relevant_ambiguities
 from clusckpt.oracle.verdict import Report, RuleBroken, VerdictKind
-from clusckpt_model.rules import Part, Rulebook, rulebook
+from clusckpt_model.rules import Part, Rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import ClusterResourceControl
-from clusckpt_spec.formats.trace import ConformSettings, Header, TraceLine
+from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 
@@ -219,8 +216,7 @@ class ChoiceSearch:
         own = differences(self.base, rules)
         for name, choice in (*own, *(entry[:2] for entry in OPEN_CHOICES)):
             if name not in self.settled and conflict.choices.get(name, choice) != choice:
-                reading = replace(with_choice(rules.reading, name, choice), name=rules.reading.name)
-                yield replace(rulebook(reading), of_product=rules.of_product)
+                yield varied(self.base, with_choice(rules.reading, name, choice))
 
 
 def _test(
@@ -250,7 +246,7 @@ def trial(header: Header, lines: Iterable[TraceLine], rules: Rulebook, line: int
     if mismatch and mismatch.part is Part.REGISTRY:
         if not any(isinstance(step.event, _FAILURE) for step in lines):
             return ordinary
-        run = replace(run, header=structs.replace(header, conform=ConformSettings(settled=True)))
+        run = replace(run, header=system_header(header))
     return take_passes(run, lambda _: nullcontext()).report
 
 

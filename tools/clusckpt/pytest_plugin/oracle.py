@@ -1,30 +1,26 @@
 """`CheckpointOracle`, the value of the `checkpoint_oracle` fixture."""
 
 import warnings
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import replace
+from functools import partial
 from os import PathLike, fspath
 from typing import TYPE_CHECKING, Final
 
-from clusckpt.checking.options import CheckOptions
-from clusckpt.checking.search import BudgetedLines, Decision, decide
+from clusckpt.checking.decision import with_assumptions
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.files.trace_line import is_extended, line_of
-from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
+from clusckpt.files.trace_line import line_of
+from clusckpt.oracle import Judgement, JudgementKind, Report
 from clusckpt.oracle.api import checked_header, require_iterable, rulebook
 from clusckpt.oracle.budget import OutOfWork, default_budget, work_budget
-from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.followers import follower_for
-from clusckpt.oracle.histories.whole_keys import ValueNames
-from clusckpt.oracle.refused_writes import without_refused_write, without_refused_writes
-from clusckpt.oracle.resource_failures import WithImpliedFailures
-from clusckpt.oracle.rule_coverage import rules_of_line, rules_tested
-from clusckpt.oracle.saved_by_conform import rulebook_for
+from clusckpt.oracle.live import LiveCheck
+from clusckpt.oracle.policy import Policy, system_header
+from clusckpt.oracle.refused_writes import without_refused_write
+from clusckpt.oracle.rule_coverage import rules_tested
 from clusckpt.oracle.underspecified import failure_of
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import failure_message
@@ -34,7 +30,7 @@ from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
-from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
+from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
 
 if TYPE_CHECKING:
@@ -101,26 +97,22 @@ class CheckpointOracle:
             _FIXTURE_NAME, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]"
         )
         self._readings = [rulebook(reading).reading for reading in readings]
-        self._are_named = readings is not DEFAULT_READINGS
-        self._options = CheckOptions(
-            assume_failures=assume_failures, other_readings=False, strict=strict
+        self._are_named, self._is_strict = readings is not DEFAULT_READINGS, strict
+        self._policy_for = partial(
+            Policy.for_trace,
+            readings=self._readings,
+            is_named=self._are_named,
+            strict=strict,
+            assume_failures=bool(assume_failures),
         )
-        self._has_failures = False
-        self._spent = 0
-        self._decisions: dict[str, Decision] = {}
         self._earlier_assumptions: tuple[AssumptionRecord, ...] = ()
-        self._followers: dict[str, FactoredFollower] = {}
-        self._header: Header | None = None
+        self._live: LiveCheck | None = None
         self._names: ClusterNames | None = None
-        self._values: ValueNames | None = None
-        self._is_history = False
-        self._lines: list[TraceLine] = []
         self._expected: RuleID | None = None
         self._earlier: list[Verdict] = []
         self._earlier_undecided = ""
         self._has_results = False
         self._watched: list[WatchedSystem] = []
-        self._tested: set[RuleID] = set()
 
     def begin(self, cluster: SmallCluster | Header | Cluster | str | PathLike[str]) -> None:
         """End any previous trace and start a new one, with all nodes up and all resources offline.
@@ -139,11 +131,8 @@ class CheckpointOracle:
         self._earlier_undecided = self._earlier_undecided or self._why_undecided()
         self._earlier_assumptions = self.all_assumptions
         header = _header_of(cluster)
-        self._header, self._names, self._lines = header, ClusterNames.of(header.cluster), []
-        self._expected, self._tested, self._has_failures = None, set(), False
-        self._decisions, self._values = {}, ValueNames(header)
-        self._is_history = header.skew is not None
-        self._start_followers(header)
+        self._live = LiveCheck(header, self._policy_for(header))
+        self._names, self._expected = ClusterNames.of(header.cluster), None
 
     def watch(
         self,
@@ -158,22 +147,16 @@ class CheckpointOracle:
         """
         from clusckpt.pytest_plugin.watched import WatchedSystem  # noqa: PLC0415 - slow to import
 
-        self._watched.append(WatchedSystem(system, _header_of(cluster or SmallCluster()), self.saw))
-        self.begin(self._watched[-1].header)
+        tries_choices = not (self._are_named or self._is_strict)
+        header = system_header(_header_of(cluster or SmallCluster()), tries_choices=tries_choices)
+        self._watched.append(WatchedSystem(system, header, self.saw))
+        self.begin(header)
         return self._watched[-1]
 
     def close(self) -> None:
         """Close the objects that `watch` created."""
         while self._watched:
             self._watched.pop().close()
-
-    def _start_followers(self, header: Header) -> None:
-        self._spent = 0
-        with work_budget(0):  # for caches of their own, so that other tests do not affect the count
-            self._followers = {
-                reading.name: follower_for(header, rulebook_for(header, reading))
-                for reading in self._readings
-            }
 
     def saw(
         self,
@@ -198,67 +181,19 @@ class CheckpointOracle:
             UnusableInput: if the arguments are not a valid trace line for this cluster.
         """
         __tracebackhide__ = True
-        _, names, values = self._require_begun()
+        live, names = self._require_begun()
         number = len(self._lines) + 2
         fields = line_fields(call, observed, keywords, FileLine(_FIXTURE_NAME, number))
         line = line_of(fields | {"returned": returned}, _FIXTURE_NAME, number, names)
-        self._lines.append(line)
-        self._decisions = {}
-        values.learn(line)
-        line = self._plain(line)
+        live.follow(line)
+        line = without_refused_write(live.header, line)
         self._has_results |= line.returned is not None or line.observed is not None
-        self._is_history |= is_extended(line)
-        if self._is_history:
-            return
-        for step in WithImpliedFailures([line]) if self._has_failures else [line]:
-            self._follow(step)
-        if self._options.assume_failures and not self._has_failures and self._is_rejected:
-            self._retry_with_failures()
-        if self._is_rejected and self._expected is None:
+        if live.is_rejected and self._expected is None:
             self.check()
 
-    def _plain(self, line: TraceLine) -> TraceLine:
-        """Return a line as the followers need it."""
-        header, _, values = self._require_begun()
-        return without_refused_write(header, values.expanded(line))
-
-    def _budgeted_lines(self) -> BudgetedLines:
-        return BudgetedLines(without_refused_writes(self._require_begun()[0], self._lines))
-
-    def _retry_with_failures(self) -> None:
-        """Check the lines again with the failures that they imply, as `clusckpt check` does."""
-        implied = WithImpliedFailures([*map(self._plain, self._lines)])
-        steps = list(implied)
-        if self._header is not None and implied.failures:
-            self._has_failures, self._tested = True, set()
-            self._start_followers(self._header)
-            for step in steps:
-                self._follow(step)
-
-    def _follow(self, line: TraceLine) -> None:
-        units = default_budget(len(self._lines), len(self._followers)) - self._spent
-        with work_budget(units) as budget, suppress(OutOfWork):
-            for follower in self._followers.values():
-                follower.follow(line)
-            first = next(iter(self._followers.values()))
-            if not first.has_ended:
-                self._tested.update(rules_of_line(first, line))
-            elif violation := first.report().violation:
-                self._tested.add(violation.rule)
-        self._spent += budget.spent
-
     @property
-    def _is_rejected(self) -> bool:
-        """Whether no run explains the events under any reading, whatever comes later."""
-        followers = self._followers.values()
-        return not self._is_history and all(follower.has_violations for follower in followers)
-
-    def _decision(self, header: Header, reading: Reading) -> Decision:
-        """Check the whole trace as `clusckpt check` does."""
-        if reading.name not in self._decisions:
-            options = replace(self._options, reading=reading if self._are_named else None)
-            self._decisions[reading.name] = decide(header, self._budgeted_lines(), options)
-        return self._decisions[reading.name]
+    def _lines(self) -> Sequence[TraceLine]:
+        return self._live.lines if self._live else ()
 
     def check(self) -> None:
         """Assert that the events recorded so far violate no rule.
@@ -301,21 +236,7 @@ class CheckpointOracle:
     @property
     def judgement(self) -> Judgement:
         """The verdict on the events recorded so far, with a report for each reading."""
-        reports = {name: follower.report() for name, follower in self._followers.items()}
-        if (header := self._header) is None:
-            return Judgement(reports, tuple(reports))
-        # The followers only save work: they know neither the ordinary run nor the times of lines.
-        is_plain = not (self._is_history or self._options.strict) and header.capture_delay is None
-        for reading in self._readings:
-            if is_plain and reports[reading.name].kind is VerdictKind.CONFORMS:
-                continue
-            judgement = self._decision(header, reading).judgement
-            if judgement.kind is JudgementKind.UNDECIDED and self._is_rejected:
-                continue  # running out of work does not undo a violation that was found
-            if not self._are_named:
-                return judgement
-            reports[reading.name] = judgement.deciding_report
-        return Judgement(reports, tuple(reports))
+        return self._live.judgement if self._live else Judgement({}, ())
 
     @property
     def is_broken(self) -> bool:
@@ -325,13 +246,9 @@ class CheckpointOracle:
     @property
     def assumptions(self) -> tuple[AssumptionRecord, ...]:
         """What the recorded trace needs in order to conform, beyond the ordinary run."""
-        header, consistent = self._header, self.judgement.consistent
-        if header is None:
+        if self._live is None or not self.judgement.consistent:
             return ()
-        readings = [reading for reading in self._readings if reading.name in consistent]
-        return min(
-            (self._decision(header, reading).needed() for reading in readings), key=len, default=()
-        )
+        return with_assumptions(self._live.decision).needed()
 
     @property
     def all_assumptions(self) -> tuple[AssumptionRecord, ...]:
@@ -364,50 +281,46 @@ class CheckpointOracle:
     @property
     def trace(self) -> Trace | None:
         """The recorded trace, or None before `begin`."""
-        return None if self._header is None else Trace(self._header, tuple(self._lines))
+        return self._live.trace if self._live else None
 
     @property
     def consistent_readings(self) -> tuple[str, ...]:
         """The names of all built-in readings that explain the recorded trace."""
-        if self._header is None:
+        if self._live is None:
             return ()
-        options = replace(self._options, other_readings=True)
-        return decide(self._header, self._budgeted_lines(), options).judgement.consistent
+        policy = self._policy_for(
+            self._live.header, readings=DEFAULT_READINGS, reported=READINGS.values()
+        )
+        return self._live.decided_under(policy).judgement.consistent
 
     def verdicts(self) -> list[Verdict]:
-        """Return each trace's verdict, and the rules that it exercised under the first reading."""
-        if self.trace is None:
+        """Return each trace's verdict, and the rules that it tested under the first reading."""
+        if (live := self._live) is None:
             return []
-        tested = tuple(sorted(self._tested_by_history() if self._is_history else self._tested))
-        return [*self._earlier, (self.judgement.kind, tested)]
-
-    def _tested_by_history(self) -> Iterable[RuleID]:
-        report, reading = self.judgement.reports[self._readings[0].name], self._readings[0]
-        if self._header is None or not report.run:
-            return self._tested
-        with work_budget(default_budget(len(self._lines))), suppress(OutOfWork):
-            run = Trace(self._header, report.run)
-            return rules_tested(run, rulebook_for(self._header, reading))
-        return self._tested
+        rules, tested = live.policy.rulebooks[0], frozenset[RuleID]()
+        lines = tuple(live.decision.findings[rules.reading.name].lines)
+        with work_budget(default_budget(len(lines))), suppress(OutOfWork):
+            tested = rules_tested(Trace(live.header, lines), rules)
+        return [*self._earlier, (self.judgement.kind, tuple(sorted(tested)))]
 
     def text(self) -> str:
         """Return the recorded trace in the trace file format."""
         return "" if self.trace is None else dump_trace(self.trace)
 
-    def _require_begun(self) -> tuple[Header, ClusterNames, ValueNames]:
-        if self._header is None or self._names is None or self._values is None:
+    def _require_begun(self) -> tuple[LiveCheck, ClusterNames]:
+        if self._live is None or self._names is None:
             came, allowed = "a call to saw() before begin()", "begin(cluster) first, then saw(...)"
             raise UnusableInput(
                 _FIXTURE_NAME, None, came, allowed, "call begin(checkpoint_cluster)"
             )
-        return self._header, self._names, self._values
+        return self._live, self._names
 
     def _message(self, report: Report) -> str:
-        if self.trace is None or report.violation is None:
+        if (live := self._live) is None or report.violation is None:
             return ""
-        names = ", ".join(self._followers)
-        run = ", in the ordinary run" if self._options.strict and not self._is_rejected else ""
-        message = failure_message(self.trace, report.violation, f" under {names}{run}")
+        names = ", ".join(live.followers)
+        run = ", in the ordinary run" if self._is_strict and not live.is_rejected else ""
+        message = failure_message(live.trace, report.violation, f" under {names}{run}")
         pointer = f'   trace    in the report section "{TRACE_SECTION}", and from text()'
         return f"{message}\n{pointer}"
 

@@ -4,7 +4,6 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from clusckpt.testkit.conformance.execution import settled_header
 from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.systems.objects import OPERATIONS, Factory, ObjectSystem, event_of
@@ -21,7 +20,6 @@ class WatchedSystem:
         self._program = Program(ResetParams(header.cluster, header.registry), ())
         self._adapter.reset(self._program.start)
         self._capabilities = self._adapter.initialize()
-        self.header = settled_header(header, self._capabilities)
 
     def __getattr__(self, name: str) -> Any:  # noqa: ANN401 - any attribute of the object
         """Return an attribute of the object. An operation is checked when it is called."""

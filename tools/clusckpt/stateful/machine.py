@@ -19,9 +19,8 @@ from hypothesis.stateful import initialize, invariant, precondition, rule
 from clusckpt.files.interrupts import interruptible
 from clusckpt.files.messages import cut
 from clusckpt.files.trace_checks import ClusterNames, event_faults
-from clusckpt.oracle import Judgement
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
-from clusckpt.oracle.underspecified import failure_of, with_open_choices
+from clusckpt.oracle.underspecified import failure_of
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import failure_message
 from clusckpt.stateful.coverage import (
@@ -46,8 +45,8 @@ from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.stateful.strategies import registry_values, roots_of
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
-from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution
-from clusckpt.testkit.conformance.execution import extend_run, is_black_box, settled_header
+from clusckpt.testkit.conformance.checked_run import CheckedRun
+from clusckpt.testkit.conformance.execution import extend_run
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import Sandbox
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
@@ -71,7 +70,6 @@ from clusckpt_spec.formats.cluster import (
     Resource,
 )
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
@@ -208,7 +206,9 @@ class CheckpointMachine(Operations, PrintingMachine):
             )
             raise TypeError(message)
         self._rules = tolerant_rulebook(named_reading("reading", self.reading))
-        self._run = CheckedRun(program, [self._rules], settled=is_black_box(self._capabilities))
+        self._run = CheckedRun(
+            program, [self._rules], tries_open_choices=not self._names_a_reading()
+        )
         self._walk: Walk | None = None
         self._has_large_tree = False
         self._names = ClusterNames.of(self.cluster)
@@ -265,35 +265,23 @@ class CheckpointMachine(Operations, PrintingMachine):
             )
         if not run.has_ended or self._failure is not None:
             return
-        execution = run.execution(None)
-        if execution.violation and (broken := execution.violation.violation):
-            message = failure_message(execution.trace, broken)
+        (follower,) = run.followers.values()
+        if broken := follower.report().violation:
+            message = failure_message(run.trace, broken)
             errors = output_lines("stderr", error_output(self._adapter))
             text = "\n".join((message, *cluster_notes(self.cluster), *errors))
-            error = failure_of(self._judgement(execution), broken.rule, text)
+            error = failure_of(run.judgement, broken.rule, text)
             if self._examples is None:
-                for note in self._artifacts().trace_notes(self._trace()):
+                for note in self._artifacts().trace_notes(self._run.trace):
                     error.add_note(note)
                 raise error
             self._failure = error
         elif self._examples is None:
             hypothesis.reject()
 
-    def _judgement(self, execution: Execution) -> Judgement:
-        """Try the open choices as `clusckpt check` does, unless the user has named the reading."""
-        if self._names_a_reading():
-            return execution.judgement
-        header = settled_header(execution.trace.header, self._capabilities)
-        lines, settled = execution.trace.lines, WINDOWS_OBSERVED.reasons
-        return with_open_choices(execution.judgement, header, lines, [WINDOWS_OBSERVED], settled)
-
     def _names_a_reading(self) -> bool:
         owners = (self, *type(self).__mro__)
         return next(owner for owner in owners if "reading" in vars(owner)) is not CheckpointMachine
-
-    def _trace(self) -> Trace:
-        header = settled_header(self._run.program.header, self._capabilities)
-        return Trace(header, tuple(self._run.lines))
 
     def _artifacts(self) -> Artifacts:
         reading = self._rules.reading
@@ -471,7 +459,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         if not isinstance(error, Exception):
             return None
         case = msgspec.structs.replace(self._case, events=tuple(self._calls))
-        return Failure(error, self._trace(), case, self._start_lines())
+        return Failure(error, self._run.trace, case, self._start_lines())
 
     def _replay(self, case: Case) -> Failure | None:
         """Run a case, as a user who pastes its steps does."""

@@ -25,8 +25,8 @@ from clusckpt.oracle.factored.follower import FactoredProgress, ProductFollower
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, LineApplier
 from clusckpt.oracle.factored.upper_bound import UpperBound
 from clusckpt.oracle.histories.expansion import History
-from clusckpt.oracle.line import is_settled
 from clusckpt.oracle.missing.impossible import TraceFacts
+from clusckpt.oracle.policy import is_settled
 from clusckpt.oracle.replay import UNDECIDED_ERRORS, Follower, RunSearch
 from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_model.rules import Rulebook, rulebook
@@ -263,7 +263,9 @@ class FactoredFollower(ProductFollower):
 
 def is_standard(rules: Rulebook) -> bool:
     """Return whether a rulebook has only the clauses of its reading."""
-    return replace(rules, of_product=False) == rulebook(rules.reading)
+    return replace(rules, of_product=False, may_skip_early_restores=False) == rulebook(
+        rules.reading
+    )
 
 
 def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Report:

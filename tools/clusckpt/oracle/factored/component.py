@@ -15,19 +15,18 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from clusckpt.oracle.budget import spend
-from clusckpt.oracle.candidates import Candidate, TooManyCandidates, candidate_key
+from clusckpt.oracle.candidates import Candidate, NoLikelyState, TooManyCandidates, candidate_key
 from clusckpt.oracle.factored.cell import CellStates, both_ends
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.move_orders import MoveOrders
 from clusckpt.oracle.factored.projection import join
 from clusckpt.oracle.factored.reach import affected_cells, cause_of
 from clusckpt.oracle.factored.transitions import Context, Precision, Transitions
+from clusckpt.oracle.line import has_finished
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
-from clusckpt_model.state import STOPPED, ClusterState
+from clusckpt_model.state import ClusterState
 from clusckpt_model.steps import Outcome
-from clusckpt_model.steps.dependencies import should_auto_start
-from clusckpt_model.steps.ownership import failover_targets
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
@@ -197,22 +196,15 @@ class Component(Struct, frozen=True):
         }
         return MoveOrders(groups, seen, _sharing(self.products[0])) if groups else None
 
-    def settled(self, event: AnyEvent) -> "Component":
-        """Drop the states in which a resource is pending, unless all are like that.
+    def settled(self, event: AnyEvent, *, is_partial: bool) -> "Component":
+        """Keep the states in which a call has finished, or all if it cannot finish.
 
-        If a node can get a tree without a start (A30, A31), its registry does not show whether a
-        failover has ended. It then must have, or every later write could pass as an offline change.
+        Raises:
+            NoLikelyState: if there is none, but the states are only a part of the possible ones.
         """
-        must_recover = isinstance(event, events.NodeCrash) and self.model.rules.has_side_effects
-        stable = (ResourceState.ONLINE, *STOPPED)
-        products = [
-            product
-            for product in self.products
-            if all(
-                resource.state in stable for resource in product.control.state.resources.values()
-            )
-            if not (must_recover and _awaits_recovery(product.control.state))
-        ]
+        products = [product for product in self.products if has_finished(product.control, event)]
+        if self.products and not products and (is_partial or self.is_sample):
+            raise NoLikelyState
         return self.with_products(products) if products else self
 
     def with_closed_cells(self, product: Product) -> Product:
@@ -455,16 +447,3 @@ def _ample(
 def _may_fail_back(state: ClusterState, resource: Folded) -> bool:
     group = state.groups[state.resources[resource].group]
     return any(state.nodes[node].up for node in takewhile(group.owner.__ne__, group.preferred))
-
-
-def _awaits_recovery(state: ClusterState) -> bool:
-    """Return whether a group has yet to leave a crashed node, or to start on its new one."""
-    return any(
-        resource.state is ResourceState.OFFLINE
-        and (
-            should_auto_start(state, name)
-            if state.nodes[state.owner_of(name)].up
-            else failover_targets(state, resource.group)
-        )
-        for name, resource in state.resources.items()
-    )

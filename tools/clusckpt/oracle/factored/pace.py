@@ -100,7 +100,6 @@ class LineTiming:
             state. The value is false if a failover may have done so.
         slow, is_spontaneous: to find out why a trace is not ordinary, these resources may take
             any time, and there may be restarts and moves that nothing shows.
-        is_settled: whether the trace guarantees that every move ends within its line.
         slow_movers: the groups for which `admits_slow_move` has been true.
     """
 
@@ -112,7 +111,6 @@ class LineTiming:
     kept_offline: Mapping[Folded, bool] = field(default_factory=dict)
     slow: frozenset[Folded] = frozenset()
     is_spontaneous: bool = False
-    is_settled: bool = False
     slow_movers: frozenset[Folded] = frozenset()
 
     def excuses(self, product: Product) -> bool:
@@ -130,7 +128,7 @@ class LineTiming:
         It is if this line or a later one may need it. Otherwise the group moves in one step.
         """
         states = (product.control.state for product in component.products)
-        if self.is_settled or not any(self._shows_slow_move(s, group, seen) for s in states):
+        if not any(self._shows_slow_move(s, group, seen) for s in states):
             return False
         self.slow_movers |= {group}
         return True

@@ -63,7 +63,7 @@ class FactoredStates:
     """The product of all components.
 
     `repairs` is whether the follower continues from the nearest states after a violation.
-    `settled` means that no resource is pending after a line, as an adapter guarantees.
+    `settled` means that each call finishes within its line; see `line.has_finished`.
     `needs_snapshots` is set once a line depends on the moment at which a copy was stored.
     `max_controls` limits the control states of a component that is followed exactly.
     `keeps_unfinished` makes a sample keep states in which the cluster service is behind.
@@ -411,7 +411,7 @@ class LineApplier:
             )
 
         states = states.mapped(self._route.components, closed)
-        settled = partial(Component.settled, event=self._line.event)
+        settled = partial(Component.settled, event=self._line.event, is_partial=bool(states.pace))
         return states.mapped(self._route.components if states.settled else (), settled)
 
     def _stages(self) -> Iterator[Callable[[FactoredStates], _Stage]]:

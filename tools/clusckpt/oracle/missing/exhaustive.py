@@ -19,10 +19,11 @@ from clusckpt.oracle.candidates import (
     sorted_outcomes,
 )
 from clusckpt.oracle.histories.steps import Ordering, Prefix
-from clusckpt.oracle.line import is_pending_move, is_settled, status_matches
+from clusckpt.oracle.line import is_pending_move, status_matches
 from clusckpt.oracle.missing.alphabet import control_events
 from clusckpt.oracle.missing.run import Events, Step
 from clusckpt.oracle.observation import ObservationComparer
+from clusckpt.oracle.policy import is_settled
 from clusckpt_model.initial import initial_state
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.state import ClusterState

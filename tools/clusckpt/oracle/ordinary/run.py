@@ -12,26 +12,24 @@ from clusckpt.oracle.capture_delay import may_show_capture
 from clusckpt.oracle.factored.follower import FactoredProgress, ProductFollower
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.outline import Outline
-from clusckpt.oracle.factored.pace import PENDING, LineTiming, Unfinished
+from clusckpt.oracle.factored.pace import LineTiming, Unfinished
 from clusckpt.oracle.factored.states import FactoredStates
 from clusckpt.oracle.histories.expansion import History, history_of
 from clusckpt.oracle.histories.plan import Plan, plans_for
 from clusckpt.oracle.histories.runs import Semantics
 from clusckpt.oracle.histories.steps import Step
-from clusckpt.oracle.line import call_failed, is_settled
+from clusckpt.oracle.line import call_failed
 from clusckpt.oracle.ordinary.deadlines import Deadlines
+from clusckpt.oracle.policy import is_settled
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Violation
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
-from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 CAPTURE_SECONDS: Final = 60
 """The longest ordinary capture delay, if the header states none."""
-
-_PENDING: Final = frozenset(map(state_label, PENDING))
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,6 +105,7 @@ class OrdinaryFollower(ProductFollower):
             exact_header(header),
             rules,
             keep_going=keep_going,
+            settled=is_settled(header),
             restores_succeed=not exceptions.failed_restores,
         )
         self._unfinished, self._slow = unfinished or {}, exceptions.slow
@@ -116,7 +115,6 @@ class OrdinaryFollower(ProductFollower):
             start, start, is_quick=unfinished is None, is_spontaneous=exceptions.unseen_restarts
         )
         self._now.states = replace(self._now.states, pace=self._now.pace)
-        self._now.pace.is_settled = is_settled(header)
         self._now.pace.logged = None if exceptions.failed_restores else ()
         has_delay = rules.delays_captures and not exceptions.late_captures
         self._longest_delay = longest_delay(header) if has_delay else None
@@ -167,9 +165,6 @@ class OrdinaryFollower(ProductFollower):
                 now.deadlines.record_deferred(now.bursts.changed)
             return
         self._set_pace(line)
-        if now.pace.is_settled and line.observed and _PENDING & {*line.observed.states.values()}:
-            # The full search decides this: it knows whether the resource could have finished.
-            self._now.decisive = f"line {line.number} shows a pending resource in a settled trace"
         self._now.pace.kept_offline_before = self._now.pace.kept_offline
         if not line.event.traits.is_write and not call_failed(line):
             self._update_kept_offline(line.event)

@@ -13,7 +13,7 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import replay
 from clusckpt.oracle.budget import BASE_UNITS, work_budget
 from clusckpt.oracle.minimization import minimize_trace
-from clusckpt.oracle.saved_by_conform import rulebook_for
+from clusckpt.oracle.policy import rulebook_for
 from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.result import Finding, Result, shortest_by_rule

@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.live import LiveCheck, Reconsider
+from clusckpt.oracle.policy import Policy
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt.testkit.conformance.program import Program
@@ -63,9 +65,6 @@ def is_undecided(execution: Execution) -> bool:
 _MAX_CHECKPOINTS_FOR_ACTIONS = 8
 """Actions are recorded for clusters with at most this many checkpoints; more add no new ones."""
 
-Reconsider = Callable[[Rulebook, Trace, Report], Rulebook | Report]
-"""Given a rulebook that rejects a trace, returns a variant that accepts it, or else the verdict."""
-
 
 def _can_be_caused(state: ClusterState, event: AnyEvent, rules: Rulebook) -> bool:
     """Return whether an adapter can cause an event. It is not asked for a fault that is present."""
@@ -75,27 +74,21 @@ def _can_be_caused(state: ClusterState, event: AnyEvent, rules: Rulebook) -> boo
     return bool(outcomes)
 
 
-class CheckedRun:
-    """A growing trace, with one oracle follower per reading."""
+class CheckedRun(LiveCheck):
+    """The live check of a program, with what its calls have tested."""
 
     def __init__(
         self,
         program: Program,
         rulebooks: Sequence[Rulebook],
         *,
-        settled: bool = False,
         reconsider: Reconsider | None = None,
+        tries_open_choices: bool = False,
     ) -> None:
-        """Start from the initial state of a program, with one rulebook per reading.
-
-        `settled` relies on the protocol's promise that no resource is pending after a call.
-        """
-        self.program, self._reconsider = program, reconsider
-        self._settled = settled
-        self.rulebooks = {rules.reading.name: rules for rules in rulebooks}
-        self.followers = {name: self._follower(rules) for name, rules in self.rulebooks.items()}
-        self._verdicts: dict[str, Report] = {}
-        self.lines: list[TraceLine] = []
+        """Start from the initial state of a program, with one rulebook per reading."""
+        policy = Policy(tuple(rulebooks), calls_finish=True, tries_open_choices=tries_open_choices)
+        super().__init__(program.header, policy, reconsider)
+        self.program = program
         self.sent: list[AnyEvent] = []
         self.show_progress: Callable[[str], None] = lambda _: None
         self.actions: set[str] = set()
@@ -110,12 +103,6 @@ class CheckedRun:
         for fault in faults:
             self.unsupported[name] += 1
             self.refusals.setdefault(name, fault.detail)
-
-    def _follower(self, rules: Rulebook) -> FactoredFollower:
-        follower = FactoredFollower(
-            self.program.header, rules, settled=self._settled, thorough=True
-        )
-        return follower.without_snapshots()
 
     @property
     def has_ended(self) -> bool:
@@ -150,23 +137,9 @@ class CheckedRun:
 
     def follow(self, line: TraceLine) -> None:
         """Append a line to the trace and check it."""
-        self.lines.append(line)
         for follower, rules in self._live()[:1]:
             self._note_actions(follower, rules, line)
-        live = self._live()
-        for follower, _ in live:
-            follower.follow(line)
-        for follower, rules in live:
-            if not (follower.has_violations and self._reconsider):
-                continue
-            name, trace = rules.reading.name, Trace(self.program.header, tuple(self.lines))
-            other = self._reconsider(rules, trace, follower.report())
-            if isinstance(other, Report):
-                self._verdicts[name] = other
-            else:
-                self.rulebooks[name], self.followers[name] = other, self._follower(other)
-                for earlier in self.lines:  # `follow_all` would assume that no line comes later
-                    self.followers[name].follow(earlier)
+        super().follow(line)
         self._refutable.add(line, self._live())
 
     def _live(self) -> list[tuple[FactoredFollower, Rulebook]]:
@@ -194,16 +167,12 @@ class CheckedRun:
 
     def execution(self, fault: Fault | None) -> Execution:
         """Return the result of the run so far."""
-        reports: Mapping[str, Report] = {
-            name: follower.report() for name, follower in self.followers.items()
-        } | self._verdicts
         trace = Trace(self.program.header, tuple(self.lines))
-        judgement = Judgement(reports, tuple(reports))
         actions = frozenset(self.actions)
         return Execution(
             program=self.program,
             trace=trace,
-            judgement=judgement,
+            judgement=self.judgement,
             fault=fault,
             actions=actions,
             skipped=self.skipped,

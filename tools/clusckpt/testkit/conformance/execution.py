@@ -10,7 +10,8 @@ import msgspec
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.files.trace_line import parse_line
-from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution, Reconsider
+from clusckpt.oracle.live import Reconsider
+from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution
 from clusckpt.testkit.conformance.observations import decisive_parts, observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
@@ -29,7 +30,7 @@ from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Answer, Capabilities, ObserveParams, ResetParams
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import ConformSettings, Header, Observation, TraceLine
+from clusckpt_spec.formats.trace import Observation, TraceLine
 
 MoreCalls = Callable[[CheckedRun], Iterable[Sequence[AnyEvent]]]
 """Yields bursts of calls for a run. Each burst is made before the next one is requested."""
@@ -63,9 +64,7 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     Raises:
         UnusableInput: if the initial state is outside the sandbox; nothing is sent.
     """
-    judged = partial(
-        CheckedRun, rulebooks=rulebooks, settled=is_black_box(capabilities), reconsider=reconsider
-    )
+    judged = partial(CheckedRun, rulebooks=rulebooks, reconsider=reconsider)
     excluded = capabilities.excluded_inputs if reset else ()
     program = Program(start_without(excluded, program.start), program.events)
     confined, fault, refused = sandbox.confine(program), None, list[Fault]()
@@ -115,17 +114,6 @@ def extend_run(
         run.follow(line)
         if run.has_ended:
             break
-
-
-def is_black_box(capabilities: Capabilities) -> bool:
-    """Return whether resource states are hidden, so only the protocol shows that a call ended."""
-    return "states" not in capabilities.observes
-
-
-def settled_header(header: Header, capabilities: Capabilities) -> Header:
-    """Return the header with which the oracle treats a trace as a run of such a system does."""
-    settings = ConformSettings(settled=is_black_box(capabilities))
-    return msgspec.structs.replace(header, conform=settings)
 
 
 def set_up(system: SystemUnderTest, start: ResetParams, sandbox: Sandbox) -> Fault | None:

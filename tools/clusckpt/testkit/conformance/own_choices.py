@@ -7,7 +7,7 @@ from typing import Final
 
 from clusckpt.oracle import Report, VerdictKind
 from clusckpt.oracle.budget import default_budget, work_budget
-from clusckpt.oracle.saved_by_conform import tolerant_rulebook
+from clusckpt.oracle.policy import tolerant_rulebook
 from clusckpt.oracle.underspecified import (
     OPEN_CHOICES,
     ChoiceSearch,

@@ -4,26 +4,19 @@ from collections.abc import Iterable, Iterator, Mapping
 from itertools import combinations
 from pathlib import Path
 
-import msgspec
-from msgspec.structs import replace
-
 from clusckpt.files.messages import shell_command
-from clusckpt.oracle.saved_by_conform import judge_as_saved
-from clusckpt.testkit.conformance.execution import is_black_box
+from clusckpt.oracle import judge
+from clusckpt.oracle.policy import system_header
 from clusckpt.testkit.conformance.result import Finding, Result
 from clusckpt.testkit.conformance.session import Session
 from clusckpt_spec.ambiguities import AmbiguityID
-from clusckpt_spec.formats.adapter import Capabilities
-from clusckpt_spec.formats.trace import ConformSettings, Header, Trace
-
-OwnChoices = Mapping[str, Mapping[AmbiguityID, str]]
-"""The implementation's choices, by reading."""
+from clusckpt_spec.formats.trace import Header, Trace
 
 
 def session_header(header: Header, session: Session) -> Header:
     """Return a header that records how a session checks traces at this point."""
     own_choices = {reading.name: session.own_choices(reading) for reading in session.readings}
-    return _with_settings(header, session.capabilities, own_choices)
+    return system_header(header, own_choices)
 
 
 def saved_trace(finding: Finding, result: Result) -> Trace:
@@ -33,11 +26,11 @@ def saved_trace(finding: Finding, result: Result) -> Trace:
     readings = [reading for reading in result.plan.readings if reading.name == name]
     # The run may have adopted some of its choices only after it checked this program.
     headers = [
-        _with_settings(trace.header, result.capabilities, {**result.own_choices, name: choices})
+        system_header(trace.header, {**result.own_choices, name: choices})
         for choices in _subsets(result.own_choices[name])
     ]
     for header in headers[:-1]:
-        report = judge_as_saved(header, trace.lines, readings, keep_going=False).reports[name]
+        report = judge(header, trace.lines, readings, keep_going=False).reports[name]
         if (found := report.violation) and found == violation:
             return Trace(header, trace.lines)
     return Trace(headers[-1], trace.lines)
@@ -52,14 +45,3 @@ def check_command(reading: str, traces: Iterable[Path]) -> str:
 def _subsets(choices: Mapping[AmbiguityID, str]) -> Iterator[dict[AmbiguityID, str]]:
     for size in range(len(choices), -1, -1):
         yield from map(dict, combinations(choices.items(), size))
-
-
-def _with_settings(header: Header, capabilities: Capabilities, own_choices: OwnChoices) -> Header:
-    written = {
-        reading: [f"{ambiguity} {choice}" for ambiguity, choice in choices.items()]
-        for reading, choices in own_choices.items()
-        if choices
-    }
-    settings = {"own_choices": written, "settled": is_black_box(capabilities)}
-    settings["all_choices"] = bool(written)
-    return replace(header, conform=msgspec.convert(settings, ConformSettings))

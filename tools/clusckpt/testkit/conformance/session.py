@@ -21,9 +21,7 @@ from clusckpt.testkit.conformance.execution import (
     MoreCalls,
     call_name,
     execute,
-    is_black_box,
     set_up,
-    settled_header,
 )
 from clusckpt.testkit.conformance.feature_coverage import CoverageItem, covered_items
 from clusckpt.testkit.conformance.observations import observation_request
@@ -170,7 +168,6 @@ class Session:
         run = CheckedRun(
             program,
             list(self.rulebooks.values()),
-            settled=is_black_box(self.capabilities),
             reconsider=self._reconsider,
         )
         run.unsupported.update(refused)
@@ -181,7 +178,7 @@ class Session:
 
     def replay(self, trace: Trace, rules: Rulebook) -> Report:
         """Check a recorded trace of this system against a rulebook."""
-        follower = FactoredFollower(trace.header, rules, settled=is_black_box(self.capabilities))
+        follower = FactoredFollower(trace.header, rules, settled=True)
         return follower.without_snapshots().follow_all(trace.lines)
 
     def own_choices(self, reading: Reading) -> dict[AmbiguityID, str]:
@@ -292,8 +289,7 @@ class Session:
         name = rules.reading.name
         if name not in self._choices or name in self.refuted:
             return report
-        settled = Trace(settled_header(trace.header, self.capabilities), trace.lines)
-        result = self._choices[name].reconsider(rules, settled, report)
+        result = self._choices[name].reconsider(rules, trace, report)
         if isinstance(result, Rulebook):
             self.rulebooks[name] = result
         elif result.kind is VerdictKind.UNDECIDED:

@@ -4,13 +4,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Final, cast, get_args
+from typing import Final
 
-from msgspec import structs
-
-from clusckpt.checking.options import CheckOptions
 from clusckpt.files.trace_line import is_extended
-from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind, with_open_choices
 from clusckpt.oracle.budget import (
     BASE_LINES,
     Budget,
@@ -20,14 +16,17 @@ from clusckpt.oracle.budget import (
 )
 from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.histories.expansion import History, history_of
+from clusckpt.oracle.judgement import Judgement, JudgementKind, reports_by_reading
 from clusckpt.oracle.ordinary import OrdinaryRun, causes
 from clusckpt.oracle.passes import ORDINARY_SHARE, PASSES, Findings, shared_quick_pass, take_passes
+from clusckpt.oracle.policy import Policy
 from clusckpt.oracle.resource_failures import WithImpliedFailures, assumed_failures, recounted
-from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
-from clusckpt.pages.descriptions import log_assumptions
+from clusckpt.oracle.underspecified import with_open_choices
+from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.check import AssumptionRecord
-from clusckpt_spec.formats.trace import Header, OwnChoice, TraceLine
-from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
+from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.readings import WINDOWS_OBSERVED
 
 OPEN_CHOICES_SHARE: Final = 1
 """The budget for trying the open choices on a violation, relative to that of the full pass."""
@@ -37,9 +36,9 @@ class BudgetedLines:
     """The lines of a trace. Its budget grows as they are read, so they need not be counted."""
 
     def __init__(
-        self, lines: Iterable[TraceLine], factor: float = 1, progress: Progress | None = None
+        self, lines: Iterable[TraceLine], factor: float | None = 1, progress: Progress | None = None
     ) -> None:
-        """`factor` multiplies every budget."""
+        """`factor` multiplies every budget. With None, the work is not limited."""
         self._lines, self._factor, self._progress = lines, factor, progress
         self._count = BASE_LINES
         self._current: tuple[Budget, float] | None = None
@@ -61,6 +60,9 @@ class BudgetedLines:
     @contextmanager
     def budget(self, share: float = 1) -> Iterator[None]:
         """Limit the work inside a `with` block."""
+        if self._factor is None:
+            yield
+            return
         factor = share * self._factor
         with work_budget(default_budget(self._count, factor), self._progress) as budget:
             self._current = budget, factor
@@ -75,7 +77,8 @@ class Decision:
         lines: the lines that it is about, with the events that their observations and times imply.
         judgement: the report under each reading.
         findings: what the passes found under each deciding reading.
-        assumptions: what a pass needs beyond the ordinary run. Without any it is unconditional.
+        assumptions: what a pass needs beyond the ordinary run. `decide` lists assumed failures,
+            and `checking.decision` describes the rest.
     """
 
     lines: Iterable[TraceLine]
@@ -107,10 +110,11 @@ class Decision:
         return (2, 0) if self.has_passed else (1, 0) if violation is None else (0, report.explained)
 
 
-def decide(header: Header, lines: BudgetedLines, options: CheckOptions) -> Decision:
+def decide(header: Header, lines: BudgetedLines, policy: Policy) -> Decision:
     """Return the verdict. A resource failure is assumed only if the trace needs it."""
-    search, implied = _Search(header, lines, options), WithImpliedFailures(lines)
-    done = search.decision(implied if options.assumes_failures(header) else lines)
+    header = policy.header(header)
+    search, implied = _Search(header, lines, policy), WithImpliedFailures(lines)
+    done = search.decision(implied if policy.assumes_failures else lines)
     if implied.failures:
         plain = search.decision(lines)
         if plain.progress >= done.progress:
@@ -120,40 +124,22 @@ def decide(header: Header, lines: BudgetedLines, options: CheckOptions) -> Decis
             # Only a resource's first failure is described, and a later one may be the assumed one.
             done = replace(done, assumptions=tuple(failures) or plain.needed())
     if not done.has_passed:
-        return search.with_open_choices(done) if options.tries_open_choices(header) else done
-    found = (*done.assumptions, *_assumptions(done))
-    return replace(done, assumptions=tuple(sorted(found, key=lambda record: record.line)))
+        with lines.budget(OPEN_CHOICES_SHARE):
+            judgement = decide_rejected(header, done.deciding.run.lines, policy, done.judgement)
+        return replace(done, judgement=judgement)
+    return done
 
 
-def with_missed_choices(
-    header: Header, lines: BudgetedLines, done: Decision, options: CheckOptions
-) -> Header:
-    """Add the choices that explain a trace to an incomplete list in its header."""
-    saved = header.conform
-    if done.has_passed or options.reading or not saved or saved.all_choices:
-        return header
-    readings = [reading for reading in options.deciding if reading.name in saved.own_choices]
-    with lines.budget():
-        found = with_open_choices(done.judgement, header, lines, readings).open_choices
-    choices = {name: [*own] for name, own in saved.own_choices.items()}
-    for entry in found:
-        if (choice := f"{entry.ambiguity} {entry.choice}") in get_args(OwnChoice):
-            choices[entry.reading].append(cast("OwnChoice", choice))
-    completed = {name: tuple(own) for name, own in choices.items()}
-    return structs.replace(header, conform=structs.replace(saved, own_choices=completed))
-
-
-def _assumptions(done: Decision) -> list[AssumptionRecord]:
-    """Return nothing if the ordinary run explains a trace under some reading that passes it."""
-    if any(found.ordinary.kind is VerdictKind.CONFORMS for found in done.findings.values()):
-        return []
-    reports = [done.judgement.reports[name] for name in done.judgement.deciding]
-    accepted = min(
-        (report for report in reports if report.kind is VerdictKind.CONFORMS),
-        key=lambda report: len(report.assumed) + len(report.order),
-    )
-    found = done.findings[accepted.reading]
-    return causes.assumptions(found.run, found.ordinary, accepted, [*log_assumptions(accepted)])
+def decide_rejected(
+    header: Header, lines: Iterable[TraceLine], policy: Policy, rejection: Judgement
+) -> Judgement:
+    """Return the verdict on a trace that the full search has rejected."""
+    if not policy.tries_open_choices:
+        return rejection
+    readings = [rules.reading for rules in policy.rulebooks]
+    # Under the default reading alone, the choices that field reports have decided stay.
+    fixed = WINDOWS_OBSERVED.reasons if len(readings) == 1 else ()
+    return with_open_choices(rejection, header, lines, readings, fixed)
 
 
 def _verdict(found: Findings) -> Report:
@@ -171,64 +157,51 @@ def _verdict(found: Findings) -> Report:
 class _Search:
     header: Header
     source: BudgetedLines
-    options: CheckOptions
+    policy: Policy
 
     def decision(self, lines: Iterable[TraceLine]) -> Decision:
         """Check some form of the lines under every reading."""
-        header, deciding = self.header, self.options.deciding
+        header, policy = self.header, self.policy
         given = lines
         if header.skew is not None or self.source.is_extended:
             given = list(lines)
             lines = history_of(header, given) or given
         findings = {
-            reading.name: take_passes(
-                OrdinaryRun(header, lines, rulebook_for(header, reading)),
-                self.source.budget,
-                is_strict=self.options.strict,
+            rules.reading.name: take_passes(
+                OrdinaryRun(header, lines, rules), self.source.budget, is_strict=policy.strict
             )
-            for reading in deciding
+            for rules in policy.rulebooks
         }
         reports = {name: _verdict(found) for name, found in findings.items()}
-        reports |= self._others(
-            lines, [other for other in self.options.readings if other not in deciding]
-        )
-        ordered = {reading.name: reports[reading.name] for reading in self.options.readings}
-        judgement = Judgement(ordered, tuple(reading.name for reading in deciding))
+        reported = {rules.reading.name: rules for rules in policy.reported}
+        reports |= self._others(lines, [reported[name] for name in reported if name not in reports])
+        ordered = {name: reports[name] for name in (*reported, *findings)}
+        judgement = Judgement(ordered, tuple(findings))
         return Decision(
             given if given is not lines else with_stated_delay(header, lines), judgement, findings
         )
 
-    def with_open_choices(self, done: Decision) -> Decision:
-        """Make a violation unspecified if an open choice explains the trace."""
-        # Choices that field reports have settled stay, even if the documents leave them open.
-        settled = () if self.options.by_all else WINDOWS_OBSERVED.reasons
-        with self.source.budget(OPEN_CHOICES_SHARE):
-            judgement = with_open_choices(
-                done.judgement, self.header, done.deciding.run.lines, self.options.deciding, settled
-            )
-        return replace(done, judgement=judgement)
-
-    def _others(self, lines: Iterable[TraceLine], readings: Sequence[Reading]) -> dict[str, Report]:
+    def _others(
+        self, lines: Iterable[TraceLine], rulebooks: Sequence[Rulebook]
+    ) -> dict[str, Report]:
         """Check the readings that do not decide. They share a pass over the lines, and a budget."""
-        if not readings:
+        if not rulebooks:
             return {}
-        header = self.header
-        runs = [OrdinaryRun(header, lines, rulebook_for(header, other)) for other in readings]
+        header, policy = self.header, self.policy
+        runs = [OrdinaryRun(header, lines, rules) for rules in rulebooks]
+        take = partial(take_passes, budget=self.source.budget, is_strict=policy.strict)
         if isinstance(lines, History):
-            take = partial(take_passes, budget=self.source.budget, is_strict=self.options.strict)
             return {run.rules.reading.name: take(run).report for run in runs}
         with self.source.budget(ORDINARY_SHARE * len(runs)):
             reports = shared_quick_pass(runs)
-        rest = [other for other in readings if other.name not in reports]
-        if self.options.strict:
-            runs = [run for run in runs if run.rules.reading.name not in reports]
-            take = partial(
-                take_passes, budget=self.source.budget, is_strict=True, passes=PASSES[:1]
-            )
-            return reports | {run.rules.reading.name: take(run).ordinary for run in runs}
+        runs = [run for run in runs if run.rules.reading.name not in reports]
+        if policy.strict and not policy.calls_finish:
+            return reports | {
+                run.rules.reading.name: take(run, passes=PASSES[:1]).ordinary for run in runs
+            }
         lines = with_stated_delay(header, lines)
-        with self.source.budget(len(rest)):
-            found = judge_as_saved(header, lines, rest).reports
+        with self.source.budget(len(runs)):
+            found = reports_by_reading(header, lines, [run.rules for run in runs], keep_going=True)
         return reports | {name: self._recounted(report, lines) for name, report in found.items()}
 
     def _recounted(self, report: Report, lines: Iterable[TraceLine]) -> Report:
