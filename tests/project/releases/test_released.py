@@ -114,6 +114,8 @@ DOCUMENTS = {
     "0.6.0/check.json": "clusckpt_spec.formats.check:CheckReport",
     "0.6.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "0.6.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.7.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.7.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -133,10 +135,11 @@ DATA = sorted(
     for path in (*RELEASED.glob("*"), *RELEASED.glob("fleet/*"), *RELEASED.glob("0.2.0/*"))
     if path.suffix in {".json", ".jsonl", ".toml", ".yaml"} and path.stem != "explain"
 ) + [name for name in DOCUMENTS if name.startswith("0.3.0/")]
-DATA += [name for name in DOCUMENTS if name.startswith(("0.4.0/", "0.5.0/", "0.6.0/"))]
+DATA += [name for name in DOCUMENTS if name.startswith(("0.4.0/", "0.5.0/", "0.6.0/", "0.7.0/"))]
 DATA += sorted(f"0.4.0/{path.name}" for path in RELEASED.glob("0.4.0/trace*.jsonl"))
 DATA += sorted(f"0.5.0/{path.name}" for path in RELEASED.glob("0.5.0/trace*.jsonl"))
 DATA += sorted(f"0.6.0/{path.name}" for path in RELEASED.glob("0.6.0/trace*.jsonl"))
+DATA += sorted(f"0.7.0/{path.name}" for path in RELEASED.glob("0.7.0/trace*.jsonl"))
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
 ROOT = "Software\\Acme"
