@@ -34,6 +34,7 @@ from tests.support.checking.routes import (
     by_replay,
 )
 from tests.support.oracle.factored.traces import random_trace
+from tests.support.selection import sampled
 
 VERDICTS = Path(__file__).parents[1] / "data" / "verdicts"
 AT_MOVE = with_choice(WINDOWS_OBSERVED, AmbiguityID.A30, "at-move")
@@ -120,7 +121,7 @@ def _timed(trace, random):
     return Trace(header, tuple(lines))
 
 
-@pytest.mark.parametrize("seed", range(36))
+@pytest.mark.parametrize("seed", sampled(range(36), *range(18)))
 def test_the_routes_that_take_any_trace_agree_under_every_option(seed, tmp_path):
     """These traces omit most results and falsify some, so many pass only under an assumption."""
     random = Random(seed)  # noqa: S311 - seeded

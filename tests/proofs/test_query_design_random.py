@@ -13,6 +13,7 @@ from clusckpt_proofs.queries import invariant, load_queries
 from clusckpt_spec.readings import READINGS
 from tests.support.design.runs import observe, random_design
 from tests.support.proofs.design_queries import WRITES, not_overwritten
+from tests.support.selection import sampled
 
 (OWN_DATA,) = load_queries(Path(__file__).parents[2] / "docs/examples/own_data.py")
 
@@ -64,7 +65,7 @@ def test_verdicts_agree_with_the_model(tmp_path, reading):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("reading", READINGS)
+@pytest.mark.parametrize("reading", sampled(READINGS, "windows-observed"))
 def test_verdicts_agree_with_the_model_on_more_designs(tmp_path, reading):
     """The search is deep enough for a restore on another node to change data."""
     for seed in range(4, 8):

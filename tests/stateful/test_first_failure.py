@@ -11,6 +11,7 @@ import clusckpt
 from clusckpt.stateful import RuleBroken, clusters
 from clusckpt.stateful.coverage import UNREPORTED
 from tests.support.machines import bounded
+from tests.support.selection import sampled
 from tests.support.stateful import shipping_replicator
 from tests.support.stateful.replicators import machine_for
 from tests.support.stateful.write_behind_manager import Manager
@@ -46,7 +47,7 @@ def test_conform_adopts_no_choice_for_that_lost_write():
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("number", range(2))
+@pytest.mark.parametrize("number", sampled(range(2), 0))
 @pytest.mark.parametrize("bug", shipping_replicator.BUGS)
 def test_bugs_in_shipped_operations_are_found(bug, number):
     system = partial(shipping_replicator.Replicator, bug=bug)

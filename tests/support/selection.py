@@ -60,6 +60,20 @@ def case(*values, thorough):
     return pytest.param(*values, marks=[pytest.mark.thorough] if thorough else [])
 
 
+def sampled(values, *kept):
+    """Return cases for `parametrize`. The gate runs only the kept ones."""
+    assert set(kept) <= set(values)
+    return [
+        value if value in kept else pytest.param(value, marks=pytest.mark.repeated)
+        for value in values
+    ]
+
+
+def is_main(item):
+    """Return whether `bash .ci/test` runs a test."""
+    return _has_main_tests(item.path) and not item.get_closest_marker("thorough")
+
+
 def _has_main_tests(path):
     path = path.resolve()
     return any(path.is_relative_to(main) or main.is_relative_to(path) for main in _PATHS)
