@@ -111,7 +111,7 @@ def test_reports_and_errors_name_the_file_and_its_line():
     text = run("check", *saved(N1, LOST, HEADER)).stdout
     again = shlex.split(text.partition("rerun")[2].splitlines()[0])
 
-    assert " f1:1 " in text.splitlines()[1]
+    assert " f1:1 " in text.splitlines()[0]
     assert run(*again[1:]).stdout == text
     assert result(HEADER, N1, KEPT + stopped(10, "N9")) == 'f2:2: unknown node "N9" at node'
 
@@ -218,7 +218,7 @@ def test_each_cut_line_explains_one_write():
 
     assert result(HEADER, RUNNING + "{", n2 + "{", back) == "undecided, cut line, cut line"
     assert result(HEADER, RUNNING + "{", n2, back) == "violates, cut line"
-    assert " f3:1 " in run("check", "f0", "f1", "f2", "f3").stdout.splitlines()[2]
+    assert " f3:1 " in run("check", "f0", "f1", "f2", "f3").stdout.splitlines()[0]
     assert result(HEADER + N1 + LOST + "{") == "violates, cut line"
 
 
@@ -312,7 +312,7 @@ def test_recorded_runs_have_no_defects(path):
         assert [*log_defects(trace, violation)] == []
 
 
-def test_every_format_names_the_defect_first():
+def test_every_format_names_the_defect_at_the_top():
     files = saved(HEADER, write(2, 2), KEPT)
     files[1] = Path("f1").rename("[red]&amp;")
     text, document, junit, html = (
@@ -320,7 +320,7 @@ def test_every_format_names_the_defect_first():
     )
     (failure,) = ET.fromstring(junit).iter("failure")  # noqa: S314 - our own output
 
-    assert text.startswith("warning [red]&amp;:1: no Started precedes")
+    assert text.splitlines()[2].startswith("warning [red]&amp;:1: no Started precedes")
     assert json.loads(document)["traces"][0]["warnings"][0]["line"] == 2
     assert failure.attrib["message"].startswith("warning: [red]&amp;:1: no Started precedes")
     assert html.index("[red]&amp;amp;:1: no Started") < html.index("Violates CKPT")

@@ -17,6 +17,9 @@ from clusckpt_spec.formats.values import ByteCount, HexBytes, WrittenTree
 
 ADAPTER_PROTOCOL: Final = "clusckpt-adapter/1"
 
+LIST_SUBKEYS: Final = "list_subkeys"
+"""An optional method that is not an event. An adapter that has it lists it in `calls`."""
+
 Observable = Literal[
     "states",
     "owners",
@@ -131,6 +134,16 @@ class ObserveParams(msgspec.Struct, frozen=True, omit_defaults=True):
     stored: dict[str, dict[str, NamedValues]] = {}
     backup_files: tuple[str, ...] = ()
     logged: bool = False
+
+
+class ListSubkeysParams(msgspec.Struct, frozen=True):
+    """The parameters of `list_subkeys`: a `key` that exists on a `node`.
+
+    The result is a list with the names of its direct subkeys.
+    """
+
+    node: str
+    key: str
 
 
 Observed = Observation

@@ -134,6 +134,7 @@ class ConformanceReport(_Part, Result, frozen=True):
     and `pairs_covered`, `pairs_not_covered` and `features_not_supported` the pairwise coverage.
     `required_not_tested` lists the rules of `--require` that were not tested, and
     `excluded_inputs` the kinds of input that were left out.
+    `without_subkeys` is true if extra subkeys were not checked, for lack of `list_subkeys`.
 
     `suite` is the version of a fixed suite, `cases` has its results, and `decided` the ambiguities
     that it probed. `resumed` is true if some results come from an earlier, unfinished run. `check`
@@ -180,6 +181,7 @@ class ConformanceReport(_Part, Result, frozen=True):
     errors: tuple[str, ...] = ()
     refusals: dict[str, str] = {}
     excluded_inputs: tuple[str, ...] = ()
+    without_subkeys: bool = False
 
     _renderer: ClassVar[str] = f"{_TEXT_MODULE}:as_text"
 

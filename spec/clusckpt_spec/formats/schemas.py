@@ -22,6 +22,7 @@ from clusckpt_spec.formats.adapter import (
     Answer,
     Capabilities,
     InitializeParams,
+    ListSubkeysParams,
     ObserveParams,
     ResetParams,
 )
@@ -118,7 +119,9 @@ def adapter_schema() -> Schema:
     ['node']
     """
     results = (Capabilities, Answer, Observation)
-    _, definitions = _components((InitializeParams, ResetParams, ObserveParams, *results, *EVENTS))
+    _, definitions = _components(
+        (InitializeParams, ResetParams, ObserveParams, ListSubkeysParams, *results, *EVENTS)
+    )
     for event in EVENTS:
         parameters = definitions[event.__name__]
         del parameters["properties"]["call"]
@@ -317,6 +320,7 @@ def _request() -> Schema:
         "initialize": "InitializeParams",
         "reset": "ResetParams",
         "observe": "ObserveParams",
+        "list_subkeys": "ListSubkeysParams",
     } | {event.__name__: event.__name__ for event in EVENTS}
     methods = [
         {"properties": {"method": {"const": method}, "params": {"$ref": f"#/$defs/{kind}"}}}
@@ -348,7 +352,7 @@ def _response(results: list[str]) -> Schema:
         "properties": {
             "jsonrpc": {"const": "2.0"},
             "id": {"type": ["integer", "null"]},
-            "result": {"anyOf": kinds},
+            "result": {"anyOf": [*kinds, {"type": "array", "items": {"type": "string"}}]},
             "error": fault,
         },
         "required": ["jsonrpc", "id"],

@@ -32,6 +32,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.trace import OwnChoice
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.support.selection import sampled
 
 DATA = Path(__file__).parents[2] / "data" / "choices"
 APP, SUB, OTHER = "Software\\App", "Software\\App\\Sub", "Software\\Other"
@@ -136,7 +137,7 @@ def test_each_pair_of_choices_conforms(choices):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("seed", [0, 1, 3, 5])
+@pytest.mark.parametrize("seed", sampled([0, 1, 3, 5], 0, 3))
 def test_many_choices_at_once_pass_generated_programs(seed):
     choices = dict(Random(seed).sample(CHOICES, 12))  # noqa: S311 - seeded
     system = ModelSystem(choosing(choices, PRODUCT_READINGS[-1 - seed % 3]), seed=seed)
@@ -157,7 +158,18 @@ def test_traces_of_another_implementation_conform(path):
     assert clusckpt.check(path, other_readings=False).traces[0].verdict == "conforms"
 
 
-@pytest.mark.parametrize("choice", ["A6 succeeds-empty", "A22 refused", "A30 at-move", "A31 eager"])
+@pytest.mark.parametrize("choice", ["A30 at-move", "A31 eager"])
+@pytest.mark.parametrize("order", [1, -1])
+def test_an_early_restore_is_never_required(choice, order):
+    name, answer = choice.split()
+    session = session_on(ModelSystem(WINDOWS_OBSERVED))
+    for reading in [WINDOWS_OBSERVED, choosing({name: answer})][::order]:
+        session.system = ModelSystem(reading)
+
+        assert verdict(session, *PROGRAMS[name]).kind == "conforms"
+
+
+@pytest.mark.parametrize("choice", ["A6 succeeds-empty", "A22 refused"])
 @pytest.mark.parametrize("order", [1, -1])
 def test_a_choice_must_hold_for_the_whole_run(choice, order):
     name, answer = choice.split()

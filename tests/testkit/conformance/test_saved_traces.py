@@ -78,16 +78,16 @@ def test_a_recreated_root_may_be_captured_only_in_a_saved_trace(tmp_path):
     assert run("check", RECREATED_ROOT).returncode == 1
 
 
-@pytest.mark.parametrize(("observes", "status"), [(("registry",), 1), (("registry", "states"), 0)])
-def test_hidden_states_are_assumed_to_be_settled(observes, status, tmp_path):
-    """Without that assumption, a restore that never happened could still be pending."""
+@pytest.mark.parametrize("observes", [("registry",), ("registry", "states")])
+def test_a_call_has_finished_whatever_is_observed(observes, tmp_path):
+    """Otherwise a restore that never happened could still be pending."""
     trace, judged_by = load_trace(RECREATED_ROOT), session(observes=observes)
     stale = Observation(registry={"N2": {"Software\\App": None}})
     lines = (trace.lines[0], TraceLine(3, trace.lines[-1].event, observed=stale))
     trace = Trace(trace.header, lines)
 
-    assert (judged_by.recheck(trace, {}).violation is not None) == status
-    assert run("check", saved(trace, judged_by, tmp_path / "saved.jsonl")).returncode == status
+    assert judged_by.recheck(trace, {}).violation is not None
+    assert run("check", saved(trace, judged_by, tmp_path / "saved.jsonl")).returncode == 1
 
 
 def test_a_choice_adopted_later_does_not_apply_to_an_earlier_finding():
@@ -109,7 +109,7 @@ def test_a_trace_can_record_only_the_open_choices(tmp_path):
     """A header cannot excuse a choice that the documents rule out."""
     path = saved(load_trace(RECREATED_ROOT), session(), tmp_path / "saved.jsonl")
     edited = '"conform":{"own_choices":{"mscs-page":["A1 eventual"]}}'
-    path.write_text(path.read_text().replace('"conform":{}', edited))
+    path.write_text(path.read_text().replace('"conform":{"settled":true}', edited))
     done = run("check", path)
 
     assert set(get_args(OwnChoice)) <= {f"{name} {choice}" for name, choice, _ in OPEN_CHOICES}

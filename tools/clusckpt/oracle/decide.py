@@ -19,7 +19,7 @@ from clusckpt.oracle.histories.expansion import History, history_of
 from clusckpt.oracle.judgement import Judgement, JudgementKind, reports_by_reading
 from clusckpt.oracle.ordinary import OrdinaryRun, causes
 from clusckpt.oracle.passes import ORDINARY_SHARE, PASSES, Findings, shared_quick_pass, take_passes
-from clusckpt.oracle.policy import Policy
+from clusckpt.oracle.policy import Policy, is_from_system
 from clusckpt.oracle.resource_failures import WithImpliedFailures, assumed_failures, recounted
 from clusckpt.oracle.underspecified import with_open_choices
 from clusckpt.oracle.verdict import Report, VerdictKind
@@ -137,8 +137,8 @@ def decide_rejected(
     if not policy.tries_open_choices:
         return rejection
     readings = [rules.reading for rules in policy.rulebooks]
-    # Under the default reading alone, the choices that field reports have decided stay.
-    fixed = WINDOWS_OBSERVED.reasons if len(readings) == 1 else ()
+    # Field reports decide some choices for a log under the default reading, but not for a product.
+    fixed = () if is_from_system(header) or len(readings) > 1 else WINDOWS_OBSERVED.reasons
     return with_open_choices(rejection, header, lines, readings, fixed)
 
 

@@ -112,7 +112,7 @@ MAX_BASIS_LINES: Final = 200
 """The most lines examined once a tested rule is found. Until then, the line count is unlimited."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, order=True)
 class UnreadTree:
     """A tree that the Cluster service changed on a node and that the trace did not read later."""
 
@@ -210,7 +210,7 @@ class _BasisWatcher:
         """Return the basis. The lines are read again only if no rule was tested so far."""
         rules = tuple(sorted(self._decided))
         if self._is_whole:
-            return VerdictBasis(rules, tuple(self._unread.values()), self._lines)
+            return VerdictBasis(rules, tuple(sorted(self._unread.values())), self._lines)
         # Report no unread trees: a later line may still read them.
         basis = VerdictBasis(rules, (), self._lines, is_whole=False)
         return basis if rules else _extend_empty_basis(basis, lines)

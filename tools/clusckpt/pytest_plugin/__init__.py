@@ -134,7 +134,7 @@ def pytest_runtest_call(item: pytest.Item) -> None:
     """Check the verdict again after a test passes, in case it caught the oracle's exception."""
     __tracebackhide__ = True
     if item in _ORACLES:
-        from clusckpt.pytest_plugin.summary import ASSUMPTION_PROPERTY
+        from clusckpt.pytest_plugin.summary import ASSUMPTION_PROPERTY, NOTE_PROPERTY
 
         _ORACLES[item].check()
         # Here an internal error fails the test, so a conditional pass never looks plain.
@@ -142,6 +142,7 @@ def pytest_runtest_call(item: pytest.Item) -> None:
             (ASSUMPTION_PROPERTY, f"{item.nodeid}: assumed {found.text}; record {found.decisive}")
             for found in _ORACLES[item].all_assumptions
         ]
+        item.user_properties += [(NOTE_PROPERTY, note) for note in _ORACLES[item].notes]
         _ORACLES[item].warn(fail=_is_on(item.config, "clusckpt_fail_undecided"))
 
 
@@ -184,25 +185,25 @@ def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle) -> None:
     ]
     if oracle.is_broken:
         with secondary_output("attach the trace to the test report") as attempt:
-            item.add_report_section("call", TRACE_SECTION, _trace_section(item, oracle.text()))
+            item.add_report_section("call", TRACE_SECTION, _trace_section(item, oracle))
         if attempt.failed:
             item.add_report_section("call", "clusckpt error", attempt.error)
             item.user_properties.append(("clusckpt_error", attempt.error))
 
 
-def _trace_section(item: pytest.Item, trace: str) -> str:
+def _trace_section(item: pytest.Item, oracle: CheckpointOracle) -> str:
     """Return a short trace, or save a long one and return the command that checks it."""
     from clusckpt.files.atomic_write import write_file
     from clusckpt.files.errors import UnusableInput
     from clusckpt.files.messages import shell_command
 
+    trace = oracle.text()
     if len(trace) > _MAX_PRINTED_TRACE and item in _TEMP_FOLDERS:
         with suppress(OSError, UnusableInput):  # then it is printed after all
             path = _TEMP_FOLDERS[item].mktemp("clusckpt") / "trace.jsonl"
             write_file(path, trace.encode())
-            return (
-                f"The trace is saved in a file: {shell_command(['clusckpt', 'check', str(path)])}"
-            )
+            command = shell_command(["clusckpt", "check", *oracle.check_options, str(path)])
+            return f"The trace is saved in a file: {command}"
     return trace
 
 

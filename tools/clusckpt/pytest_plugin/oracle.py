@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
 from os import PathLike, fspath
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from clusckpt.checking.decision import with_assumptions
 from clusckpt.files.cluster_file import load_cluster
@@ -14,13 +14,13 @@ from clusckpt.files.locations import FileLine
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.files.trace_line import line_of
-from clusckpt.oracle import Judgement, JudgementKind, Report
+from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.api import checked_header, require_iterable, rulebook
 from clusckpt.oracle.budget import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.live import LiveCheck
 from clusckpt.oracle.policy import Policy, system_header
 from clusckpt.oracle.refused_writes import without_refused_write
-from clusckpt.oracle.rule_coverage import rules_tested
+from clusckpt.oracle.rule_coverage import verdict_basis
 from clusckpt.oracle.underspecified import failure_of
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import failure_message
@@ -34,7 +34,7 @@ from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
 
 if TYPE_CHECKING:
-    from clusckpt.pytest_plugin.watched import WatchedSystem
+    from clusckpt.pytest_plugin.watched import Watch
     from clusckpt.testkit.systems.objects import Factory
 
 Verdict = tuple[JudgementKind, tuple[RuleID, ...]]
@@ -112,7 +112,8 @@ class CheckpointOracle:
         self._earlier: list[Verdict] = []
         self._earlier_undecided = ""
         self._has_results = False
-        self._watched: list[WatchedSystem] = []
+        self._watched: list[Watch] = []
+        self._watch: Watch | None = None  # that of the present trace
 
     def begin(self, cluster: SmallCluster | Header | Cluster | str | PathLike[str]) -> None:
         """End any previous trace and start a new one, with all nodes up and all resources offline.
@@ -130,7 +131,9 @@ class CheckpointOracle:
         self._earlier = self.verdicts()
         self._earlier_undecided = self._earlier_undecided or self._why_undecided()
         self._earlier_assumptions = self.all_assumptions
-        header = _header_of(cluster)
+        if self._watch:
+            self._watch.finish()
+        header, self._watch = _header_of(cluster), None
         self._live = LiveCheck(header, self._policy_for(header))
         self._names, self._expected = ClusterNames.of(header.cluster), None
 
@@ -138,20 +141,39 @@ class CheckpointOracle:
         self,
         system: "Factory",
         cluster: SmallCluster | Header | Cluster | str | PathLike[str] | None = None,
-    ) -> "WatchedSystem":
+    ) -> Any:  # noqa: ANN401 - an object of the user's class
         """Begin a trace, and return an object of a class. Each of its calls is then checked.
 
         Args:
             system: a `Copier`, or any class that `CheckpointMachine` can test.
             cluster: as for `begin`. The default is `SmallCluster()`.
         """
-        from clusckpt.pytest_plugin.watched import WatchedSystem  # noqa: PLC0415 - slow to import
+        from clusckpt.pytest_plugin.watched import Watch  # noqa: PLC0415 - slow to import
 
-        tries_choices = not (self._are_named or self._is_strict)
-        header = system_header(_header_of(cluster or SmallCluster()), tries_choices=tries_choices)
-        self._watched.append(WatchedSystem(system, header, self.saw))
+        start = _header_of(cluster or SmallCluster())
+        header = system_header(start, tries_choices=not self._are_named)
         self.begin(header)
-        return self._watched[-1]
+        self._watch = Watch(system, header, self.saw)
+        self._watched.append(self._watch)
+        return self._watch.target
+
+    @property
+    def notes(self) -> list[str]:
+        """What a pass of the watched objects does not cover."""
+        return [
+            f"{type(watch.target).__name__}: {watch.note}" for watch in self._watched if watch.note
+        ]
+
+    @property
+    def check_options(self) -> list[str]:
+        """The options with which `clusckpt check` repeats the verdict on the recorded trace."""
+        policy = self._require_begun()[0].policy
+        named = ["--reading", self.judgement.deciding_report.reading] if self._are_named else []
+        return [
+            *named,
+            *["--strict"] * policy.strict,
+            "--assume-failures" if policy.assumes_failures else "--no-assume-failures",
+        ]
 
     def close(self) -> None:
         """Close the objects that `watch` created."""
@@ -189,7 +211,7 @@ class CheckpointOracle:
         line = without_refused_write(live.header, line)
         self._has_results |= line.returned is not None or line.observed is not None
         if live.is_rejected and self._expected is None:
-            self.check()
+            self._raise_violation()
 
     @property
     def _lines(self) -> Sequence[TraceLine]:
@@ -201,8 +223,23 @@ class CheckpointOracle:
         Raises:
             RuleBroken: if no reading explains the trace. It is an `Unspecified` if no reading was
                 named and no source rules the trace out.
+            UnusableInput: if `watch` could not see what its object did.
         """
         __tracebackhide__ = True
+        if self._watch:
+            self._watch.read_again()
+        self._raise_violation()
+
+    @property
+    def _has_gap(self) -> bool:
+        """Whether the verdict depends on something that `watch` could not see."""
+        watch, live = self._watch, self._live
+        return bool(watch and live and watch.gap and (watch.is_lost or live.is_rejected))
+
+    def _raise_violation(self) -> None:
+        __tracebackhide__ = True
+        if self._watch and self._has_gap:
+            raise self._watch.error()
         report = self.judgement.deciding_report if self.is_broken else None
         if report is None or report.violation is None or report.violation.rule is self._expected:
             return
@@ -236,6 +273,9 @@ class CheckpointOracle:
     @property
     def judgement(self) -> Judgement:
         """The verdict on the events recorded so far, with a report for each reading."""
+        if self._watch and self._has_gap:
+            report = Report(self._readings[0].name, VerdictKind.UNDECIDED, 0, (), self._watch.gap)
+            return Judgement({report.reading: report}, (report.reading,))
         return self._live.judgement if self._live else Judgement({}, ())
 
     @property
@@ -297,10 +337,11 @@ class CheckpointOracle:
         """Return each trace's verdict, and the rules that it tested under the first reading."""
         if (live := self._live) is None:
             return []
-        rules, tested = live.policy.rulebooks[0], frozenset[RuleID]()
-        lines = tuple(live.decision.findings[rules.reading.name].lines)
-        with work_budget(default_budget(len(lines))), suppress(OutOfWork):
-            tested = rules_tested(Trace(live.header, lines), rules)
+        found = next(iter(live.decision.findings.values()))
+        tested = {wrong.rule for wrong in found.report.violations[:1] if not self._has_gap}
+        with work_budget(default_budget(len(live.lines))), suppress(OutOfWork):
+            basis = verdict_basis(live.header, found.lines, found.run.rules, found.follower)
+            tested.update(basis.rules if basis else ())
         return [*self._earlier, (self.judgement.kind, tuple(sorted(tested)))]
 
     def text(self) -> str:

@@ -15,6 +15,9 @@ MACHINE_PROPERTY: Final = "clusckpt_machine"
 ASSUMPTION_PROPERTY: Final = "clusckpt_assumption"
 """The name of the user property that holds one assumption under which a trace conforms."""
 
+NOTE_PROPERTY: Final = "clusckpt_note"
+"""The name of the user property that holds what a pass of a watched object does not cover."""
+
 _STRICT_ADVICE: Final = "to fail a test that needs an assumption, use --clusckpt-strict"
 
 
@@ -58,6 +61,7 @@ def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
     return [
         f"{counted(len(texts), 'trace')} checked: {counts}",
         f"{counted(len(rules), 'rule')} exercised{names}",
+        *dict.fromkeys(str(value) for name, value in properties if name == NOTE_PROPERTY),
         *assumed,
         *([_STRICT_ADVICE] if assumed else []),
         *machines,

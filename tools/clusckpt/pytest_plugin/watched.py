@@ -1,39 +1,205 @@
-"""A system whose calls are reported to the oracle, as `CheckpointOracle.watch` returns it."""
+"""Report the calls of an object to the oracle, for `CheckpointOracle.watch`."""
 
-from collections.abc import Callable
-from functools import partial
-from typing import Any
+import threading
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent.futures import Future
+from contextlib import ExitStack, contextmanager
+from inspect import isawaitable, iscoroutine, isgenerator, signature
+from typing import Any, Final
 
+from clusckpt.files.errors import UnusableInput
+from clusckpt.pytest_plugin.interception import Method, intercept, is_intercepted, wrap_classes
 from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.conformance.subkeys import NOT_CHECKED, observe_trees
 from clusckpt.testkit.systems.objects import OPERATIONS, Factory, ObjectSystem, event_of
-from clusckpt_spec.formats.adapter import ResetParams
-from clusckpt_spec.formats.trace import Header
+from clusckpt.testkit.systems.system import SystemFault
+from clusckpt_spec.formats.adapter import LIST_SUBKEYS, ResetParams
+from clusckpt_spec.formats.events import AnyEvent, Observe, RegCreateKeyEx
+from clusckpt_spec.formats.trace import Header, Observation
+from clusckpt_spec.formats.values import RawValue
+
+_FIELDS: Final = {name: fields for name, (_, fields) in OPERATIONS.items()} | {
+    "create_key": ("node", "key")
+}
+_READERS: Final = ("read_key", "state", "owner", LIST_SUBKEYS)
+_FIELD_OF_KEYWORD: Final = {"root": "input", "subkey": "key"}
 
 
-class WatchedSystem:
-    """Has the methods of the object under test. After each call, it reads every key used so far."""
+class Watch:
+    """Creates an object. After each of its operations, reads every key used so far.
+
+    Attributes:
+        target: the object.
+        gap: why the trace may lack an event. A violation then proves nothing.
+        is_lost: whether the trace does lack an event, so that a pass proves nothing either.
+        note: what a pass does not cover.
+    """
 
     def __init__(self, factory: Factory, header: Header, saw: Callable[..., None]) -> None:
         """Create the object. `saw` receives each event and the observation after it."""
         self._adapter, self._saw = ObjectSystem(factory), saw
-        self._program = Program(ResetParams(header.cluster, header.registry), ())
-        self._adapter.reset(self._program.start)
-        self._capabilities = self._adapter.initialize()
+        self._start = ResetParams(header.cluster, header.registry)
+        self._events: dict[object, AnyEvent] = {}  # one for each key and value name
+        self._seen: Observation | None = None
+        self._own_threads: set[threading.Thread] = set()
+        self._other_threads: set[threading.Thread] | None = None  # set during a call
+        self._callers: list[str] = []
+        self._is_active, self._is_closed = True, False
+        self.gap, self.is_lost = "", False
+        with ExitStack() as undo, self._internal():
+            if isinstance(factory, type):  # The constructor may store bound methods.
+                wrap_classes(factory, undo)
+            self._adapter.reset(self._start)
+            self.target, self._capabilities = self._adapter.target, self._adapter.initialize()
+            self._names = [*filter(self._adapter.has, _FIELDS)]
+            try:
+                intercept(self.target, self._names, self._handle, undo)
+            except AttributeError as error:
+                self.gap = f"a method cannot be replaced ({error})"
+                raise self.error() from error
+            self._undo = undo.pop_all()
+        self.note = "" if LIST_SUBKEYS in self._capabilities.calls else NOT_CHECKED
 
-    def __getattr__(self, name: str) -> Any:  # noqa: ANN401 - any attribute of the object
-        """Return an attribute of the object. An operation is checked when it is called."""
-        found = getattr(self._adapter.target, name)
-        return partial(self._call, name) if name in OPERATIONS else found
+    def error(self) -> UnusableInput:
+        """Return the message that replaces the verdict."""
+        came = f"an object that cannot be watched: {self.gap}"
+        allowed = "one whose every change is a synchronous call of set_value, move and so on"
+        return UnusableInput("watch", None, came, allowed, "report its events with saw() instead")
 
-    def _call(self, method: str, /, *arguments: object, **keywords: object) -> None:
+    @contextmanager
+    def _internal(self) -> Iterator[None]:
+        """Ignore the calls within a block, and all calls of the threads that it starts."""
+        before = set(threading.enumerate())
+        self._other_threads = before - {threading.current_thread()}
+        try:
+            yield
+        finally:
+            self._own_threads = set(threading.enumerate()) - (before - self._own_threads)
+            self._other_threads = None
+
+    def _handle(
+        self, name: str, method: Method, /, *arguments: object, **keywords: object
+    ) -> object:
         __tracebackhide__ = True
-        event = event_of(method, *arguments, **keywords)
-        self._adapter.call(event)
-        self._program = Program(self._program.start, (*self._program.events, event))
-        wanted = observation_request(self._program, self._capabilities.observes)
-        self._saw(event, observed=self._adapter.observe(wanted))
+        thread, others = threading.current_thread(), self._other_threads
+        if name in _READERS or thread in self._own_threads:
+            return method(*arguments, **keywords)
+        if others is not None:
+            if thread in others and name in _FIELDS:
+                self.gap = self.gap or f"another thread called {name}() during an operation"
+        elif name == "close":
+            self.finish()
+            self._is_closed = True
+        elif self._is_active and name in _FIELDS:
+            return self._operate(name, method, arguments, keywords)
+        elif self._is_active:
+            self._seen = self._seen or self._observe()
+            self._callers.append(name)
+            try:
+                return method(*arguments, **keywords)
+            finally:
+                self._note_direct_change(self._callers.pop())
+        return method(*arguments, **keywords)
+
+    def _operate(
+        self, name: str, method: Method, arguments: Sequence[object], keywords: Mapping[str, object]
+    ) -> object:
+        __tracebackhide__ = True
+        values, arguments, keywords = _bound(name, method, arguments, keywords)
+        if self._callers:
+            self._note_direct_change(self._callers[-1])
+        self._seen, refusal = self._seen or self._observe(), None
+        event = RegCreateKeyEx(*values) if name == "create_key" else event_of(name, *values)
+        try:
+            with self._internal():
+                try:
+                    if name in OPERATIONS:
+                        self._adapter.require_valid(event)
+                except SystemFault as fault:  # The object may refuse it with its own exception.
+                    refusal = fault
+                result = method(*arguments, **keywords)
+        except Exception:
+            self._note_direct_change(name)
+            raise
+        if refusal:
+            self._note_direct_change(name)
+            raise refusal
+        is_running = isinstance(result, Future) and not result.done()
+        if is_running or isawaitable(result) or isgenerator(result):
+            if iscoroutine(result):
+                result.close()
+            self.gap, self.is_lost = f"{name}() is asynchronous", True
+            raise self.error()
+        self._adapter.record(event)
+        self._events.setdefault((name, *values[:3]), event)
+        self._report(event)
+        return result
+
+    def _observe(self) -> Observation:
+        program = Program(self._start, tuple(self._events.values()))
+        asked = observation_request(program, self._capabilities.observes)
+        with self._internal():
+            return observe_trees(self._adapter, self._capabilities, program, asked)
+
+    def _report(self, event: AnyEvent) -> None:
+        __tracebackhide__ = True
+        for name in self._names:
+            if not is_intercepted(self.target, name):
+                self.gap = self.gap or f"{name}() was replaced after watch()"
+        before, self._seen = self._seen, self._observe()
+        if self._seen != before or not isinstance(event, Observe):
+            self._saw(event, observed=self._seen)
+
+    def _note_direct_change(self, name: str) -> None:
+        if self._is_active and not self.gap and self._observe() != self._seen:
+            self.gap = f"{name}() changed the cluster without completing an operation"
+
+    def read_again(self) -> None:
+        """Check any change since the last operation."""
+        __tracebackhide__ = True
+        if self._is_active and self._seen is not None and not self.is_lost:
+            self._report(Observe())
+
+    def finish(self) -> None:
+        """Read the registries for the last time. Later calls are not events."""
+        __tracebackhide__ = True
+        try:
+            self.read_again()
+        finally:
+            self._is_active = False
 
     def close(self) -> None:
         """Close the object, if it has a `close` method and is still open."""
-        self._adapter.close()
+        self._is_active = False
+        self._undo.close()
+        if not self._is_closed:
+            self._adapter.close()
+
+
+def _bound(
+    name: str, method: Method, arguments: Sequence[Any], keywords: Mapping[str, Any]
+) -> tuple[Sequence[Any], Sequence[Any], Mapping[str, Any]]:
+    """Return the fields of a call's event, and the arguments to pass on.
+
+    The keywords may be the method's own, or those of `CheckpointMachine`.
+    """
+    fields = _FIELDS[name]
+    try:
+        bound = signature(method).bind(*arguments, **keywords)
+    except (TypeError, ValueError):
+        values = [*arguments]
+    else:
+        arguments, keywords = bound.args, bound.kwargs
+        bound.apply_defaults()
+        values = [*bound.args]
+    if len(values) < len(fields):
+        named = {_FIELD_OF_KEYWORD.get(key, key): value for key, value in keywords.items()}
+        arguments = values = [*values, *(named.pop(f) for f in fields[len(values) :] if f in named)]
+        keywords = named
+    if len(values) < len(fields):
+        message = f"{name}() takes {len(fields)} arguments: {', '.join(fields)}"
+        raise TypeError(message)
+    if name == "set_value" and isinstance(values[3], Mapping):
+        arguments = [*values[:3], RawValue(**values[3]), *arguments[4:]]
+    return values[: len(fields)], arguments, keywords

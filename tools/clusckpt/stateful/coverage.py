@@ -16,6 +16,7 @@ from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.internals import current_draws, current_test
 from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.testkit.conformance.checked_run import CheckedRun
+from clusckpt.testkit.conformance.subkeys import NOT_CHECKED
 from clusckpt.testkit.systems.objects import OPERATIONS, method_of
 from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats import events
@@ -50,6 +51,7 @@ class Coverage:
     lacking: Sequence[str] = ()
     disabled: Sequence[str] = ()
     excluded: Sequence[str] = ()
+    lists_subkeys: bool = True
     has_failed: bool = False
     warned: set[str] = field(default_factory=set)
 
@@ -88,6 +90,8 @@ class Coverage:
             "These kinds of input are excluded": self.excluded,
             "Run more examples or steps": present,
         }
+        if not self.lists_subkeys:
+            first += f"\n  {NOT_CHECKED.capitalize()}."
         return first + "".join(
             f"\n  Not tested: {', '.join(gaps)}. {remedy}."
             for remedy, names in remedies.items()

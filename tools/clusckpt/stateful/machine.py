@@ -61,7 +61,7 @@ from clusckpt.testkit.systems.objects import (
 )
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import error_output, output_lines
-from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.adapter import LIST_SUBKEYS, ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -417,6 +417,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         coverage.add(self.cluster, self._run)
         coverage.disabled, coverage.excluded = type(self).left_out, self._excluded
         coverage.lacking = [name for name in self.left_out if name not in coverage.disabled]
+        coverage.lists_subkeys = LIST_SUBKEYS in self._capabilities.calls
         for tested in self._run.tested:
             hypothesis.event(f"could have refuted {tested}")
         if self.left_out:

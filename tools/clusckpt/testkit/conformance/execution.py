@@ -15,6 +15,7 @@ from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution
 from clusckpt.testkit.conformance.observations import decisive_parts, observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
+from clusckpt.testkit.conformance.subkeys import observe_trees
 from clusckpt.testkit.exclusions import calls_without, start_without
 from clusckpt.testkit.progress import progress_lines
 from clusckpt.testkit.systems.system import (
@@ -110,7 +111,7 @@ def extend_run(
     calls = [*calls_without(capabilities.excluded_inputs, calls)]
     run.program = Program(run.program.start, (*run.program.events, *calls))
     asked = ObserveParams() if in_burst else observation_request(run.program, capabilities.observes)
-    for line in _make_calls(system, run, calls, asked, names, sparing=sparing):
+    for line in _make_calls(system, capabilities, run, calls, asked, names, sparing=sparing):
         run.follow(line)
         if run.has_ended:
             break
@@ -165,6 +166,7 @@ def _catch_unsupported() -> Iterator[list[Fault]]:
 
 def _make_calls(
     system: SystemUnderTest,
+    capabilities: Capabilities,
     run: CheckedRun,
     calls: Sequence[AnyEvent],
     asked: ObserveParams,
@@ -194,7 +196,8 @@ def _make_calls(
         number, beside = len(run.lines) + 2, _observation_after(last, asked)
         if sparing:
             beside = decisive_parts(run, TraceLine(number, last, answer.returned), beside)
-        yield _validated_line(number, last, answer, system.observe(beside), names)
+        seen = observe_trees(system, capabilities, run.program, beside)
+        yield _validated_line(number, last, answer, seen, names)
 
 
 def call_name(event: AnyEvent) -> str:

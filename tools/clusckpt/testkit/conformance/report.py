@@ -27,6 +27,7 @@ from clusckpt.testkit.conformance.swarm import Feature, pairs_of, supported
 from clusckpt.testkit.systems.system import FaultKind, output_lines
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.formats.adapter import LIST_SUBKEYS
 from clusckpt_spec.formats.conformance import (
     CONFORMANCE_FORMAT,
     ConformanceReport,
@@ -165,6 +166,7 @@ def report(
         ),
         faults=tuple(map(_fault_record, result.faults)),
         excluded_inputs=result.capabilities.excluded_inputs,
+        without_subkeys=LIST_SUBKEYS not in result.capabilities.calls,
         undecided=result.undecided,
         calls=dict(sorted(result.calls.items())),
         unsupported=dict(sorted(result.unsupported.items())),

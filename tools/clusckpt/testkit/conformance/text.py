@@ -8,6 +8,7 @@ from clusckpt.files.messages import counted, escaped
 from clusckpt.pages.console import PLAIN_WIDTH, wrapped
 from clusckpt.pages.counterexample import fitted
 from clusckpt.pages.descriptions import describe_mismatch
+from clusckpt.testkit.conformance.subkeys import NOT_CHECKED
 from clusckpt_spec.formats.conformance import (
     NOT_SELECTED,
     ConformanceReport,
@@ -82,6 +83,8 @@ def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
         yield from _wrapped_list("excluded input", document.excluded_inputs)
     if document.findings:
         return
+    if document.without_subkeys:
+        yield NOT_CHECKED
     rules = [rule.rule for rule in document.rules if rule.verdict == "not exercised"]
     untried = [item for item in document.tried if not item.programs]
     untried.sort(key=lambda item: (item.kind not in _MAIN_FEATURES, item.group != "life cycles"))

@@ -29,7 +29,7 @@ from clusckpt_model.rules import LogEntry, Rulebook, rulebook
 from clusckpt_model.state import ClusterState
 from clusckpt_model.steps import Outcome, internal_events, step
 from clusckpt_model.steps.internal import CaptureStep
-from clusckpt_model.steps.restore import TooManyOrders
+from clusckpt_model.steps.restore import TooManyOrders, restorable
 from clusckpt_spec.api.control_codes import UnknownControlCode
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.adapter import (
@@ -48,6 +48,7 @@ from clusckpt_spec.formats.events import (
     FailbackClusterGroup,
     FailoverClusterGroup,
     InternalEvent,
+    RestoreCheckpoint,
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation
 from clusckpt_spec.readings import Reading
@@ -140,8 +141,22 @@ def settle(
             done = {step_taken for step_taken in done if isinstance(step_taken, _OWNER_CHANGES)}
         done.add(internal)
         if (further := choose(state, internal)) is not None:
+            if (
+                0
+                < _restores_left(further.state, internal, rules)
+                < _restores_left(state, internal, rules)
+            ):
+                done.remove(internal)
             state, logged = further.state, logged | further.logged
     return state, logged
+
+
+def _restores_left(state: ClusterState, event: InternalEvent, rules: Rulebook) -> int:
+    """Count the restores that an event can still stand for. Roots in two views can share a name."""
+    if not isinstance(event, RestoreCheckpoint):
+        return 0
+    due = restorable(rules, state, fold(event.resource))
+    return sum(rules.names(event.checkpoint, entry) for entry in due)
 
 
 def _next_internal_step(

@@ -1,8 +1,9 @@
 """A plain Python object as a system under test (see docs/reference/classes.md)."""
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager, suppress
+from inspect import signature
 from traceback import format_exception
 from typing import Any, Final, NoReturn, Protocol
 
@@ -15,6 +16,7 @@ from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import (
     ADAPTER_PROTOCOL,
+    LIST_SUBKEYS,
     Answer,
     Capabilities,
     Implementation,
@@ -97,16 +99,10 @@ def initial_registry(
     return {node: written_tree(tree_from_written(trees.get(fold(node), {}))) for node in nodes}
 
 
-def event_of(method: str, /, *arguments: Any, **keywords: Any) -> AnyEvent:  # noqa: ANN401 - fields
-    """Return the event for a call of a method, whose parameters are named as the machine's are."""
+def event_of(method: str, *arguments: Any) -> AnyEvent:  # noqa: ANN401 - fields
+    """Return the event for a call of a method."""
     kind, fields = OPERATIONS[method]
-    if len(arguments) + len(keywords) != len(fields):
-        message = f"{method}() takes {len(fields)} arguments: {', '.join(fields)}"
-        raise TypeError(message)
-    given = dict(zip(fields, arguments, strict=False))
-    given |= {
-        {"root": "input", "subkey": "key"}.get(name, name): keywords[name] for name in keywords
-    }
+    given = dict(zip(fields, arguments, strict=True))
     for code in (code for code, name in _CODES.items() if name == method):
         given["code"] = f"CLUSCTL_RESOURCE_{code.name}"
     if isinstance(given.get("value"), Mapping):
@@ -144,6 +140,10 @@ class ObjectSystem:
         if self.target is None:
             self.reset(ResetParams(_PROBE))
         calls = {kind.__name__ for name, (kind, _) in OPERATIONS.items() if self.has(name)}
+        # A class may be older than this method, and use its name for something else.
+        with suppress(AttributeError, TypeError, ValueError):
+            signature(self.target.list_subkeys).bind("node", "key")
+            calls.add(LIST_SUBKEYS)
         observes = tuple(part for part, name in _OBSERVERS.items() if self.has(name))
         return Capabilities(
             ADAPTER_PROTOCOL,
@@ -185,13 +185,23 @@ class ObjectSystem:
 
     def call(self, event: AnyEvent) -> Answer:
         """Call the event's method. Its result is ignored, and its exceptions propagate."""
+        self.require_valid(event)
+        name = method_of(event)
+        getattr(self.target, name)(*(getattr(event, field) for field in OPERATIONS[name][1]))
+        self.record(event)
+        return Answer()
+
+    def require_valid(self, event: AnyEvent) -> None:
+        """Refuse a call that the object lacks, or that would have to fail."""
         name = method_of(event)
         if not self.has(name):
             detail = f"the class has no {name}()" if name else "a Python class cannot receive it"
             _refuse(type(event).__name__, detail)
         if not self._is_valid(event, name):
             _refuse(type(event).__name__, "a Python class gets only plain calls that must succeed")
-        getattr(self.target, name)(*(getattr(event, field) for field in OPERATIONS[name][1]))
+
+    def record(self, event: AnyEvent) -> None:
+        """Note how a call that has been made changes which calls are valid."""
         if isinstance(event, events.NodeCrash | events.NodeJoin):
             self._down ^= {event.node}
         if isinstance(event, events.ClusterResourceControl):
@@ -200,7 +210,6 @@ class ObjectSystem:
             self._failed.add(event.resource)
         if isinstance(event, events.OnlineClusterResource):
             self._failed.discard(event.resource)
-        return Answer()
 
     def _is_valid(self, event: AnyEvent, method: str) -> bool:
         match event:
@@ -256,6 +265,16 @@ class ObjectSystem:
             },
         )
 
+    def list_subkeys(self, node: str, key: str) -> list[str]:
+        """Return the names of the direct subkeys of an existing key."""
+        names = self.target.list_subkeys(node, key)
+        if isinstance(names, Iterable) and not isinstance(names, str):
+            listed = [*names]
+            if all(isinstance(name, str) for name in listed):
+                return listed
+        message = f"list_subkeys returned {cut(repr(names))}; expected a list of names"
+        raise TypeError(message)
+
     def _read(self, node: str, key: str, names: tuple[str, ...]) -> ObservedKey:
         values = self.target.read_key(node, key)
         if values is None:
@@ -303,6 +322,11 @@ class ReportingSystem(ObjectSystem):
         """Read the wanted keys."""
         with _as_fault("observe"):
             return super().observe(wanted)
+
+    def list_subkeys(self, node: str, key: str) -> list[str]:
+        """List the subkeys of a key."""
+        with _as_fault(LIST_SUBKEYS):
+            return super().list_subkeys(node, key)
 
 
 _MAX_TRACEBACK_LINES: Final = 40

@@ -34,10 +34,12 @@ from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.adapter import (
     ADAPTER_PROTOCOL,
+    LIST_SUBKEYS,
     Answer,
     Capabilities,
     Implementation,
     InitializeParams,
+    ListSubkeysParams,
     ObserveParams,
     ResetParams,
 )
@@ -325,6 +327,10 @@ class ProcessSystem:
         observation = self._ask("observe", wanted, Observation)
         self._check("observe", observation_error(observation, self._names))
         return observation
+
+    def list_subkeys(self, node: str, key: str) -> list[str]:
+        """Request the names of the direct subkeys of a key."""
+        return self._ask(LIST_SUBKEYS, ListSubkeysParams(node, key), list[str])
 
     def error_lines(self) -> tuple[str, ...]:
         """Return the last lines that the adapter has written to standard error since its reset."""

@@ -11,8 +11,14 @@ import msgspec
 
 from clusckpt.files.messages import cut
 from clusckpt.files.trace_line import CALLS
-from clusckpt.testkit.systems.system import FaultKind, SystemFault, SystemUnderTest
-from clusckpt_spec.formats.adapter import InitializeParams, ObserveParams, ResetParams
+from clusckpt.testkit.systems.system import FaultKind, ListsSubkeys, SystemFault, SystemUnderTest
+from clusckpt_spec.formats.adapter import (
+    LIST_SUBKEYS,
+    InitializeParams,
+    ListSubkeysParams,
+    ObserveParams,
+    ResetParams,
+)
 
 MAX_LINE_BYTES: Final = 16 * 1024 * 1024
 """The maximum size of a request or response, in bytes."""
@@ -226,6 +232,10 @@ def _methods(system: SystemUnderTest) -> dict[str, Method]:
         "observe": lambda given: system.observe(_parameters(given, ObserveParams)),
         "shutdown": lambda _: None,
     }
+    if isinstance(system, ListsSubkeys):
+        methods[LIST_SUBKEYS] = lambda given: system.list_subkeys(
+            *msgspec.structs.astuple(_parameters(given, ListSubkeysParams))
+        )
     return methods | {call: _call_handler(system, call) for call in CALLS}
 
 

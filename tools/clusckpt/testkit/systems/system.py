@@ -43,6 +43,15 @@ class SystemUnderTest(Protocol):
 
 
 @runtime_checkable
+class ListsSubkeys(Protocol):
+    """A system under test that can show subkeys which no test has named."""
+
+    def list_subkeys(self, node: str, key: str) -> Sequence[str]:
+        """Return the names of the direct subkeys of an existing key."""
+        ...
+
+
+@runtime_checkable
 class ShowsProgress(Protocol):
     """A system under test that displays the progress of a run, such as the console."""
 
