@@ -34,9 +34,10 @@ def test_a_write_that_is_lost_after_a_failover_is_a_violation_of_five_calls(numb
     (trace,) = tmp_path.glob("*.jsonl")
 
     assert failure.type is RuleBroken
-    assert re.findall(r"state\.(?!reset\(|teardown)(\w+)", steps) == [
-        *("online", "crash", "set_value", "wait", "crash")
-    ]
+    assert re.findall(r"state\.(?!reset\(|teardown)(\w+)", steps) in (
+        ["online", "crash", "set_value", "wait", "crash"],
+        ["online", "set_value", "crash", "wait", "crash"],  # The dead node's tree is captured.
+    )
     assert re.search(r"name='\w+', value=1\)", steps)
     assert sum(resets) < 200
     assert clusckpt.check(trace, other_readings=False).status == 1

@@ -59,7 +59,7 @@ class Rulebook:
             or leave an unmonitored key container unsaved.
         captures_any_time: allows the first of those freedoms alone.
         may_skip_early_restores: makes each restore at a move (A30) and each eager replication
-            (A31) optional, as they are when they are an open choice.
+            (A31) optional, as an open choice is. A shared tree is still always replicated.
     """
 
     reading: Reading

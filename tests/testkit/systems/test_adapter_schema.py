@@ -93,7 +93,7 @@ def test_every_call_is_a_method(event: type[msgspec.Struct]) -> None:
         {**REQUEST, "params": {}},
         {**REQUEST, "params": {"node": "N1", "call": "NodeCrash"}},
         {**REQUEST, "method": "initialize", "params": {"protocol": "clusckpt-adapter/2"}},
-        {**RESPONSE, "result": []},
+        {**RESPONSE, "result": [1]},
         {**RESPONSE, "result": {"returned": 2**32}},
         {**RESPONSE, "result": {"returned": "ERROR_FOO", "protocol": 1}},
         {**RESPONSE, "error": {"code": 1, "message": ""}},

@@ -142,7 +142,7 @@ def tolerant_rulebook(reading: Reading) -> Rulebook:
 
 
 def varied(base: Rulebook, chosen: Reading) -> Rulebook:
-    """Return a rulebook with open choices. These permit an early restore, and never require it."""
+    """Return a rulebook with open choices. These permit an early restore without requiring it."""
     is_early = any(
         chosen[name] != base.reading[name] for name in (AmbiguityID.A30, AmbiguityID.A31)
     )
