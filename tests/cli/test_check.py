@@ -75,7 +75,7 @@ def test_text_json_and_junit_report_the_expected_verdict(name: str, broken: str 
 
     assert {one.exit_code for one in (text, in_json, in_junit)} == {0 if broken is None else 1}
     assert text.stdout.startswith("conforms " if broken is None else "violates ")
-    assert broken is None or f"\nviolates {broken} " in text.stdout
+    assert broken is None or text.stdout.startswith(f"violates {broken} ")
     assert document["verdict"] == ("conforms" if broken is None else "violates")
     assert (failure is None) is (broken is None)
 

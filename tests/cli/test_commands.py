@@ -124,7 +124,7 @@ def test_check_reads_a_trace_from_a_pipe() -> None:
     os.close(read)
 
     assert result.exit_code == 1
-    assert "\nviolates CKPT-RESTORE-BEFORE-ONLINE " in result.stdout
+    assert result.stdout.startswith("violates CKPT-RESTORE-BEFORE-ONLINE ")
 
 
 def test_evidence_lists_supported_and_refuted_choices() -> None:

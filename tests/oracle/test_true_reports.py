@@ -58,7 +58,7 @@ def test_write_that_reads_back_wrong_is_a_fault_of_the_registry():
     result = run("check", DATA / "write-read-back-wrong.jsonl")
 
     assert result.returncode == 1
-    assert "\nviolates CKPT-LOCAL-REGISTRY " in result.stdout
+    assert result.stdout.startswith("violates CKPT-LOCAL-REGISTRY ")
     assert "the registry itself is wrong" in result.stdout
     assert "OFFLINE" not in result.stdout
 

@@ -154,3 +154,10 @@ def test_a_pass_says_if_subkeys_were_not_checked(oracle):
     oracle.watch(type("Bare", (PlainCluster,), {"list_subkeys": None}))
 
     assert oracle.notes == ["Bare: extra subkeys were not checked: add list_subkeys(node, key)"]
+
+
+def test_the_object_of_an_earlier_trace_is_not_ignored_in_silence(oracle, system):
+    oracle.watch(PlainCluster)
+
+    with pytest.raises(UnusableInput, match="another trace"):
+        system.move("G", "N2")

@@ -67,7 +67,7 @@ def test_slice_violates_the_same_rule_as_its_trace(tmp_path: Path) -> None:
     result = _run("check", "--reading", "mscs-page", tmp_path / f"{BREAKING.stem}.slice.jsonl")
 
     assert result.exit_code == 1
-    assert "\nviolates CKPT-RESTORE-BEFORE-ONLINE " in result.stdout
+    assert result.stdout.startswith("violates CKPT-RESTORE-BEFORE-ONLINE ")
 
 
 def test_traces_with_the_same_name_get_separate_slices(tmp_path: Path) -> None:

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
+from itertools import chain, islice, takewhile, tee
 from typing import Any, Final, cast
 
 from clusckpt.files.conversion import plain
@@ -167,14 +168,13 @@ def replay(
         is_history = isinstance(lines, Sequence) and any(
             isinstance(line, TraceLine) and orders_by_time(line) for line in lines
         )
-        if not is_standard(rules):  # Only the reference follower can apply clauses of its own.
-            every = tuple(without_refused_writes(header, tuple(checked)))
-            timed = with_stated_delay(header, history_of(header, every) or every)
-            return counted_report(partial(unchecked_replay, header, rules=rules), timed)
+        is_history |= header.skew is not None or header.capture_delay is not None
+        if not is_standard(rules):
+            return _replay_own_clauses(header, checked, rules, is_history=is_history)
         if rules == unchecked_rulebook(rules.reading):
             rules = rulebook_for(header, rules.reading)
         live = LiveCheck(header, Policy((rules,), calls_finish=is_settled(header)))
-        live.is_history |= is_history or header.capture_delay is not None
+        live.is_history |= is_history
         for line in checked:
             # An earlier line must learn of a value that only a later one names.
             live.is_history |= is_extended(line)
@@ -183,6 +183,24 @@ def replay(
                 break
         report = live.judgement.deciding_report
         return replace(report, violations=report.violations[:1])
+
+
+def _replay_own_clauses(
+    header: Header, lines: Iterator[TraceLine], rules: Rulebook, *, is_history: bool
+) -> Report:
+    """Check a trace with the reference follower, which alone can apply a user's own clauses."""
+    if not is_history:
+        # Read only as far as needed, unless the trace turns out to be a history.
+        lines, again = tee(lines)
+        start = takewhile(lambda line: not is_extended(line), lines)
+        report = unchecked_replay(header, without_refused_writes(header, start), rules)
+        first = [*islice(again, report.explained + 1)]
+        if not any(map(is_extended, first)):
+            return report
+        lines = chain(first, again)
+    every = tuple(without_refused_writes(header, tuple(lines)))
+    timed = with_stated_delay(header, history_of(header, every) or every)
+    return counted_report(partial(unchecked_replay, header, rules=rules), timed)
 
 
 def rulebook(reading: Reading) -> Rulebook:

@@ -93,6 +93,9 @@ class Watch:
             self._is_closed = True
         elif self._is_active and name in _FIELDS:
             return self._operate(name, method, arguments, keywords)
+        elif name in _FIELDS and not self._is_closed:
+            self.gap = f"{name}() was called after watch() or begin() started another trace"
+            raise self.error()
         elif self._is_active:
             self._seen = self._seen or self._observe()
             self._callers.append(name)
@@ -162,7 +165,7 @@ class Watch:
             self._report(Observe())
 
     def finish(self) -> None:
-        """Read the registries for the last time. Later calls are not events."""
+        """Read the registries for the last time."""
         __tracebackhide__ = True
         try:
             self.read_again()
