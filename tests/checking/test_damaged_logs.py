@@ -172,7 +172,9 @@ def test_cut_line_is_read_alike_whatever_follows(value):
             assert (joined.cuts, len(joined.cuts), len([*joined.lines])) == (alone.cuts, 1, 3)
 
 
-@pytest.mark.parametrize("step", [11, pytest.param(1, marks=pytest.mark.thorough)])
+@pytest.mark.parametrize(
+    "step", [11, pytest.param(1, marks=[pytest.mark.thorough, pytest.mark.repeated])]
+)
 def test_cut_write_explains_one_new_value_but_not_two(step):
     last, options = write(3, 345, returned=0), CheckOptions(other_readings=False, strict=True)
     for size in range(1, len(last) - 1, step):

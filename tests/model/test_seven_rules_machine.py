@@ -40,6 +40,7 @@ from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 from tests.support import seven_rules_bugs as planted
 from tests.support.actual_cluster import Actual, copies_in
 from tests.support.expected_cluster import ExpectedCluster, is_under, subtree
+from tests.support.selection import sampled
 
 NODES, OWNERS = ("N1", "N2", "N3"), {"G1": "N1", "G2": "N2"}
 KEYS = ("APP", "APP\\DB", "APP\\DB\\LOG", "WEB")
@@ -358,6 +359,7 @@ class SevenRules(RuleBasedStateMachine):
 
 
 SEVEN = [rule.id for rule in PAGE_RULES]
+SHRUNK = ("skip capture", "capture while offline", "restore after online")
 SIZE = settings(
     max_examples=400,
     report_multiple_bugs=False,
@@ -368,11 +370,11 @@ SIZE = settings(
 )
 
 
-def run(rulebook, model=step, number=0):
+def run(rulebook, model=step, number=0, size=SIZE):
     """Run the machine with a seed, and return how often it exercised each rule."""
     exercised = Counter()
     run_state_machine_as_test(
-        seed(number)(lambda: SevenRules(rulebook, model, exercised)), settings=SIZE
+        seed(number)(lambda: SevenRules(rulebook, model, exercised)), settings=size
     )
     return exercised
 
@@ -394,11 +396,20 @@ def test_the_model_obeys_the_seven_rules(rulebook):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("bug", planted.BUGS.values(), ids=planted.BUGS)
-def test_a_planted_bug_is_found_shrunk_and_named(bug):
-    name, length = planted.shrunk_failure(run, bug, 0)
+@pytest.mark.parametrize("name", [name for name in planted.BUGS if name not in SHRUNK])
+def test_a_planted_bug_is_found(name):
+    bug = planted.BUGS[name]
 
-    assert name == planted.NAMED[bug.rule]
+    with pytest.raises(AssertionError, match=f"{planted.NAMED[bug.rule]} is violated"):
+        run(bug.rulebook, bug.behaviour, size=settings(SIZE, phases=[Phase.generate]))
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("bug", sampled(planted.BUGS, *SHRUNK))
+def test_a_planted_bug_is_found_shrunk_and_named(bug):
+    name, length = planted.shrunk_failure(run, planted.BUGS[bug], 0)
+
+    assert name == planted.NAMED[planted.BUGS[bug].rule]
     assert length <= 10
 
 

@@ -29,6 +29,7 @@ from clusckpt_spec.formats.trace import (
     Trace,
     TraceLine,
 )
+from tests.support.selection import sampled
 
 HISTORIES = Path(__file__).parents[1] / "data" / "histories"
 RULES = WINDOWS_OBSERVED_RULES
@@ -229,7 +230,11 @@ def test_an_owner_alone_needs_no_second_pass(returned, owner):
 LARGE = [header(8, 2), header(8, 2, chained=True), header(8, 8), header(8, 8, chained=True)]
 
 
-@pytest.mark.parametrize("start", LARGE, ids=["2 roots", "2 chained", "8 roots", "8 chained"])
+@pytest.mark.parametrize(
+    "start",
+    sampled(LARGE, LARGE[0], LARGE[-1]),
+    ids=["2 roots", "2 chained", "8 roots", "8 chained"],
+)
 def test_polling_a_large_group(start):
     assert verdicts(trace(*POLLING, arrived(2), start=start)) == (OUTRIGHT, OUTRIGHT)
     assert verdicts(trace(*POLLING, arrived(0), start=start)) == (VIOLATES, VIOLATES)

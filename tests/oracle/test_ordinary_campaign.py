@@ -10,6 +10,7 @@ import pytest
 
 from tests.support.oracle.simulated_campaign import check, classify, evaluate
 from tests.support.oracle.simulator import BUGS, STYLES, simulate
+from tests.support.selection import sampled
 
 RUNS_PER_STYLE = 2
 LAST_SEED = 100_000
@@ -62,7 +63,13 @@ def test_a_visible_bug_is_found(bug, seed, tmp_path):
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(
-    "seed", [181, 377, 509, 543, 611, 871, 1925, 2001, 2977, 3215, 3923, 4499, 5613, 18409]
+    "seed",
+    sampled(
+        [181, 377, 509, 543, 611, 871, 1925, 2001, 2977, 3215, 3923, 4499, 5613, 18409],
+        181,
+        377,
+        509,
+    ),
 )
 def test_a_visible_bug_is_found_where_the_search_is_slow(seed, tmp_path):
     assert_found(simulate(seed), tmp_path)

@@ -56,7 +56,7 @@ def compare(path, reading, seed, names, steps):
         assert result.verdict in allowed, f"{name}, {selected}, {path.read_text()}\n{result}"
 
 
-@pytest.mark.parametrize("reading", READINGS)
+@pytest.mark.parametrize("reading", sampled(READINGS, "mscs-page", "windows-observed", "live-pair"))
 def test_verdicts_agree_with_the_model(tmp_path, reading):
     """A query is violated only if a run of the whole design violates it, and else proved."""
     # Under live-pair, the last design has a collision that only replication causes.

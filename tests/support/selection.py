@@ -62,7 +62,7 @@ def case(*values, thorough):
 
 def sampled(values, *kept):
     """Return cases for `parametrize`. The gate runs only the kept ones."""
-    assert set(kept) <= set(values)
+    assert all(value in values for value in kept)
     return [
         value if value in kept else pytest.param(value, marks=pytest.mark.repeated)
         for value in values
@@ -71,7 +71,9 @@ def sampled(values, *kept):
 
 def is_main(item):
     """Return whether `bash .ci/test` runs a test."""
-    return _has_main_tests(item.path) and not item.get_closest_marker("thorough")
+    return _has_main_tests(item.path) and not any(
+        map(item.get_closest_marker, ("thorough", "repeated"))
+    )
 
 
 def _has_main_tests(path):
@@ -95,8 +97,8 @@ def pytest_ignore_collect(collection_path):
 
 
 def pytest_collection_modifyitems(config, items):
-    """Deselect the tests that are marked as `thorough`."""
-    slow = dict.fromkeys(item for item in items if item.get_closest_marker("thorough"))
+    """Deselect the tests that are marked as `thorough` or `repeated`."""
+    slow = dict.fromkeys(item for item in items if not is_main(item))
     config.hook.pytest_deselected(items=list(slow))
     items[:] = [item for item in items if item not in slow]
 

@@ -13,6 +13,7 @@ from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint
 from clusckpt_spec.readings import MSCS_PAGE, READINGS
 from tests.support.commands import run
 from tests.support.design.runs import observe, random_design
+from tests.support.selection import sampled
 from tests.support.spec.system.small_variants import choosing
 
 DESIGNS = Path(__file__).parents[2] / "data/queries/designs"
@@ -93,7 +94,11 @@ def test_large_set_of_shared_keys_misses_no_resource():
     assert not find_conflicts(design).conflicts
 
 
-@pytest.mark.parametrize("reading", [*READINGS.values(), EAGER], ids=lambda reading: reading.name)
+@pytest.mark.parametrize(
+    "reading",
+    sampled([*READINGS.values(), EAGER], READINGS["windows-observed"], READINGS["live-pair"]),
+    ids=lambda reading: reading.name,
+)
 def test_findings_agree_with_the_model(reading):
     """Exactly the resources that collide in some run have a finding, with a repair or a refusal."""
     for seed in range(25):

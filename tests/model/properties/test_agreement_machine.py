@@ -7,11 +7,14 @@ from clusckpt.testkit.planted import GALLERY
 from clusckpt_proofs.agreement import FiniteScope
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, Reading
 from tests.support.machines import bounded, check_agreement
+from tests.support.selection import sampled
 
 KEYS = ("A", "A\\B", "A\\B\\C", "D")
 
 
-@pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
+@pytest.mark.parametrize(
+    "reading", sampled(READINGS.values(), READINGS["windows-observed"]), ids=READINGS
+)
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE", "CKPT-MOVE-GROUP")
 @pytest.mark.rule("CKPT-IN-BACKUP", "CKPT-INSTANCES")
 def test_random_runs_agree(reading: Reading) -> None:

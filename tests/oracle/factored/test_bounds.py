@@ -22,6 +22,7 @@ from clusckpt_spec.readings import READINGS
 from tests.support.oracle.factored.comparison import random_rules
 from tests.support.oracle.factored.groups import GroupRun
 from tests.support.oracle.factored.traces import random_trace
+from tests.support.selection import sampled
 
 RULES = WINDOWS_OBSERVED_RULES
 TRACES = Path(__file__).parents[2] / "data" / "realistic"
@@ -150,7 +151,9 @@ def assert_views_accept(header, lines, rules):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("name", READINGS)
+@pytest.mark.parametrize(
+    "name", sampled(READINGS, "mscs-page", "windows-observed", "vcs-regrep", "live-pair")
+)
 @settings(max_examples=12)
 @given(seed=seeds)
 def test_views_accept_legal_traces_of_every_event(name, seed):

@@ -91,6 +91,13 @@ CHOICES = [
     if WINDOWS_OBSERVED[name] != choice
 ]
 PAIRS = [dict(pair) for pair in combinations(CHOICES, 2) if len(dict(pair)) == 2]
+TOPICS = {
+    "adding and deleting a root": {"A6", "A8", "A10", "A11", "A22", "A33", "A37", "A41"},
+    "containers": {"A20", "A21", "A35"},
+    "views and backups": {"A10", "A11", "A35", "A43"},
+    "restores": {"A6", "A22", "A25", "A26", "A27", "A28", "A30", "A31", "A33"},
+}
+RELATED = [pair for pair in PAIRS if any(pair.keys() <= topic for topic in TOPICS.values())]
 
 
 def label(choices):
@@ -123,8 +130,12 @@ def test_each_choice_is_reached_and_adopted(choices):
     assert session.own_choices(WINDOWS_OBSERVED) == choices
 
 
+def test_each_ambiguity_has_a_topic():
+    assert set().union(*TOPICS.values()) == PROGRAMS.keys()
+
+
 @pytest.mark.thorough
-@pytest.mark.parametrize("choices", PAIRS, ids=label)
+@pytest.mark.parametrize("choices", sampled(PAIRS, *RELATED), ids=label)
 def test_each_pair_of_choices_conforms(choices):
     """Both situations occur in one program, in either order, and then the group moves."""
     first, second = (PROGRAMS[name] for name in choices)
