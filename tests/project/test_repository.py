@@ -83,7 +83,7 @@ def test_test_folders_mirror_the_source():
     folders = {path.relative_to(tests).parts[0] for path in tests.rglob("*.py")}
 
     assert folders - tools == {
-        *("spec", "model", "proofs", "project", "support", "data"),
+        *("spec", "model", "proofs", "project", "routes", "support", "data"),
         *("__init__.py", "conftest.py"),
     }
 

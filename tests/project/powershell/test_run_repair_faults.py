@@ -163,7 +163,7 @@ def harm(case, result, *, is_race):
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("faults", FAULTS)
-@pytest.mark.parametrize("name", sampled(CASES, "rename", "container"))
+@pytest.mark.parametrize("name", sampled(CASES, "rename", "undo", "container"))
 def test_no_fault_makes_the_script_lose_data(name, faults, record_property):
     """The rules hold in the run with the fault, in each rerun and in the undo."""
     case = CASES[name]
