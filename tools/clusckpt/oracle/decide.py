@@ -1,6 +1,6 @@
 """Decide the verdict on one trace: by the ordinary run if it can, and else by the full search."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
@@ -24,6 +24,7 @@ from clusckpt.oracle.resource_failures import WithImpliedFailures, assumed_failu
 from clusckpt.oracle.underspecified import with_open_choices
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.rules import Rulebook
+from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.readings import WINDOWS_OBSERVED
@@ -138,7 +139,11 @@ def decide_rejected(
         return rejection
     readings = [rules.reading for rules in policy.rulebooks]
     # Field reports decide some choices for a log under the default reading, but not for a product.
-    fixed = () if is_from_system(header) or len(readings) > 1 else WINDOWS_OBSERVED.reasons
+    fixed: Container[str] = (
+        () if is_from_system(header) or len(readings) > 1 else WINDOWS_OBSERVED.reasons
+    )
+    if policy.calls_finish:  # A deletion in two steps has finished too.
+        fixed = (AmbiguityID.A42,)
     return with_open_choices(rejection, header, lines, readings, fixed)
 
 
