@@ -237,7 +237,7 @@ def test_headline_names_both_the_capture_and_the_restore(form, tmp_path):
 
     headline = next(line for line in lines if CAPTURE in line and "<title>" not in line)
     assert f" or {RESTORE} (one of these two)" in (lines[2] if form == "text" else headline)
-    assert form != "text" or lines[1].startswith(f"violates {CAPTURE} ")
+    assert form != "text" or lines[0].startswith(f"violates {CAPTURE} ")
 
 
 SLOW_MOVE = MOVE | {"returned": 997}
