@@ -97,7 +97,7 @@ class CheckpointOracle:
             _FIXTURE_NAME, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]"
         )
         self._readings = [rulebook(reading).reading for reading in readings]
-        self._are_named, self._is_strict = readings is not DEFAULT_READINGS, strict
+        self._are_named = readings is not DEFAULT_READINGS
         self._policy_for = partial(
             Policy.for_trace,
             readings=self._readings,
@@ -360,7 +360,7 @@ class CheckpointOracle:
         if (live := self._live) is None or report.violation is None:
             return ""
         names = ", ".join(live.followers)
-        run = ", in the ordinary run" if self._is_strict and not live.is_rejected else ""
+        run = ", in the ordinary run" if live.policy.strict and not live.is_rejected else ""
         message = failure_message(live.trace, report.violation, f" under {names}{run}")
         pointer = f'   trace    in the report section "{TRACE_SECTION}", and from text()'
         return f"{message}\n{pointer}"

@@ -15,7 +15,7 @@ from clusckpt.testkit.systems.system import (
     SystemFault,
     SystemUnderTest,
 )
-from clusckpt_model.names import SEPARATOR, FoldedPath, fold
+from clusckpt_model.names import SEPARATOR, FoldedPath, fold, lies_under
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats.adapter import LIST_SUBKEYS, Capabilities, ObserveParams
 from clusckpt_spec.formats.trace import Observation, ObservedTree
@@ -50,9 +50,7 @@ def _other_keys(
     known = {key_path(key): key for key, values in tree.items() if values is not None}
     expected = {path[:length] for path in known for length in range(1, len(path) + 1)}
     waiting = [
-        (path, key)
-        for path, key in known.items()
-        if any(path[: len(root)] == root for root in roots)
+        (path, key) for path, key in known.items() if any(lies_under(root, path) for root in roots)
     ]
     for path, key in waiting:
         for name in sorted(system.list_subkeys(node, key)):
