@@ -164,7 +164,8 @@ def test_conforming_verdict_lists_the_rules_tested() -> None:
     """The report has only the verdict and the tested rules."""
     assert _run(MOVED).stdout == (
         f"conforms {MOVED} (4 events, windows-observed)\n"
-        "  rules tested   CKPT-MOVE-GROUP, CKPT-ONLINE-STATES, CKPT-RESTORE-BEFORE-ONLINE\n"
+        "  rules tested   CKPT-KB-RESTORE-AT-ONLINE, CKPT-MOVE-GROUP, CKPT-ONLINE-STATES,\n"
+        "                 CKPT-RESTORE-BEFORE-ONLINE\n"
     )
 
 

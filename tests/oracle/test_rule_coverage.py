@@ -1,4 +1,4 @@
-"""A trace tests the rules that would be blamed if its results were different."""
+"""A trace tests a rule if breaking the rule would have changed its results."""
 
 import pytest
 
@@ -23,13 +23,21 @@ CLUSTER = Cluster("clusckpt-cluster/1", ("N1",), (Group("G"),), (Resource("R", "
 HEADER = Header("clusckpt-trace/1", CLUSTER)
 
 
-def test_save_at_offline_is_covered_only_if_the_reading_has_it() -> None:
-    """RC01 tests the rule under kb174070, but not under mscs-page."""
+def test_save_at_offline_is_not_tested_by_a_change_that_was_captured() -> None:
+    """Both readings capture at once, so the save of kb174070 stores nothing new in RC01."""
     trace = bundled_trace("rc01-service-root-key")
     with_save, without = (rules_tested(trace, one) for one in (KB174070_RULES, MSCS_PAGE_RULES))
 
-    assert with_save - without == {RuleID.KB_SAVE_AT_OFFLINE}
+    assert with_save == without
     assert {RuleID.CAPTURE_ONLINE, RuleID.OFFLINE_OVERWRITTEN} <= without
+
+
+@pytest.mark.parametrize("name", ["kb188674-mark-overwritten", "kb912397-setting-comes-back"])
+def test_a_read_after_the_resource_has_failed_tests_the_restore(name: str) -> None:
+    """The offline change is an empty key in one trace, and a value in the other."""
+    tested = rules_tested(bundled_trace(name), KB174070_RULES)
+
+    assert {RuleID.OFFLINE_OVERWRITTEN, RuleID.RESTORE_BEFORE_ONLINE} <= tested
 
 
 def test_violated_rule_counts_as_tested() -> None:
@@ -49,9 +57,10 @@ def test_violated_rule_counts_as_tested() -> None:
                 CryptGenKey("N1", "1\\\\K", "k"),
                 observed=Observation(containers={"N1": {"1\\\\K": "k"}}),
             ),
-            {RuleID.CRYPTO_CONTAINERS},
+            set(),  # no checkpoint is involved
         ),
-        (TraceLine(2, BackupClusterDatabase("p"), 0), {RuleID.IN_BACKUP}),
+        (TraceLine(2, BackupClusterDatabase("p"), 0), set()),  # its files were not listed
+        (TraceLine(2, OnlineClusterResource("R"), 0), {RuleID.ONLINE_STATES}),
     ],
 )
 def test_only_statuses_and_observations_test_rules(line: TraceLine, tested: set[RuleID]) -> None:
@@ -83,8 +92,9 @@ def test_observation_on_a_later_line_tests_the_restore() -> None:
     """A value that was read after a move, with the next line, shows that it was restored."""
     seen = Observation(registry={"N2": {KEY: {"v": 2}}})
     found = _grounds((ONLINE, None), (WRITE, None), (MOVE, None), (ONLINE, seen))
+    rules = RuleID.KB_RESTORE_AT_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.RESTORE_BEFORE_ONLINE
 
-    assert found == VerdictBasis((RuleID.RESTORE_BEFORE_ONLINE,), (), 4)
+    assert found == VerdictBasis(rules, (), 4)
 
 
 @pytest.mark.parametrize(

@@ -61,6 +61,15 @@ def test_the_warning_names_the_cluster():
     assert report.splitlines()[0].endswith("Not tested: capture and restore")
 
 
+def test_the_warning_does_not_ask_for_what_the_machine_has():
+    """One step is too few, but the cluster and the system are sufficient."""
+    short = type("Short", (CheckpointMachine,), {"create_system": Replicator})
+    run_state_machine_as_test(short, settings=bounded(1, 1))
+
+    with pytest.warns(CoverageWarning, match=r"\): run more examples or steps$"):
+        take_reports()
+
+
 def write(key, node="N1"):
     """Return a write."""
     return events.RegSetValueEx(node, key, "v", 1)
@@ -101,11 +110,12 @@ def test_only_user_supplied_values_are_written():
 
 
 def test_pytest_prints_the_report_and_the_warning(tmp_path):
-    """The example replicator has no `wait`."""
+    """Without `wait`, the example replicator cannot test capture."""
     examples = Path(__file__).parents[2] / "docs" / "examples"
     (tmp_path / "replicator.py").write_bytes((examples / "replicator.py").read_bytes())
     (tmp_path / "test_it.py").write_text(
         (examples / "test_replicator.py").read_text()
+        + "ReplicatorMachine.left_out = ('wait',)\n"
         + "from hypothesis import settings\n"
         + "TestReplicator.settings = settings(TestReplicator.settings, max_examples=3)\n"
     )

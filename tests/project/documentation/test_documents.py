@@ -119,7 +119,7 @@ def test_event_object_example_detects_unsaved_change(pytester: pytest.Pytester) 
             "*Captured trace for clusckpt check call*",
             '{"call":"MoveClusterGroup",*',
             "2 traces checked: 1 conforms, 1 violates",
-            "4 rules exercised: CKPT-CAPTURE-ONLINE, CKPT-MOVE-GROUP, CKPT-ONLINE-STATES, CKPT-RE*",
+            "5 rules exercised: CKPT-CAPTURE-ONLINE, CKPT-KB-RESTORE-AT-ONLINE, CKPT-MOVE-GROUP, *",
         ]
     )
 

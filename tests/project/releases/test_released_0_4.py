@@ -71,6 +71,9 @@ def test_check_reports_a_lost_setting():
     """A report on one trace has the fields `lost_setting` and `recovery`."""
     now = as_json(clusckpt.check("0.4.0/trace-lost.jsonl", reading="windows-observed"))
     (then,) = documents(FILES / "check-lost.json")
+    # Completed in 0.8.0: without a restore, the last line would show the offline change.
+    basis = then["traces"][0]["rests_on"]
+    basis["rules"] = ["CKPT-KB-RESTORE-AT-ONLINE", *basis["rules"], "CKPT-RESTORE-BEFORE-ONLINE"]
 
     assert has_all(without_prose(now), without_prose(then))
 

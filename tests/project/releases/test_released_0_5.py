@@ -82,8 +82,13 @@ def record_lost_write(oracle):
 def test_check_keeps_its_assumptions():
     """A late capture and a pending start pass, each with an assumption of its kind."""
     paths = "0.5.0/trace-late.jsonl", "0.5.0/trace-pending.jsonl"
+    now = as_json(clusckpt.check(*paths, reading="windows-observed"))
+    (then,) = documents(FILES / "check.json")
+    # Corrected in 0.8.0: neither trace changes a key while its resource is offline.
+    for trace in then["traces"]:
+        trace["rests_on"]["rules"].remove("CKPT-OFFLINE-OVERWRITTEN")
 
-    assert keeps_fields(as_json(clusckpt.check(*paths, reading="windows-observed")), "check.json")
+    assert has_all(without_prose(now, WORDING), without_prose(then, WORDING))
     assert {"late capture", "unusual run"} <= set(get_args(AssumptionKind))
 
 

@@ -25,6 +25,9 @@ def test_separate_and_damaged_logs_keep_their_fields():
     paths = "0.7.0/header.jsonl", "0.7.0/N1.jsonl", "0.7.0/N2.jsonl.gz"
     report = clusckpt.check(*paths, reading="windows-observed", strict=True)
     (then,) = documents(FILES / "check.json")
+    # Completed in 0.8.0: the value on N2 also depends on the save and restore of KB174070.
+    rules = then["traces"][0]["rests_on"]["rules"]
+    rules[:0] = "CKPT-KB-RESTORE-AT-ONLINE", "CKPT-KB-SAVE-AT-OFFLINE"
 
     assert has_all(without_prose(as_json(report)), without_prose(then))
 

@@ -24,10 +24,6 @@ from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.register import RuleID
 
 _SUBJECTS: Final = {"capture": RuleID.CAPTURE_ONLINE, "restore": RuleID.RESTORE_BEFORE_ONLINE}
-_CLUSTER_ADVICE: Final = (
-    "use a `cluster` with two or more nodes and a resource that has a registry checkpoint, "
-    "and run more examples or steps"
-)
 _SITUATIONS: Final = ("shared roots", "nested roots", "two roots at once", "three nodes")
 _THREE_NODES: Final = 3
 
@@ -52,6 +48,7 @@ class Coverage:
     disabled: Sequence[str] = ()
     excluded: Sequence[str] = ()
     lists_subkeys: bool = True
+    has_checkpoint: bool = False
     has_failed: bool = False
     warned: set[str] = field(default_factory=set)
 
@@ -62,6 +59,16 @@ class Coverage:
         self.calls += len(calls)
         self.rules |= run.tested
         self.reached.update(map(method_of, calls), situations(cluster, calls))
+        self.has_checkpoint |= any(resource.registry_checkpoints for resource in cluster.resources)
+
+    def advice(self) -> str:
+        """Return what the run lacked for a test of capture or restore."""
+        if not self.has_checkpoint and "add_checkpoint" not in self.reached:
+            return "use a `cluster` with a resource that has a registry checkpoint"
+        absent = {*self.lacking, *self.disabled}
+        if missing := [f"{name}()" for name in ("online", "set_value") if name in absent]:
+            return f"the machine must be able to call {' and '.join(missing)}"
+        return "run more examples or steps"
 
     def warn(self, subject: str, advice: str) -> None:
         """Warn once that capture or restore is not tested."""
@@ -158,7 +165,7 @@ def take_reports() -> list[str]:
     for coverage in passed:
         for subject, rule in _SUBJECTS.items():
             if rule not in coverage.rules:
-                coverage.warn(subject, _CLUSTER_ADVICE)
+                coverage.warn(subject, coverage.advice())
     return [*map(str, passed)]
 
 

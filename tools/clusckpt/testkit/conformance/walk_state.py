@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from clusckpt.files.trace_line import status_number
+from clusckpt.oracle.rule_coverage import has_succeeded as has_succeeded  # noqa: PLC0414
 from clusckpt.testkit.systems.objects import method_of
 from clusckpt_model.names import SEPARATOR, Folded, fold, is_under
 from clusckpt_spec.formats import events
@@ -24,11 +24,6 @@ class Block(NamedTuple):
         if self.is_denial:
             return events.RegSetKeySecurity(self.node, self.key, writable=release)
         return (events.RegCloseKey if release else events.RegOpenKeyEx)(self.node, self.key)
-
-
-def has_succeeded(line: TraceLine) -> bool:
-    """Return whether a call returned success, ERROR_IO_PENDING or no status."""
-    return line.returned is None or status_number(line.returned) in {0, 997}
 
 
 class KnownCluster:

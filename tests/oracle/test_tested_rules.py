@@ -1,0 +1,152 @@
+"""A rule counts as tested if breaking it would have failed the run, and only then."""
+
+import dataclasses
+from random import Random
+
+import pytest
+from msgspec.structs import replace
+
+import clusckpt
+from clusckpt.oracle.policy import system_header
+from clusckpt.oracle.rule_coverage import rules_tested, verdict_basis
+from clusckpt.testkit.conformance import sandbox
+from clusckpt.testkit.conformance.clusters import walk_cluster
+from clusckpt.testkit.conformance.execution import execute
+from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.planted import GALLERY
+from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt.testkit.systems.objects import ObjectSystem, event_of
+from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.register import RuleID
+from tests.support.plain_cluster import cluster_class
+
+KEY, NODES = "Software\\App", ("N1", "N2")
+BUGS = {bug.name: bug for bug in GALLERY}
+# Rule 3's planted bugs restore late, which no read after the call shows, or damage another node.
+BUGS["no restore"] = dataclasses.replace(
+    BUGS["restore after online"],
+    rulebook=dataclasses.replace(
+        MSCS_PAGE_RULES, restores=lambda *_: frozenset(), waits=lambda *_: frozenset()
+    ),
+)
+SEEDS = range(25)
+
+ONLINE, OFFLINE = event_of("online", "R"), event_of("offline", "R")
+WAIT, FAIL, CRASH = event_of("wait"), event_of("fail", "R"), event_of("crash", "N1")
+MOVE, BACK = event_of("move", "G", "N2"), event_of("move", "G", "N1")
+ADD, REMOVE = event_of("add_checkpoint", "R", KEY), event_of("remove_checkpoint", "R", KEY)
+DELETE, BACKUP = events.DeleteClusterResource("R"), events.BackupClusterDatabase(sandbox.BACKUP)
+OTHER = [event_of("move", "H", "N2"), event_of("online", "Q")]
+
+
+def write(value=2, node="N1", key=KEY):
+    return event_of("set_value", node, key, "Port", value)
+
+
+NOISE = [ONLINE, OFFLINE, WAIT, FAIL, MOVE, BACK, write(1), write(3), write(4, "N2")]
+NOISE += [write(key=f"{KEY}\\Sub"), event_of("delete_value", "N1", KEY, "Port"), REMOVE]
+
+
+def variations(calls):
+    """Yield programs that leave out some of the calls, and have others in between."""
+    resources = [("R", "G", [KEY])] + [("Q", "H", [KEY])] * (OTHER[0] in calls)
+    registry = {node: {KEY: {"Port": 1}} for node in NODES}
+    start = ResetParams(walk_cluster(resources, NODES, "N1"), registry)
+    for random in map(Random, SEEDS):
+        varied = [call for call in calls if random.random() < 0.85]
+        for call in random.choices(NOISE, k=random.randrange(4)):
+            varied.insert(random.randrange(len(varied) + 1), call)
+        yield Program(start, tuple(varied))
+
+
+def run(system, program, rules, hidden=()):
+    capabilities = system.initialize()
+    observes = tuple(part for part in capabilities.observes if part not in hidden)
+    return execute(system, replace(capabilities, observes=observes), program, [rules])
+
+
+def compare(rule, calls, right, wrong, *how):
+    claims, errors = set(), []
+    for program in variations(calls):
+        passed = run(right, program, *how)
+        is_caught = any(run(system, program, *how).violation for system in wrong)
+        assert (passed.violation, passed.fault) == (None, None)
+        claims.add(is_claimed := rule in passed.tested)
+        if is_claimed != is_caught:
+            errors.append((is_claimed, program.events))
+    assert not errors
+    assert claims == {True, False}
+
+
+@pytest.mark.parametrize(
+    ("name", "calls", "hidden"),
+    [
+        ("skip capture", [ONLINE, write(), FAIL, ONLINE], ()),
+        ("skip capture", [ONLINE, write(), FAIL, ONLINE], ("stored",)),
+        ("capture while offline", [write(), MOVE, ONLINE], ()),
+        ("capture while offline", [write(), MOVE, ONLINE], ("stored",)),
+        ("no restore", [ONLINE, write(), MOVE], ()),
+        ("keep the checkpoint of a deleted resource", [OFFLINE, DELETE], ()),
+        ("lose checkpoints in a backup", [ONLINE, BACKUP], ()),
+        ("one copy for a key name", [*OTHER, write(5, "N2"), ONLINE], ()),
+        ("one copy for a key name", [*OTHER, write(5, "N2"), ONLINE], ("stored",)),
+        ("pass codes to the resource DLL", [ONLINE, ADD], ()),
+    ],
+)
+def test_each_of_the_seven_rules_is_claimed_if_its_planted_bug_fails(name, calls, hidden):
+    bug = BUGS[name]
+    wrong = [ModelSystem(bug.rulebook, behaviour=bug.behaviour)]
+
+    compare(bug.rule, calls, ModelSystem(MSCS_PAGE_RULES), wrong, MSCS_PAGE_RULES, hidden)
+
+
+NO_RESTORE = [f"no restore at a {time}" for time in ("start", "move", "failover", "restart")]
+
+
+@pytest.mark.parametrize(
+    ("rule", "quirks", "calls"),
+    [
+        (RuleID.CAPTURE_ONLINE, ["skip capture"], [ONLINE, write(), WAIT, FAIL, ONLINE]),
+        (RuleID.CAPTURE_ONLINE, ["skip capture"], [ONLINE, write(), WAIT, CRASH]),
+        (RuleID.OFFLINE_OVERWRITTEN, ["capture while offline"], [write(), ONLINE]),
+        (RuleID.RESTORE_BEFORE_ONLINE, NO_RESTORE, [ONLINE, write(), WAIT, CRASH]),
+    ],
+)
+def test_claims_hold_for_a_class_whose_captures_are_delayed(rule, quirks, calls):
+    right, *wrong = (ObjectSystem(cluster_class(quirk)) for quirk in ("", *quirks))
+
+    compare(rule, calls, right, wrong, WINDOWS_OBSERVED_RULES)
+
+
+def test_a_recorded_trace_gets_the_claims_of_its_run():
+    rules = WINDOWS_OBSERVED_RULES
+    for program in variations([ONLINE, write(), WAIT, FAIL, ONLINE, MOVE]):
+        done = run(ObjectSystem(cluster_class()), program, rules)
+        trace = Trace(system_header(done.trace.header), done.trace.lines)
+
+        assert rules_tested(trace, rules) == done.tested
+        assert {*verdict_basis(trace.header, trace.lines, rules).rules} == done.tested
+
+
+def test_no_rule_about_data_is_tested_if_no_resource_starts(checkpoint_oracle):
+    system = checkpoint_oracle.watch(cluster_class())
+    system.set_value("N1", "Software\\Acme", "Port", 2)
+    system.move("G", "N2")
+    ((_, tested),) = checkpoint_oracle.verdicts()
+
+    assert tested == (RuleID.MOVE_GROUP,)
+
+
+@pytest.mark.parametrize(
+    ("quirk", "status"), [("", 0), pytest.param("skip capture", 1, marks=pytest.mark.thorough)]
+)
+def test_the_quick_suite_tests_capture_with_a_failure(quirk, status):
+    report = clusckpt.conform(
+        cluster_class(quirk, ["wait", "fail", "state"]), suite="quick", shrink=False
+    )
+
+    assert report.status == status
+    assert status or "capture was never tested" not in str(report)
