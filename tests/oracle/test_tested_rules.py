@@ -150,3 +150,27 @@ def test_the_quick_suite_tests_capture_with_a_failure(quirk, status):
 
     assert report.status == status
     assert status or "capture was never tested" not in str(report)
+
+
+def test_capture_is_not_tested_if_the_old_value_is_allowed_again():
+    start = next(variations([])).start
+    program = Program(start, (ONLINE, write(), WAIT, write(1), CRASH))
+    right, wrong = (
+        run(ObjectSystem(cluster_class(quirk)), program, WINDOWS_OBSERVED_RULES)
+        for quirk in ("", "skip capture")
+    )
+
+    assert (RuleID.CAPTURE_ONLINE in right.tested, wrong.violation) == (False, None)
+
+
+@pytest.mark.parametrize("differs", [False, True])
+def test_instances_are_tested_by_different_initial_values(differs):
+    cluster = walk_cluster([("R", "G1", [KEY]), ("Q", "H", [KEY])], NODES, "N2")
+    registry = {"N1": {KEY: {"Port": 1}}, "N2": {KEY: {"Port": 1 + differs}}}
+    program = Program(ResetParams(cluster, registry), (ONLINE,))
+    right, wrong = (
+        run(ObjectSystem(cluster_class(quirk)), program, WINDOWS_OBSERVED_RULES)
+        for quirk in ("", "one copy for a key name")
+    )
+
+    assert (RuleID.INSTANCES in right.tested, bool(wrong.violation)) == (differs, differs)

@@ -19,10 +19,11 @@ from clusckpt.oracle.blame import can_affect
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored.follower import ProductFollower
 from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched, follower_for
+from clusckpt.oracle.unread_trees import UnreadTree, changed_trees, still_unread
 from clusckpt.oracle.wrong_copies import Host, Slot, WrongCopies
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, lies_under
-from clusckpt_model.registry import find, key_path, value_of
+from clusckpt_model.registry import key_path, value_of
 from clusckpt_model.rules import Part, Rulebook
 from clusckpt_model.rules.clause import Where
 from clusckpt_model.state import CheckpointKind, CheckpointName, ClusterState
@@ -135,7 +136,8 @@ class RuleCoverage:
             return
         witnesses = [([*follower.witnesses(line)], rules) for follower, rules in followers]
         for _, rules in followers:
-            self._wrong.setdefault(rules.reading.name, WrongCopies(rules))
+            if rules.reading.name not in self._wrong:
+                self._wrong[rules.reading.name] = self._initial_copies(rules)
         if _could_reach_dll(line):
             self.rules.add(RuleID.NOT_PASSED_TO_DLL)
         if self._respells_root(line):
@@ -150,6 +152,14 @@ class RuleCoverage:
         self._observe(line.observed or Observation())
         self.rules |= set.intersection(*(self._tested(line, *reading) for reading in witnesses))
         self.rules |= {same for rule, same in _RESTATED.items() if rule in self.rules}
+
+    def _initial_copies(self, rules: Rulebook) -> WrongCopies:
+        wrong = WrongCopies(rules)
+        for node, keys in self._values.items():
+            for path, named in keys.items():
+                values = {(path, name): value for name, value in named.items()}
+                wrong.start_with(node, values, self._covering(path))
+        return wrong
 
     def _apply(self, event: events.AnyEvent) -> None:
         match event:
@@ -471,15 +481,6 @@ MAX_BASIS_LINES: Final = 200
 """The most lines examined once a tested rule is found. Until then, the line count is unlimited."""
 
 
-@dataclass(frozen=True, slots=True, order=True)
-class UnreadTree:
-    """A tree that the Cluster service changed on a node and that the trace did not read later."""
-
-    line: int
-    root: str
-    node: str
-
-
 @dataclass(frozen=True, slots=True)
 class VerdictBasis:
     """What a conforming trace actually tested.
@@ -554,9 +555,9 @@ class _BasisWatcher:
         self._states += follower.breadth
         self._lines += 1
         if self._before is not None:
-            self._unread |= _changed_trees(self._before, position.sample(), line.number)
+            self._unread |= changed_trees(self._before, position.sample(), line.number)
         if line.observed is not None:
-            self._unread = _still_unread(self._unread, line.observed)
+            self._unread = still_unread(self._unread, line.observed)
         self._coverage.add(line, [(follower, self._rules)])
         self.is_done = follower.has_violations
 
@@ -572,31 +573,3 @@ class _BasisWatcher:
         # Report no unread trees: a later line may still read them.
         basis = VerdictBasis(rules, (), self._lines, is_whole=False)
         return basis if rules else _extend_empty_basis(basis, lines)
-
-
-def _changed_trees(
-    before: ClusterState, after: ClusterState, line: int
-) -> Iterator[tuple[tuple[Folded, FoldedPath], UnreadTree]]:
-    """Yield the checkpointed trees that differ between two states on their resource's owner."""
-    for name, resource in after.resources.items():
-        node = after.owner_of(name)
-        then, now = before.nodes[node].registry, after.nodes[node].registry
-        for checkpoint in resource.checkpoints.values() if then is not now else ():
-            root = checkpoint.root
-            if root and find(then, root) != find(now, root):
-                tree = UnreadTree(line, checkpoint.given, after.nodes[node].name)
-                yield (node, checkpoint.folded_root), tree
-
-
-def _still_unread(
-    unread: dict[tuple[Folded, FoldedPath], UnreadTree], seen: Observation
-) -> dict[tuple[Folded, FoldedPath], UnreadTree]:
-    """Drop the trees that overlap an observed key."""
-    read = {(fold(node), key_path(key)) for node, tree in seen.registry.items() for key in tree}
-    above = {(node, path[:length]) for node, path in read for length in range(len(path) + 1)}
-    return {
-        (node, root): tree
-        for (node, root), tree in unread.items()
-        if (node, root) not in above
-        if not any((node, root[:length]) in read for length in range(len(root)))
-    }

@@ -48,6 +48,16 @@ class WrongCopies:
     def _of(self, resource: Folded, rule: RuleID) -> _Values:
         return self._wrong.setdefault(resource, {}).setdefault(rule, {})
 
+    def start_with(
+        self, node: Folded, values: Mapping[Slot, object], hosts: Mapping[Folded, Host]
+    ) -> None:
+        """Record a node's initial values, which instances on other nodes must not get."""
+        others = [resource for resource, host in hosts.items() if host.node != node]
+        for resource in others if len(others) < len(hosts) else ():
+            self._of(resource, RuleID.INSTANCES).update(
+                {slot: WrongValue(node, value) for slot, value in values.items()}
+            )
+
     def write(
         self, node: Folded, slot: Slot, old: object, new: object, hosts: Mapping[Folded, Host]
     ) -> None:
@@ -61,9 +71,14 @@ class WrongCopies:
             for rule in (RuleID.OFFLINE_OVERWRITTEN, RuleID.KB_SAVE_AT_OFFLINE):
                 self._of(resource, rule).pop(slot, None)
             self._of(resource, RuleID.INSTANCES).clear()
+            skipped = self._of(resource, RuleID.CAPTURE_ONLINE)
+            # After a write of the old value, a right copy may equal one that was never captured.
+            is_undone = slot in skipped and skipped[slot].value == new
             pending = self._pending.setdefault(resource, {})
             uncaptured = pending.setdefault((resource, RuleID.CAPTURE_ONLINE), {})
             uncaptured.setdefault(slot, WrongValue(node, old))
+            if is_undone:
+                uncaptured[slot] = skipped.pop(slot)
             for other in (name for name in hosts if hosts[name] != host):
                 pending.setdefault((other, RuleID.INSTANCES), {})[slot] = WrongValue(node, new)
         if not self._rules.delays_captures:
