@@ -7,7 +7,7 @@ from contextlib import suppress
 from unittest.mock import patch
 
 import pytest
-from hypothesis import HealthCheck, settings
+from hypothesis import HealthCheck, given, settings, strategies
 
 from clusckpt.files.secondary_output import RAISE_VARIABLE
 from tests.support.programs import perl
@@ -60,6 +60,8 @@ def pytest_runtest_setup(item):
 
 def pytest_collection_finish() -> None:
     """Exclude the collected tests from garbage collection, since they live until the end."""
+    # An old Hypothesis warns if its first test comes after `gc.freeze`, and `recwarn` counts that.
+    given(strategies.none())(lambda _: None)()
     gc.freeze()
     gc.set_threshold(100_000, 50)
 
