@@ -12,7 +12,7 @@ from jsonschema import Draft202012Validator
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
-from clusckpt.oracle import rule_coverage
+from clusckpt.oracle import basis
 from clusckpt_spec.formats.check import CheckReport
 from tests.support.commands import run, unwrapped
 from tests.support.releases.released import RELEASED, has_all
@@ -184,7 +184,7 @@ def test_rule_coverage_past_the_limit_is_reported_as_partial(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, last: dict[str, object], told: str
 ) -> None:
     """The report claims that no rule was tested only if no later line could test one."""
-    monkeypatch.setattr(rule_coverage, "MAX_BASIS_STATES", 5)
+    monkeypatch.setattr(basis, "MAX_BASIS_STATES", 5)
 
     assert told in _run(_written(tmp_path, *[WRITE] * 20, last)).stdout
 

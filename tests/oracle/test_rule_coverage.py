@@ -2,8 +2,9 @@
 
 import pytest
 
+from clusckpt.oracle.basis import UnreadTree, VerdictBasis, verdict_basis
 from clusckpt.oracle.budget import work_budget
-from clusckpt.oracle.rule_coverage import UnreadTree, VerdictBasis, rules_tested, verdict_basis
+from clusckpt.oracle.rule_coverage import rules_tested
 from clusckpt.testkit.predictions import bundled_trace
 from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource

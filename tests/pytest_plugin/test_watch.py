@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
+from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, UndecidedWarning
 from tests.support.plain_cluster import PlainCluster
 
 KEY, PATH = "Software\\Acme", ("software", "acme")
@@ -161,3 +161,30 @@ def test_the_object_of_an_earlier_trace_is_not_ignored_in_silence(oracle, system
 
     with pytest.raises(UnusableInput, match="another trace"):
         system.move("G", "N2")
+
+
+def test_a_replaced_operation_is_not_a_pass(oracle, system):
+    system.move = lambda *_: None
+    system.move("G", "N2")
+    oracle.check()
+
+    with pytest.warns(UndecidedWarning, match=r"move\(\) was replaced"):
+        oracle.warn()
+
+
+def test_an_operation_on_a_thread_of_the_object_is_not_a_pass(oracle):
+    class Queued(PlainCluster):
+        def online(self, resource):
+            pool.submit(super().online, resource).result()
+
+        def move(self, group, node):
+            pass
+
+    with ThreadPoolExecutor(1) as pool:
+        system = oracle.watch(Queued)
+        system.online("SQL")
+        assert oracle.judgement.kind == "conforms"
+        pool.submit(system.move, "G", "N2").result()
+
+    with pytest.warns(UndecidedWarning, match=r"a thread of the object called move"):
+        oracle.warn()

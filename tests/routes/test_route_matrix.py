@@ -8,7 +8,7 @@ from clusckpt.testkit.gallery.case import UNOBSERVABLE_BUGS
 from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS
 from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 from tests.support.route_matrix.cases import BUGS, CASES, CHOICES, UNOBSERVABLE, VARIANTS
-from tests.support.route_matrix.cells import directed_cells, verdicts
+from tests.support.route_matrix.cells import directed_cells, generated_cells, verdicts
 
 
 def test_the_matrix_has_every_bug_of_the_seven_rules_and_every_valid_variant():
@@ -31,3 +31,11 @@ def test_each_program_passes_without_its_quirk(case):
     found = verdicts(replace(case, quirk=""), form, features)
 
     assert set(found.values()) == {"conforms"}
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("name", ["no restore at failover", "stray subkey"])
+def test_generated_programs_find_the_bug(name):
+    (case,) = (case for case in BUGS if case.name == name)
+
+    assert [cell.found for cell in generated_cells(case, 100)] == ["violates"] * 4

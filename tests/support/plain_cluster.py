@@ -3,21 +3,11 @@
 
 from copy import deepcopy
 
-OPTIONAL = (
-    "wait",
-    "fail",
-    "crash",
-    "join",
-    "state",
-    "owner",
-    "list_subkeys",
-    "delete_key",
-    "open_handle",
-)
+OPTIONAL = ("wait", "fail", "crash", "join", "state", "owner", "list_subkeys", "delete_key")
 
 
 def cluster_class(quirk="", methods=OPTIONAL):
-    """Return the class with one bug or valid variant, and only some of the optional methods."""
+    """Return the class with one bug, and only some of the optional methods."""
     missing = dict.fromkeys(set(OPTIONAL) - set(methods))
     return type("Cluster", (PlainCluster,), {"quirk": quirk, **missing})
 
@@ -38,7 +28,7 @@ class PlainCluster:
                 self._create(node, _path(key)).update({n.lower(): v for n, v in values.items()})
         self.resources = {resource.name: resource for resource in cluster.resources}
         self.hosts = {group.name: group.owner or self.up[0] for group in cluster.groups}
-        self.states, self.copies, self.handles = dict.fromkeys(self.resources, "Offline"), {}, set()
+        self.states, self.copies = dict.fromkeys(self.resources, "Offline"), {}
         for name in self.resources:
             self._save(name)
 
@@ -65,38 +55,29 @@ class PlainCluster:
             if tree := deepcopy(self._tree(self._node(name), root)):
                 if self.quirk == "capture without subkeys":
                     tree = {root: tree[root]}
-                if self.quirk == "keep deleted keys in the copy":
-                    tree = self.copies.get((owner, root), {}) | tree
                 self.copies[owner, root] = tree
 
     def _restore(self, name, node):
         for owner, root in self._roots(name):
-            if (owner, root) in self.copies and (node, root) not in self.handles:
-                for path in (
-                    () if self.quirk == "merge instead of replace" else self._tree(node, root)
-                ):
+            if (owner, root) in self.copies:
+                for path in self._tree(node, root):
                     del self.keys[node][path]
                 for path, values in self.copies[owner, root].items():
                     self._create(node, path).update(values)
-                    if self.quirk == "stray subkey" and path[-1] == "sub":
-                        self._create(node, (*path, "work"))
 
     def _start(self, name, cause):
         if self.quirk != f"no restore at {cause}":
-            is_misplaced = self.quirk == "restore to the old node"
-            self._restore(name, self.up[0] if is_misplaced else self._node(name))
-        self.states[name] = "OnlinePending" if self.quirk == "always pending" else "Online"
+            self._restore(name, self._node(name))
+        self.states[name] = "Online"
 
     def set_value(self, node, key, name, value):
         self._create(node, _path(key))[name.lower()] = value
-        saved = {"captures at once": "Online", "capture while offline": "Offline"}.get(self.quirk)
-        for resource in self._in(saved):
+        for resource in self._in("Offline") if self.quirk == "capture while offline" else ():
             self._save(resource)
 
     def delete_key(self, node, key):
         for path in self._tree(node, _path(key)):
             del self.keys[node][path]
-            self.handles.discard((node, path))
 
     def read_key(self, node, key):
         return self.keys[node].get(_path(key))
@@ -104,10 +85,6 @@ class PlainCluster:
     def list_subkeys(self, node, key):
         parent = _path(key)
         return [path[-1] for path in self.keys[node] if path[:-1] == parent]
-
-    def open_handle(self, node, key):
-        if self.quirk == "an open key blocks a restore":
-            self.handles.add((node, _path(key)))
 
     def online(self, resource):
         if self.states[resource] != "Online":
@@ -126,33 +103,22 @@ class PlainCluster:
         for name in moving:
             self.offline(name)
         self.hosts[group] = node
-        for name in members:
-            if name in moving:
-                self._start(name, "a move")
-            elif self.quirk == "restores on arrival at N2" and node == "N2":
-                self._restore(name, node)
+        for name in moving:
+            self._start(name, "a move")
 
     def wait(self):
         for name in () if self.quirk == "skip capture" else self._in("Online"):
             self._save(name)
-            if self.quirk == "replicates to N2" and "N2" in self.up:
-                self._restore(name, "N2")
 
     def fail(self, resource):
         self.states[resource] = "Failed"
-        if self.quirk == "restarts at once":
-            self._start(resource, "a restart")
 
     def crash(self, node):
         self.up.remove(node)
-        self.handles = {handle for handle in self.handles if handle[0] != node}
-        states = ("Online", "Failed") if self.quirk == "a failover restarts" else ("Online",)
-        moving = [name for name in self._in(*states) if self._node(name) == node]
+        moving = [name for name in self._in("Online") if self._node(name) == node]
         self.hosts = {g: self.up[0] if host == node else host for g, host in self.hosts.items()}
         for name in moving:
-            self.states[name] = "Offline"
-            if self.quirk != "no failover":
-                self._start(name, "a failover")
+            self._start(name, "a failover")
 
     def join(self, node):
         self.up.append(node)

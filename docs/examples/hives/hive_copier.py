@@ -67,6 +67,10 @@ class HiveCopier(Copier):
         values = hive.node_values(path[-1])
         return {hive.value_key(v): self.from_bytes(*hive.value_value(v)) for v in values}
 
+    def list_subkeys(self, node, key):
+        hive = self.hives[node]
+        return list(map(hive.node_name, hive.node_children(self.find(node, key)[-1])))
+
     def set_value(self, node, key, name, value):
         handle = self.find(node, key, create=True)[-1]
         kept = [

@@ -27,6 +27,9 @@ class NetRegistry(Copier):
         values = self.nodes[node].read(key)
         return values and {name: self.from_bytes(*value) for name, value in values.items()}
 
+    def list_subkeys(self, node, key):
+        return self.nodes[node].subkeys(key)
+
     def capture(self, node, root):
         return self.nodes[node].export(root)
 

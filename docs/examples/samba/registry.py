@@ -91,3 +91,9 @@ class Registry:
         path = f"HKLM\\{fold(key)}"
         values = dict(decode_values(unescape(self.records.get(f"SAMBA_REGVAL\\{path}", b""))))
         return values if path in self.records else None
+
+    def subkeys(self, key):
+        """A key's record has a count, and then the names."""
+        self.read(key)
+        names = unescape(self.records[f"HKLM\\{fold(key)}"])[4:]
+        return names.decode(errors="replace").split("\0")[:-1]

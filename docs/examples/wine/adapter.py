@@ -25,6 +25,9 @@ class WineReg(Copier):
         values = self.wine.read(f"{TOP}\\{node}\\{key}")
         return values and {name: self.from_bytes(*value) for name, value in values.items()}
 
+    def list_subkeys(self, node, key):
+        return self.wine.subkeys(f"{TOP}\\{node}\\{key}")
+
     def capture(self, node, root):
         return node, self.wine.export(f"{TOP}\\{node}\\{root}")
 

@@ -79,3 +79,8 @@ class Prefix:
                 name, *lines = block.replace(",\\\r\n", ",").strip("\r\n").split("\r\n")
                 self.keys[name[1:-1].lower()] = dict(map(parse_value, lines))
         return self.keys.get(key.lower())
+
+    def subkeys(self, key):
+        self.read(key)
+        paths = (path.rpartition("\\") for path in self.keys)
+        return [name for parent, _, name in paths if parent == key.lower()]

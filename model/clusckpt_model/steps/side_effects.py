@@ -120,22 +120,11 @@ def _replicate(
     state = transition.state
     entry = state.resources[name].checkpoints[checkpoint]
     written = write_stored_copy(transition, node, name, entry, rules.replacing(state, name, entry))
-    # An optional write to a tree that another resource uses could explain any change that it loses.
-    is_optional = rules.may_skip_early_restores and not _is_shared_tree(state, name, entry)
-    if is_optional or (
+    if rules.may_skip_early_restores or (
         rules.of_product and restore_blocker(rules, state, name, node, entry) is not None
     ):
         yield transition
     yield written.to(written.state, move=Move("replicate", (name, checkpoint, node)))
-
-
-def _is_shared_tree(state: ClusterState, name: Folded, entry: Checkpoint) -> bool:
-    return bool(entry.root) and any(
-        touches(checkpoint, entry)
-        for other, resource in state.resources.items()
-        if other != name
-        for checkpoint in resource.checkpoints.values()
-    )
 
 
 _Restore = tuple[Folded, Checkpoint]

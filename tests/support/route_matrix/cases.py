@@ -192,7 +192,7 @@ VARIANTS = (
 )
 
 CHOICES = tuple(
-    Case(f"{frequency}{quirk}", calls)
+    Case(f"{frequency}{quirk}", calls, second_root=KEY if frequency else "")
     for quirk, calls in (("restores at the move", MOVES), ("replicates eagerly", CAPTURES))
     for frequency in ("", "sometimes ")
 )

@@ -40,8 +40,9 @@ from tests.support.testkit.examples.clusters import (
 from tests.support.testkit.examples.session import RpcError, Session, alive
 
 FOLDER = Path(str(files("clusckpt") / "data" / "examples"))
-LINES = 150
+LINES = 160
 CALLS = {
+    "list_subkeys",
     "RegSetValueEx",
     "ClusterResourceControl",
     "OnlineClusterResource",
@@ -86,7 +87,7 @@ def do(session: Session, *events: AnyEvent) -> list[int | str | None]:
 
 
 @pytest.mark.parametrize("language", ["node", "perl", "c"])
-def test_each_example_has_fewer_than_150_lines(language: str) -> None:
+def test_each_example_has_fewer_than_160_lines(language: str) -> None:
     sources = list((FOLDER / language).iterdir())
     lines = [line for one in sources for line in one.read_text(encoding="utf-8").splitlines()]
 

@@ -7,11 +7,11 @@ from msgspec.structs import replace
 
 from clusckpt.checking.options import CheckOptions
 from clusckpt.oracle import Evidence, Judgement
+from clusckpt.oracle.basis import VerdictBasis
 from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.ordinary import OrdinaryFollower
 from clusckpt.oracle.passes import Findings
 from clusckpt.oracle.policy import rulebook_for
-from clusckpt.oracle.rule_coverage import VerdictBasis
 from clusckpt.oracle.verdict import Slice
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.check import AssumptionRecord, LogFile, LogWarning

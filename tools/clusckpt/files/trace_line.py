@@ -467,3 +467,8 @@ def _map_values(
         if item is not None:
             result[name] = _map_values(item, change) if isinstance(item, dict) else change(item)
     return result
+
+
+def has_succeeded(line: TraceLine) -> bool:
+    """Return whether a call returned success, ERROR_IO_PENDING or no status."""
+    return line.returned is None or status_number(line.returned) in {0, 997}

@@ -8,18 +8,14 @@ a rule about what is stored only if `WrongCopies` has a value other than the obs
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
-from itertools import chain, islice
+from itertools import chain
 from typing import Final
 
-from msgspec import structs
-
-from clusckpt.files.trace_line import status_number
+from clusckpt.files.trace_line import has_succeeded
 from clusckpt.oracle.blame import can_affect
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored.follower import ProductFollower
-from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched, follower_for
-from clusckpt.oracle.unread_trees import UnreadTree, changed_trees, still_unread
+from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.wrong_copies import Host, Slot, WrongCopies
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, lies_under
@@ -456,11 +452,6 @@ def _could_reach_dll(line: TraceLine) -> bool:
     )
 
 
-def has_succeeded(line: TraceLine) -> bool:
-    """Return whether a call returned success, ERROR_IO_PENDING or no status."""
-    return line.returned is None or status_number(line.returned) in {0, 997}
-
-
 def rules_tested(trace: Trace, rules: Rulebook) -> frozenset[RuleID]:
     """Return the rules that a trace tests, up to and including its first violation."""
     follower = follower_for(trace.header, rules)
@@ -474,102 +465,6 @@ def rules_tested(trace: Trace, rules: Rulebook) -> frozenset[RuleID]:
     return frozenset(coverage.rules if violation is None else coverage.rules | {violation.rule})
 
 
-MAX_BASIS_STATES: Final = 1_000
-"""The most states examined for a verdict's basis, which must not cost more than the verdict."""
-
-MAX_BASIS_LINES: Final = 200
-"""The most lines examined once a tested rule is found. Until then, the line count is unlimited."""
-
-
-@dataclass(frozen=True, slots=True)
-class VerdictBasis:
-    """What a conforming trace actually tested.
-
-    `rules` are the rules that `RuleCoverage` counts as tested. `lines` is the number of lines
-    examined. `is_whole` is false if those are only the first lines of a long trace.
-    """
-
-    rules: tuple[RuleID, ...]
-    unread: tuple[UnreadTree, ...]
-    lines: int
-    is_whole: bool = True
-
-
-def verdict_basis(
-    header: Header,
-    lines: Iterable[TraceLine],
-    rules: Rulebook,
-    create: FollowerFactory = follower_for,
-) -> VerdictBasis | None:
-    """Return what a conforming trace tested, within a cost limit, or None if it violates a rule.
-
-    Args:
-        header: the cluster at the start.
-        lines: the events with their statuses and observations, in the order that they happened,
-            including any that were assumed to be missing from the log.
-        rules: the rulebook of a reading that explains them.
-        create: creates the follower that accepted them.
-    """
-    watcher = _BasisWatcher(header, rules)
-    report = follow_watched(create(structs.replace(header, missing=()), rules), lines, [watcher])
-    return None if report.violation else watcher.basis(lines)
-
-
-def _extend_empty_basis(basis: VerdictBasis, lines: Iterable[TraceLine]) -> VerdictBasis:
-    """Extend a basis without rules to the whole trace if no later line records a result."""
-    number = basis.lines
-    for line in islice(lines, number, None):
-        if has_service_status(line) or line.observed not in (None, Observation()):
-            return basis
-        number += 1
-    return VerdictBasis((), (), number)
-
-
 def has_service_status(line: TraceLine) -> bool:
     """Return whether a line has a status from the Cluster service, not from other Windows APIs."""
     return line.returned is not None and line.event.traits.origin != "application"
-
-
-class _BasisWatcher:
-    """Collects the basis of a verdict from the first lines of a trace."""
-
-    def __init__(self, header: Header, rules: Rulebook) -> None:
-        """Start with no rule tested."""
-        self.is_done = self._is_whole = False
-        self._states = self._lines = 0
-        self._coverage, self._rules = RuleCoverage(header), rules
-        self._unread: dict[tuple[Folded, FoldedPath], UnreadTree] = {}
-        self._before: ClusterState | None = None
-
-    def before(self, position: Position) -> None:
-        """Stop at a cost limit, or remember the trees that the line can change."""
-        is_enough = bool(self._coverage.rules) and self._lines >= MAX_BASIS_LINES
-        self.is_done = is_enough or self._states > MAX_BASIS_STATES
-        is_write = isinstance(position.line.event, events.RegistryWrite)
-        is_needed = position.may_restore and not (self.is_done or is_write)
-        self._before = position.sample() if is_needed else None
-
-    def after(self, position: Position) -> None:
-        """Record the rules that the line tests, and the trees left unread."""
-        follower, line = position.follower, position.line
-        self._states += follower.breadth
-        self._lines += 1
-        if self._before is not None:
-            self._unread |= changed_trees(self._before, position.sample(), line.number)
-        if line.observed is not None:
-            self._unread = still_unread(self._unread, line.observed)
-        self._coverage.add(line, [(follower, self._rules)])
-        self.is_done = follower.has_violations
-
-    def finish(self, follower: ProductFollower) -> None:
-        """Note that every line was examined."""
-        self._is_whole = not follower.has_ended
-
-    def basis(self, lines: Iterable[TraceLine]) -> VerdictBasis:
-        """Return the basis. The lines are read again only if no rule was tested so far."""
-        rules = tuple(sorted(self._coverage.rules))
-        if self._is_whole:
-            return VerdictBasis(rules, tuple(sorted(self._unread.values())), self._lines)
-        # Report no unread trees: a later line may still read them.
-        basis = VerdictBasis(rules, (), self._lines, is_whole=False)
-        return basis if rules else _extend_empty_basis(basis, lines)

@@ -16,11 +16,11 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.files.trace_line import line_of
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.api import checked_header, require_iterable, rulebook
+from clusckpt.oracle.basis import verdict_basis
 from clusckpt.oracle.budget import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.live import LiveCheck
 from clusckpt.oracle.policy import Policy, system_header
 from clusckpt.oracle.refused_writes import without_refused_write
-from clusckpt.oracle.rule_coverage import verdict_basis
 from clusckpt.oracle.underspecified import failure_of
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import failure_message
@@ -273,7 +273,7 @@ class CheckpointOracle:
     @property
     def judgement(self) -> Judgement:
         """The verdict on the events recorded so far, with a report for each reading."""
-        if self._watch and self._has_gap:
+        if self._watch and (self._has_gap or self._watch.hides_calls):
             report = Report(self._readings[0].name, VerdictKind.UNDECIDED, 0, (), self._watch.gap)
             return Judgement({report.reading: report}, (report.reading,))
         return self._live.judgement if self._live else Judgement({}, ())

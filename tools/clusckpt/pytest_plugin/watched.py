@@ -23,6 +23,8 @@ _FIELDS: Final = {name: fields for name, (_, fields) in OPERATIONS.items()} | {
     "create_key": ("node", "key")
 }
 _READERS: Final = ("read_key", "state", "owner", LIST_SUBKEYS)
+_BACKGROUND_WORK: Final = {"set_value", "delete_value", "create_key", "delete_key", "wait"}
+"""The operations with which a thread of the object may capture or replicate."""
 _FIELD_OF_KEYWORD: Final = {"root": "input", "subkey": "key"}
 
 
@@ -32,7 +34,8 @@ class Watch:
     Attributes:
         target: the object.
         gap: why the trace may lack an event. A violation then proves nothing.
-        is_lost: whether the trace does lack an event, so that a pass proves nothing either.
+        hides_calls: whether an operation may have gone unseen, so that a pass is undecided.
+        is_lost: whether the trace does lack an event, which fails the test.
         note: what a pass does not cover.
     """
 
@@ -46,7 +49,7 @@ class Watch:
         self._other_threads: set[threading.Thread] | None = None  # set during a call
         self._callers: list[str] = []
         self._is_active, self._is_closed = True, False
-        self.gap, self.is_lost = "", False
+        self.gap, self.hides_calls, self.is_lost = "", False, False
         with ExitStack() as undo, self._internal():
             if isinstance(factory, type):  # The constructor may store bound methods.
                 wrap_classes(factory, undo)
@@ -83,11 +86,14 @@ class Watch:
     ) -> object:
         __tracebackhide__ = True
         thread, others = threading.current_thread(), self._other_threads
-        if name in _READERS or thread in self._own_threads:
+        if name in _READERS:
             return method(*arguments, **keywords)
-        if others is not None:
+        if thread in self._own_threads:
+            if others is None and name in _FIELDS.keys() - _BACKGROUND_WORK:
+                self._note_hidden_call(f"a thread of the object called {name}()")
+        elif others is not None:
             if thread in others and name in _FIELDS:
-                self.gap = self.gap or f"another thread called {name}() during an operation"
+                self._note_hidden_call(f"another thread called {name}() during an operation")
         elif name == "close":
             self.finish()
             self._is_closed = True
@@ -147,12 +153,19 @@ class Watch:
 
     def _report(self, event: AnyEvent) -> None:
         __tracebackhide__ = True
-        for name in self._names:
-            if not is_intercepted(self.target, name):
-                self.gap = self.gap or f"{name}() was replaced after watch()"
+        self._note_replaced_methods()
         before, self._seen = self._seen, self._observe()
         if self._seen != before or not isinstance(event, Observe):
             self._saw(event, observed=self._seen)
+
+    def _note_hidden_call(self, reason: str) -> None:
+        if self._is_active:
+            self.gap, self.hides_calls = self.gap or reason, True
+
+    def _note_replaced_methods(self) -> None:
+        for name in self._names:
+            if not is_intercepted(self.target, name):
+                self._note_hidden_call(f"{name}() was replaced after watch()")
 
     def _note_direct_change(self, name: str) -> None:
         if self._is_active and not self.gap and self._observe() != self._seen:
@@ -161,6 +174,7 @@ class Watch:
     def read_again(self) -> None:
         """Check any change since the last operation."""
         __tracebackhide__ = True
+        self._note_replaced_methods()
         if self._is_active and self._seen is not None and not self.is_lost:
             self._report(Observe())
 

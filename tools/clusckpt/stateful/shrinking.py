@@ -13,6 +13,7 @@ from hypothesis import Phase, Verbosity, settings
 from hypothesis.database import InMemoryExampleDatabase
 
 from clusckpt.files.messages import counted, printable
+from clusckpt.oracle.underspecified import Unspecified
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.internals import Engine
@@ -75,10 +76,13 @@ class Shrinking:
         simplest: Cluster,
         own_value: WrittenValue | None,
     ) -> Failure:
-        """Return the simplest failure with the same cause. The rest is as for `reduce_case`."""
+        """Return the simplest failure with the same cause. The rest is as for `reduce_case`.
+
+        A violation replaces a failure that an open choice explains, as it is the stronger result.
+        """
         if Phase.shrink not in settings().phases:
             return failure
-        rejected, cause = set[bytes](), failure.cause
+        rejected = set[bytes]()
 
         def fails(case: Case) -> bool:
             nonlocal failure
@@ -86,7 +90,8 @@ class Shrinking:
                 return False
             if self.resets >= self.max_resets:
                 raise _LimitReached
-            if (found := replay(case)) and found.cause == cause:
+            causes = [Unspecified, RuleBroken] if failure.cause is Unspecified else [failure.cause]
+            if (found := replay(case)) and found.cause in causes:
                 failure = found
             else:
                 rejected.add(digest)

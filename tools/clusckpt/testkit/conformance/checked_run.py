@@ -11,9 +11,9 @@ from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.live import LiveCheck, Reconsider
 from clusckpt.oracle.policy import Policy
 from clusckpt.oracle.replay import UNDECIDED_ERRORS
+from clusckpt.oracle.rule_coverage import RuleCoverage
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.rule_coverage import RuleCoverage
 from clusckpt.testkit.conformance.tolerances import is_unspecified
 from clusckpt.testkit.systems.system import Fault
 from clusckpt_model.rules import Rulebook

@@ -10,10 +10,11 @@ from dataclasses import dataclass
 from itertools import combinations, product
 from typing import Final
 
+from clusckpt.files.trace_line import has_succeeded
 from clusckpt.testkit.conformance.observations import named_roots
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.transfers import Transfer, transfers
-from clusckpt.testkit.conformance.walk_state import KnownCluster, has_succeeded
+from clusckpt.testkit.conformance.walk_state import KnownCluster
 from clusckpt_model.names import FoldedPath, fold, is_under, lies_under
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.control_codes import ControlCode, control_code

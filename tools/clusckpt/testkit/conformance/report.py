@@ -14,13 +14,13 @@ from clusckpt.files.source_text import encoding_of, read_source
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import blame_substitutes
+from clusckpt.oracle.rule_coverage import REFUTABLE_BY, STATE_RULES, STATUS
 from clusckpt.pages.counterexample import counterexample_lines, program_lines
 from clusckpt.testkit.conformance.artifacts import named_findings
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.feature_coverage import COVERAGE_ITEMS, CoverageItem
 from clusckpt.testkit.conformance.programs import callable_events
 from clusckpt.testkit.conformance.result import Finding, Result
-from clusckpt.testkit.conformance.rule_coverage import REFUTABLE_BY, STATE_RULES, STATUS
 from clusckpt.testkit.conformance.saved_traces import check_command, saved_trace
 from clusckpt.testkit.conformance.session import RecordedFault
 from clusckpt.testkit.conformance.swarm import Feature, pairs_of, supported

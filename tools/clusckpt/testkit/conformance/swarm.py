@@ -13,12 +13,13 @@ from itertools import combinations, count
 from random import Random
 from typing import Final
 
+from clusckpt.files.trace_line import has_succeeded
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.clusters import node_names
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import BACKUP
 from clusckpt.testkit.conformance.transfers import transfers
-from clusckpt.testkit.conformance.walk_state import Block, has_succeeded
+from clusckpt.testkit.conformance.walk_state import Block
 from clusckpt_model.names import fold, join_path, parse_path
 from clusckpt_model.registry import canonical
 from clusckpt_spec.formats import events

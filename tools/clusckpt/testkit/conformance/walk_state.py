@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from clusckpt.oracle.rule_coverage import has_succeeded as has_succeeded  # noqa: PLC0414
+from clusckpt.files.trace_line import has_succeeded
 from clusckpt.testkit.systems.objects import method_of
 from clusckpt_model.names import SEPARATOR, Folded, fold, is_under
 from clusckpt_spec.formats import events

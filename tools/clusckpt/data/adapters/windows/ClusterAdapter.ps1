@@ -171,6 +171,10 @@ $RegistryWork = {
             $opened = $machine.OpenSubKey($Key)
             if ($null -ne $opened) { $opened.GetValueNames(); $opened.Close() }
         }
+        'subkeys' {
+            $opened = $machine.OpenSubKey($Key)
+            if ($null -ne $opened) { $opened.GetSubKeyNames(); $opened.Close() }
+        }
         'read' {
             $opened = $machine.OpenSubKey($Key)
             if ($null -eq $opened) { return $false }
@@ -730,7 +734,7 @@ function Get-Capabilities {
             name = 'Windows failover cluster'
             version = "$([Environment]::OSVersion.Version) ($($cluster.Name))"
         }
-        calls = $Calls
+        calls = $Calls + 'list_subkeys'
         observes = $Observes
         nodes = @(Get-ClusterNode).Count
         platform = 'x64'
@@ -827,6 +831,10 @@ function Invoke-Method([string] $Method, $Parameters) {
         'initialize' { return Get-Capabilities }
         'reset' { $null = Reset-Cluster $Parameters; return $null }
         'observe' { return Get-Observation $Parameters }
+        'list_subkeys' {
+            # The comma keeps an array of one name, or of none, from being unrolled.
+            return , [string[]] @(Invoke-RegistryWork $Parameters.node 'subkeys' $Parameters.key 'native')
+        }
         'shutdown' { $null = Restore-Cluster; return $null }
     }
     if ($Calls -cnotcontains $Method) { throw [MissingMethodException] "unknown method $Method" }

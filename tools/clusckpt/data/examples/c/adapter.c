@@ -15,7 +15,7 @@
 static const char CAPABILITIES[] =
     "{\"protocol\": \"clusckpt-adapter/1\", \"implementation\": {\"name\": \"c\"}, \"calls\": ["
     "\"RegSetValueEx\", \"ClusterResourceControl\", \"OnlineClusterResource\", "
-    "\"OfflineClusterResource\", \"MoveClusterGroup\"], "
+    "\"OfflineClusterResource\", \"MoveClusterGroup\", \"list_subkeys\"], "
     "\"observes\": [\"states\", \"owners\", \"registry\"]}";
 
 static cJSON *seen, *states, *owners, *registry; /* keyed by resource, group and node */
@@ -111,12 +111,19 @@ static cJSON *observe(const cJSON *wanted, cJSON *from) { /* JSON null if it is 
         else set(found, one->valuestring, observe(one, get(values, one->valuestring)));
     return found;
 }
+static cJSON *subkeys(const cJSON *key) {
+    cJSON *names = cJSON_CreateArray(), *below;
+    cJSON_ArrayForEach(below, key)
+        if (*below->string) cJSON_AddItemToArray(names, cJSON_CreateString(below->string));
+    return names;
+}
 static cJSON *answer(const char *method, const cJSON *given) { /* NULL: not supported */
     const char *name = text(given, "resource"), *group = text(given, "group");
     cJSON *keys = get(registry, text(given, "node")), *result;
     int moves = !strcmp(method, "MoveClusterGroup"), status = 0;
     if (!strcmp(method, "initialize")) return cJSON_Parse(CAPABILITIES);
     if (!strcmp(method, "observe")) return observe(given, seen);
+    if (!strcmp(method, "list_subkeys")) return subkeys(find(keys, text(given, "key"), 0));
     if (!strcmp(method, "shutdown")) /* stop reading requests */
         return freopen("/dev/null", "r", stdin) ? cJSON_CreateNull() : NULL;
     if (!strcmp(method, "reset")) return reset(given);

@@ -95,7 +95,7 @@ function known(name) {
 // The protocol.
 const CAPABILITIES = {
   protocol: "clusckpt-adapter/1", implementation: { name: "node" },
-  calls: Object.keys(CALLS), observes: ["states", "owners", "registry"],
+  calls: [...Object.keys(CALLS), "list_subkeys"], observes: ["states", "owners", "registry"],
 };
 function check(one) { // rejects a call or resource that needs an unsupported feature
   const { dependencies = [], crypto_checkpoints: crypto = [], view = "native" } = one;
@@ -123,6 +123,8 @@ const METHODS = {
     }
     for (const one of resources.values()) for (const root of one.copies.keys()) capture(one, root);
   },
+  list_subkeys: ({ node, key }) => tree(nodes.get(fold(node)).keys, fold(key))
+    .map(([path]) => path.slice(key.length + 1)).filter((name) => name && !name.includes("\\")),
   observe({ states = [], owners: groups = [], registry = {} }) {
     const seen = (values, names) => values && picked(names, (n) => values.get(fold(n)) ?? null);
     return {

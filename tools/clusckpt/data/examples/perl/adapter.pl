@@ -126,6 +126,10 @@ sub observe {
     $seen{states}{$_} = $resources{ fold($_) }{state} for @there;
     return \%seen;
 }
+sub list_subkeys {
+    my ($node, $key) = map { fold($_) } @{ $_[0] }{qw(node key)};
+    return [ map { /\A\Q$key\E\\([^\\]+)\z/ } keys %{ $nodes{$node}{keys} } ];
+}
 sub call {
     my ($given, $method) = @_;
     check($given);
@@ -134,9 +138,11 @@ sub call {
 my %methods = (
     initialize => sub {
         my %who = (protocol => 'clusckpt-adapter/1', implementation => { name => 'perl' });
-        return { %who, calls => [ sort keys %calls ], observes => [qw(states owners registry)] };
+        my @calls = ('list_subkeys', sort keys %calls);
+        return { %who, calls => \@calls, observes => [qw(states owners registry)] };
     },
-    reset => \&reset_cluster, observe => \&observe, shutdown => sub { return undef },
+    reset => \&reset_cluster, observe => \&observe, list_subkeys => \&list_subkeys,
+    shutdown => sub { return undef },
 );
 my $json = JSON::PP->new->utf8->canonical->allow_nonref;
 $| = 1;

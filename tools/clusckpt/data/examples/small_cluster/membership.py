@@ -63,6 +63,12 @@ class Membership:
             return seen
         return requests.look(self._unattended(node), {"keys": keys})
 
+    def subkeys(self, node: str, key: str) -> list[str]:
+        """List a key's subkeys on a node, even if its service is down."""
+        if node in self.up:
+            return list(self.up[node].ask("subkeys", key=key))
+        return requests.subkeys(self._unattended(node), {"key": key})
+
     def wait_for_timers(self) -> None:
         """Wait until every running timer has expired once and has stored what it read."""
         for process in self.up.values():

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 from . import rules, status
-from .names import fold
+from .names import SEPARATOR, fold
 from .quorum import Entry
 from .registry import seen
 from .rules import Host
@@ -40,6 +40,12 @@ def look(host: Host, request: Request) -> dict[str, Any]:
     """Read the requested keys and values from the registry."""
     keys = host.registry.keys
     return {key: seen(keys.get(fold(key)), names) for key, names in request["keys"].items()}
+
+
+def subkeys(host: Host, request: Request) -> list[str]:
+    """Return the names of a key's direct subkeys."""
+    parent, keys = fold(request["key"]), host.registry.keys
+    return [key["name"] for path, key in keys.items() if path.rpartition(SEPARATOR)[0] == parent]
 
 
 def bring_online(host: Host, request: Request) -> None:
@@ -121,6 +127,7 @@ def timer(host: Host, _: Request) -> dict[str, float | int | None]:
 REQUESTS: dict[str, Callable[[Host, Request], object]] = {
     "write": write,
     "look": look,
+    "subkeys": subkeys,
     "online": bring_online,
     "offline": take_offline,
     "fail": fail,

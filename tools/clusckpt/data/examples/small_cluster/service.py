@@ -18,6 +18,7 @@ from typing import Any, BinaryIO, Final
 from . import backups, control_codes, groups, resources
 from .members import NodeEnded, Pool
 from .membership import Membership
+from .names import fold
 from .observing import observed
 from .planting import add_arguments, arguments_of, plant_chosen
 from .refusal import Refusal
@@ -58,7 +59,7 @@ CALLS: dict[str, Call] = {
 CAPABILITIES: Final = {
     "protocol": "clusckpt-adapter/1",
     "implementation": {"name": "small_cluster", "version": "1"},
-    "calls": list(CALLS),
+    "calls": [*CALLS, "list_subkeys"],
     "observes": ["states", "owners", "registry", "stored", "checkpoints"],
 }
 
@@ -106,7 +107,7 @@ class Service:
         if method == "shutdown":
             self.ended = True
             return None
-        if method != "observe" and method not in CALLS:
+        if method not in {"observe", "list_subkeys", *CALLS}:
             raise Fault(
                 METHOD_NOT_FOUND, f"unknown method {method!r}; expected one of {', '.join(CALLS)}"
             )
@@ -114,6 +115,9 @@ class Service:
             raise Fault(NOT_READY, f"{method} was called before reset; send reset first")
         if method == "observe":
             return observed(self._members, parameters)
+        if method == "list_subkeys":
+            given = _Given(parameters)
+            return self._members.subkeys(fold(given["node"]), given["key"])
         return _called(self._members, method, parameters)
 
     def close(self) -> None:

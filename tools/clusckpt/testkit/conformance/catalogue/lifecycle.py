@@ -38,7 +38,7 @@ from clusckpt_spec.register import RuleID
 
 
 @scenario(
-    {DeleteClusterResource, ClusterResourceControl},
+    {DeleteClusterResource},
     {RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES},
 )
 def _resource_deleted(params: ScenarioParams) -> list[AnyEvent]:
@@ -78,7 +78,7 @@ def _backed_up(params: ScenarioParams) -> list[AnyEvent]:
 
 
 @scenario(
-    {DeleteClusterResource, ClusterResourceControl, BackupClusterDatabase},
+    {DeleteClusterResource, BackupClusterDatabase},
     {RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES},
 )
 def _deleted_after_backup(params: ScenarioParams) -> list[AnyEvent]:
