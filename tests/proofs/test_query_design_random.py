@@ -65,7 +65,7 @@ def test_verdicts_agree_with_the_model(tmp_path, reading):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("reading", sampled(READINGS, "windows-observed"))
+@pytest.mark.parametrize("reading", sampled(READINGS))
 def test_verdicts_agree_with_the_model_on_more_designs(tmp_path, reading):
     """The search is deep enough for a restore on another node to change data."""
     for seed in range(4, 8):

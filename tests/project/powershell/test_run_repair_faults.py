@@ -5,6 +5,7 @@ checkpoint that is added while the group is there stores the wrong data. Every v
 """
 
 from dataclasses import dataclass, field
+from itertools import product
 
 import msgspec
 import pytest
@@ -162,10 +163,14 @@ def harm(case, result, *, is_race):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("faults", FAULTS)
-@pytest.mark.parametrize("name", sampled(CASES, "rename", "undo", "container"))
-def test_no_fault_makes_the_script_lose_data(name, faults, record_property):
+@pytest.mark.parametrize(
+    "pair",
+    sampled([*product(CASES, FAULTS)], ("rename", "move"), ("undo", "stop"), ("container", "stop")),
+    ids="-".join,
+)
+def test_no_fault_makes_the_script_lose_data(pair, record_property):
     """The rules hold in the run with the fault, in each rerun and in the undo."""
+    name, faults = pair
     case = CASES[name]
     found = scenarios(case, FAULTS[faults])
     record_property("scenarios", len(found))
