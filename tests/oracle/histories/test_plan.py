@@ -16,8 +16,8 @@ from clusckpt.oracle.decide import BudgetedLines
 from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.histories.expansion import history_of
 from clusckpt.oracle.histories.plan import Plan, plans_for
-from clusckpt.oracle.histories.runs import Semantics
 from clusckpt.oracle.histories.search import OrderSearch
+from clusckpt.oracle.histories.stays import Semantics
 from clusckpt.oracle.histories.steps import precedes
 from clusckpt.oracle.ordinary.run import OrdinaryFollower, longest_delay
 from clusckpt_model.rules import rulebook
@@ -122,7 +122,7 @@ def test_the_model_accepts_no_order_of_a_refuted_history(reading, is_ordinary):
             refuted += 1
             follower = (OrdinaryFollower if is_ordinary else follower_for)(trace.header, rules)
             follower._prepare_search(history)  # noqa: SLF001
-            unplanned = OrderSearch(history, Plan([*history.steps], {}), follower)
+            unplanned = OrderSearch(history, Plan([*history.steps], {}, may_reorder=True), follower)
             assert unplanned.result().has_violations, seed
     assert refuted >= 5
 

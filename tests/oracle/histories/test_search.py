@@ -177,7 +177,8 @@ def test_search_agrees_with_every_order_of_the_steps(create, seeds):
         report = create(trace.header, rules).follow_all(trace.lines)
 
         assert report.kind is (VerdictKind.CONFORMS if is_possible else VerdictKind.VIOLATES), seed
-        assert sorted(step.rank for step in report.run) == sorted(s.rank for s in history.steps)
+        ranks = sorted(step.rank for step in report.run if not step.planned)
+        assert ranks == sorted(s.rank for s in history.steps)
         assert not any(precedes(late, early) for early, late in combinations(report.run, 2))
 
 

@@ -51,7 +51,7 @@ def test_methods_and_observations_match_the_protocol() -> None:
         r"^        '(\w+)' \{", SOURCE[SOURCE.index("function Invoke-Method") :], re.MULTILINE
     )
 
-    assert methods == ["initialize", "reset", "observe", "shutdown"]
+    assert methods == ["initialize", "reset", "observe", "list_subkeys", "shutdown"]
     assert listed("Observes")
     assert set(listed("Observes")) <= set(get_args(Observable))
     assert f"protocol = '{ADAPTER_PROTOCOL}'" in SOURCE

@@ -15,7 +15,7 @@ from clusckpt.oracle.accepted_run import exact_header
 from clusckpt.oracle.capture_delay import WithCaptureDelay
 from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.histories.plan import solutions_at
-from clusckpt.oracle.histories.runs import Semantics
+from clusckpt.oracle.histories.stays import Semantics
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.ordinary import OrdinaryRun
 from clusckpt.oracle.ordinary.run import longest_delay
@@ -122,7 +122,7 @@ def _plain_run(steps: Sequence[TraceLine]) -> list[TraceLine]:
             number,
             step.event,
             step.returned,
-            None if isinstance(step, Step) and step.closes else step.observed,
+            None if isinstance(step, Step) and step.closes and not step.node else step.observed,
             step.done if step.done is not None and step.event.traits.is_write else step.at,
             extra=step.extra,
         )

@@ -19,7 +19,7 @@ from clusckpt.oracle.capture_delay import with_stated_delay
 from clusckpt.oracle.followers import FollowerFactory, follower_for
 from clusckpt.oracle.histories.expansion import History
 from clusckpt.oracle.histories.plan import solutions_at
-from clusckpt.oracle.histories.runs import Semantics
+from clusckpt.oracle.histories.stays import Semantics
 from clusckpt.oracle.histories.steps import Run
 from clusckpt.oracle.ordinary.run import OrdinaryFollower, OrdinaryRun, longest_delay, position_of
 from clusckpt.oracle.ordinary.unfinished import unfinished_work
@@ -84,7 +84,8 @@ def _quick(found: Findings) -> None:
 def _with_look_ahead(found: Findings) -> None:
     """Follow it exactly, and hold back the work that later lines show to be unfinished."""
     run, quick = found.run, found.ordinary
-    if quick.kind is VerdictKind.CONFORMS:
+    wrong = quick.violating_step
+    if quick.kind is VerdictKind.CONFORMS or (wrong and (wrong.is_refuted or wrong.overlap)):
         return
     work = (
         {} if is_settled(run.header) else unfinished_work(run.header.cluster, run.lines, run.rules)
@@ -141,8 +142,9 @@ def binds_every_run(run: OrdinaryRun, report: Report) -> bool:
     semantics = Semantics(
         run.rules, None if header.capture_delay is None else longest_delay(header)
     )
-    return history.has_choices and any(
-        found.refuted == step for found in solutions_at(history, semantics, step)
+    return step.is_refuted and any(
+        found.refuted and found.refuted.rank == step.rank
+        for found in solutions_at(history, semantics, step)
     )
 
 

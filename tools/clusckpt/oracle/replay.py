@@ -28,9 +28,8 @@ from clusckpt.oracle.candidates import (
 from clusckpt.oracle.histories import steps
 from clusckpt.oracle.histories.expansion import History, history_of
 from clusckpt.oracle.histories.plan import Plan, plans_for
-from clusckpt.oracle.histories.reduction import Choice
-from clusckpt.oracle.histories.runs import Semantics
-from clusckpt.oracle.histories.search import Focus, OrderSearch
+from clusckpt.oracle.histories.search import OrderSearch
+from clusckpt.oracle.histories.stays import Semantics
 from clusckpt.oracle.missing.backtracking import backtrack
 from clusckpt.oracle.missing.exhaustive import can_enumerate, shortest_run
 from clusckpt.oracle.missing.log import IncompleteLog
@@ -164,10 +163,12 @@ class BaseFollower(ABC, Generic[States]):
         history = self._history_of(lines)
         if history and self._header.missing:
             return self._follow_incomplete(history)
-        if history and history.has_choices:
+        if history and (history.has_choices or not history.is_simple):
             self._prepare_search(history)
             # The times of a single writer usually give the order, which halves the cost of a pass.
-            as_logged = [Plan([*history.steps], {}, may_repair=False)] * history.has_one_writer
+            as_logged = [Plan([*history.steps], {})] * (
+                history.has_one_writer and history.is_simple
+            )
             for plan in chain(as_logged, self._plans(history)):
                 search = OrderSearch(history, plan, self)
                 if last := search.result():
@@ -188,7 +189,16 @@ class BaseFollower(ABC, Generic[States]):
         """Name the lines that will be followed, for a follower that may read them again."""
 
     def _plans(self, history: History) -> Iterable[Plan]:
-        return plans_for(history, Semantics(self._rules))
+        return plans_for(history, Semantics(self._rules), self._accepted_order)
+
+    def _accepted_order(self, part: History) -> tuple[Sequence[steps.Step], steps.Step | None]:
+        """Search the orders of a part of a history; see `ModelSearch`."""
+        start = self.trial()
+        start._max_violations = 1  # noqa: SLF001
+        search = OrderSearch(part, Plan([*part.steps], {}, may_reorder=True), start)
+        report = (search.result() or start).report()
+        count = report.explained
+        return search.order[:count], search.order[count] if report.violation else None
 
     def _prepare_search(self, history: History) -> None:
         """Get ready to be forked, and to follow the steps of a history in any order."""
@@ -220,18 +230,6 @@ class BaseFollower(ABC, Generic[States]):
     @abstractmethod
     def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
         """Remember the states at a place of a search, and return whether any is new there."""
-
-    def focus(self, _rejected: steps.Step, /) -> Focus | None:
-        """Return the parts of the cluster that the last rejection is about, if they are known."""
-        return None
-
-    def restricted(self, _choices: Sequence[Choice], _focus: Focus, /) -> list[Choice] | None:
-        """Return what some steps do to these parts; None if other parts may bear on them."""
-        return None
-
-    def is_separable(self) -> bool:
-        """Return whether no root has affected anything but itself so far."""
-        return False
 
     def leave_undecided(self, decisive: str) -> None:
         """Turn the last violation into a part of the reason for an undecided verdict."""

@@ -9,6 +9,8 @@ from itertools import product
 from typing import Final
 
 from clusckpt.files.trace_line import has_status
+from clusckpt.oracle.histories.expansion import History
+from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.line import call_failed
 from clusckpt.oracle.policy import is_from_system
 from clusckpt.oracle.verdict import Report, Violation
@@ -56,7 +58,7 @@ def relevant_ambiguities(header: Header, lines: Iterable[TraceLine], report: Rep
             # These decide more than a status, so a later line can be the first to show them.
             found |= about & {A.A8, A.A33, A.A41}
             unanswered |= about if line.returned is None else set()
-        if line == last_step:
+        if last_step and isinstance(line, Step) and line.rank == last_step.rank:
             break
     if last is None:
         return found
@@ -72,7 +74,9 @@ def relevant_ambiguities(header: Header, lines: Iterable[TraceLine], report: Rep
         found |= {A.A26, A.A27}
     if places.had_blocked_start:
         found |= {A.A25, A.A26, A.A28}
-    return found | {*places.early_restores(violation, seen)}
+    # In a long history of instances, an optional overwrite at any moment would explain any loss.
+    is_busy = isinstance(lines, History) and not lines.is_simple and places.is_in_use(violation)
+    return found | {*(() if is_busy else places.early_restores(violation, seen))}
 
 
 def _about_call(line: TraceLine, places: "_Places") -> Iterator[A]:
@@ -203,16 +207,26 @@ class _Places:
     def _runs_on(self, resource: Folded, node: Folded) -> bool:
         return resource in self._started and self._owners.get(self._groups[resource]) == node
 
-    def early_restores(self, violation: Violation, seen: Observation) -> Iterator[A]:
-        """Yield A30 and A31 if a line shows data on a node where its resource is not online."""
-        wrong, nodes = violation.mismatch, {*map(fold, (*seen.registry, *seen.containers))}
-        key = wrong.where if wrong and wrong.part is Part.REGISTRY else None
-        resources = [
+    def _covering(self, key: object) -> list[Folded]:
+        return [
             name
             for name, resource in self._start.resources.items()
             for entry in resource.checkpoints.values()
             if not isinstance(key, tuple) or (entry.root and overlap(entry.folded_root, key))
         ]
+
+    def is_in_use(self, violation: Violation) -> bool:
+        """Return whether wrong data is on a node where a resource that covers it is online."""
+        wrong = violation.mismatch
+        return wrong is not None and any(
+            self._runs_on(name, wrong.subject) for name in self._covering(wrong.where)
+        )
+
+    def early_restores(self, violation: Violation, seen: Observation) -> Iterator[A]:
+        """Yield A30 and A31 if a line shows data on a node where its resource is not online."""
+        wrong, nodes = violation.mismatch, {*map(fold, (*seen.registry, *seen.containers))}
+        key = wrong.where if wrong and wrong.part is Part.REGISTRY else None
+        resources = self._covering(key)
         places = {*product(resources, [wrong.subject] if wrong and key else nodes)}
         is_unknown = bool(nodes) and (self.had_blocked_start or not self._is_plain)
         is_stopped = not self._started.issuperset(name for name, _ in places)

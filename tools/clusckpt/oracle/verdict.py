@@ -34,7 +34,7 @@ from clusckpt.oracle.key_differences import comparable
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Part
 from clusckpt_spec.api.status import Status
-from clusckpt_spec.formats.events import AnyEvent, KeyEvent, MoveClusterGroup
+from clusckpt_spec.formats.events import AnyEvent, KeyEvent, MoveClusterGroup, Stopped
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from clusckpt_spec.register import RuleID
 
@@ -173,7 +173,10 @@ def impossible_event(line: TraceLine) -> Violation:
 
 
 def simultaneous_runs(step: Step) -> Violation:
-    """Return the violation for a start while the resource is still running on another node."""
+    """Return the violation for a start or a stop while something runs that must have ended."""
+    if step.source and isinstance(step.source.event, Stopped):
+        order = "dependents stop first; log Stopped when the request to stop arrives"
+        return Violation(step.number, "Stopped", step.overlap, (order,), RuleID.OFFLINE_STATES)
     allowed = "one node at a time; if the old run had ended, log its Stopped or Died, or raise skew"
     return Violation(step.number, "Started", step.overlap, (allowed,), RuleID.MOVE_GROUP)
 

@@ -1,14 +1,14 @@
 """Defer consecutive writes to one tree, so that each takes constant time."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable
 from dataclasses import dataclass, field, replace
 from functools import partial
 from operator import attrgetter
 from typing import Final
 
 from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
-from clusckpt.oracle.factored.cell import place_of, valid_value
+from clusckpt.oracle.factored.cell import CellStates, place_of, valid_value
 from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.layout import UNCOVERED, Cell
 from clusckpt.oracle.factored.provenance import MAX_REGISTRY_CHANGES
@@ -47,16 +47,21 @@ class Burst:
     control: ClusterState
     trees: list[RegistryKey]
     is_blocked: bool
+    is_at_rest: bool
     keys: dict[FoldedPath, None] = field(default_factory=dict)
     paths: dict[tuple[str, str, View], tuple[str, ...]] = field(default_factory=dict)
 
 
 class Bursts:
-    """The deferred writes, by component and cell. Only a component at rest has any."""
+    """The deferred writes, by component, cell and tree.
+
+    A cell has one burst, and only while its component is at rest. A cell that follows a plan takes
+    no step between the writes, so neither limit applies to it.
+    """
 
     def __init__(self) -> None:
         """Start with none."""
-        self._bursts: dict[int, dict[Cell, Burst]] = defaultdict(dict)
+        self._bursts: dict[int, dict[tuple[Cell, Place], Burst]] = defaultdict(dict)
         self._by_key: dict[tuple[str, str, View], Burst] = {}
         self.changed: Burst | None = None
         """The burst of the last deferred write, if that write changed its tree."""
@@ -65,17 +70,17 @@ class Bursts:
         """Return a copy that can take other writes."""
         other = Bursts()
         for number, bursts in self._bursts.items():
-            for cell, burst in bursts.items():
+            for place, burst in bursts.items():
                 own = replace(
                     burst, trees=[*burst.trees], keys={**burst.keys}, paths={**burst.paths}
                 )
-                other._bursts[number][cell] = own
+                other._bursts[number][place] = own
                 other._by_key |= dict.fromkeys(own.paths, own)
         return other
 
     def cells(self, number: int) -> Iterable[Cell]:
         """Return the cells of a component that have deferred writes."""
-        return self._bursts[number].keys()
+        return {cell for cell, _ in self._bursts[number]}
 
     def defer(self, states: FactoredStates, line: TraceLine) -> bool:
         """Take over a write or a read that agrees with every state; return false for any other."""
@@ -93,7 +98,7 @@ class Bursts:
             return False
         name = event.node, event.key, event.view
         burst = self._by_key.get(name) or self._start(states, event)
-        if burst is None:
+        if burst is None or (seen and not burst.is_at_rest):
             return False
         path, tree = burst.paths[name], None
         if not isinstance(event, events.RegSetValueEx):
@@ -134,22 +139,23 @@ class Bursts:
         cell = states.layout.cell_of_key(place.path)
         number = states.layout.cells[cell]
         component = states.components[number]
-        if cell in states.layout.coupled or not component.is_at_rest:
+        if cell in states.layout.coupled:
             return None
         control, own = component.products[0].control.state, component.products[0].cells[cell]
+        has_one_reader = _has_one_reader(control, cell, place.owner, component.model.rules)
+        if not (own.is_planned or (has_one_reader and component.is_at_rest)):
+            return None
         rows = {row for product in component.products for row in product.cells[cell].rows}
         target, *others = {own.write_target(row, place) for row in rows}
-        if (
-            target is None
-            or others
-            or not _has_one_reader(control, cell, place.owner, component.model.rules)
-        ):
+        if target is None or others:
             return None
         top, tree = target
         is_blocked = any(shape.is_blocked for shape, _ in rows)
-        burst = self._bursts[number].setdefault(cell, Burst(cell, top, control, [tree], is_blocked))
-        if burst.top != top:
+        bursts = self._bursts[number]
+        if not own.is_planned and (cell, top) not in bursts and cell in self.cells(number):
             return None
+        new = Burst(cell, top, control, [tree], is_blocked, component.is_at_rest)
+        burst = bursts.setdefault((cell, top), new)
         name = event.node, event.key, event.view
         burst.paths[name] = canonical(parse_path(event.key), event.view, platform=control.platform)[
             len(top.path) :
@@ -158,19 +164,15 @@ class Bursts:
         return burst
 
     def flush(
-        self, states: FactoredStates, number: int, cells: Iterable[Cell | None] | None = None
+        self, states: FactoredStates, number: int, cells: Container[Cell | None] | None = None
     ) -> FactoredStates:
         """Apply the deferred writes of some cells of a component, or of all its cells."""
         bursts = self._bursts[number]
-        due = (
-            dict(bursts)
-            if cells is None
-            else {cell: bursts[cell] for cell in cells if cell and cell in bursts}
-        )
+        due = [burst for burst in bursts.values() if cells is None or burst.cell in cells]
         if due:
             states = states.mapped([number], partial(_apply_bursts, due))
-        for cell in due:
-            for name in bursts.pop(cell).paths:
+        for burst in due:
+            for name in bursts.pop((burst.cell, burst.top)).paths:
                 del self._by_key[name]
         return states
 
@@ -249,12 +251,16 @@ def _has_one_reader(control: ClusterState, cell: Cell, node: Folded, rules: Rule
     return len(readers) <= 1 or not (rules.delays_captures or rules.severs_deleted_roots)
 
 
-def _apply_bursts(bursts: Mapping[Cell, Burst], component: Component) -> Component:
+def _apply_bursts(bursts: Iterable[Burst], component: Component) -> Component:
     products = []
     for product in component.products:
-        changed = {}
-        for cell, burst in bursts.items():
-            states, context = product.cells[cell], component.context(product, cell)
+        changed: dict[Cell, CellStates] = {}
+        for burst in bursts:
+            cell = burst.cell
+            states, context = (
+                changed.get(cell, product.cells[cell]),
+                component.context(product, cell),
+            )
             keys = tuple(burst.keys)[-MAX_REGISTRY_CHANGES:]
             writes: Iterable[Tree] = summarized(burst.trees[1:])
             if component.model.rules.spreads_copies:

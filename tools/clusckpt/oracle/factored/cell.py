@@ -60,11 +60,15 @@ def place_of(event: KeyEvent, platform: Platform) -> Place:
 
 @dataclass(eq=False, slots=True)
 class CellStates:
-    """An immutable set of rows, each with its history. Results are cached: products share cells."""
+    """An immutable set of rows, each with its history. Results are cached: products share cells.
+
+    If the cell `is_planned`, it takes no restore or capture by itself; see `histories.schedule`.
+    """
 
     rows: Rows
     model: Transitions
     precision: Precision = Precision.EXACT
+    is_planned: bool = False
     _closures: "dict[Context, CellStates | None]" = field(default_factory=dict, init=False)
     _steps: "dict[object, dict[Label, CellStates]]" = field(default_factory=dict, init=False)
 
@@ -79,7 +83,7 @@ class CellStates:
             rows = dict(both_ends(list(rows.items()), max(1, SAMPLE_ROWS // _cost(rows) ** 2)))
         elif len(rows) > MAX_ROWS:
             raise TooManyCandidates
-        return CellStates(rows, self.model, self.precision)
+        return CellStates(rows, self.model, self.precision, self.is_planned)
 
     @property
     def weight(self) -> int:
@@ -98,6 +102,8 @@ class CellStates:
 
     def closed(self, context: Context) -> "CellStates":
         """Add every state that restores and captures can reach."""
+        if self.is_planned:
+            return self
         if context not in self._closures:
             is_sample = self.precision is Precision.SAMPLED
             rows = self._with_final_rows(context) if is_sample else self._closure(context)

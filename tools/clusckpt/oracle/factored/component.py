@@ -6,7 +6,7 @@ cells together, and is possible only if each of them has a state that allows it.
 
 import dataclasses
 from collections import defaultdict, deque
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cache, reduce
 from itertools import islice, takewhile
 from typing import Final
@@ -63,6 +63,13 @@ class Product(Struct, frozen=True):
     def updated(self, cells: dict[Cell, CellStates], control: Candidate | None = None) -> "Product":
         """Return the product with other states for some cells."""
         return Product(control or self.control, self.cells | cells, (*self.stale, *cells))
+
+    def with_plan(self, cells: Collection[Cell], *, is_planned: bool = True) -> "Product":
+        """Return the product in which some cells follow a plan, or no longer do."""
+        own = {cell: states for cell, states in self.cells.items() if cell in cells}
+        return self.updated(
+            {c: CellStates(s.rows, s.model, s.precision, is_planned) for c, s in own.items()}
+        )
 
     def covers(self, other: "Product") -> bool:
         """Whether each cell's states include those of another product."""
@@ -360,7 +367,9 @@ class Component(Struct, frozen=True):
                 for row, history in states.rows.items()
                 if not _has_snapshots(row[0].state)
             }
-            return CellStates({}, self.model, precision).with_rows(rows or states.rows)
+            return CellStates({}, self.model, precision, states.is_planned).with_rows(
+                rows or states.rows
+            )
 
         if precision is self.precision:
             return self

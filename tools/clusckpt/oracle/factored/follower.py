@@ -11,12 +11,11 @@ from typing import Any, ClassVar, Self, TypeVar
 from msgspec import structs
 
 from clusckpt.oracle.candidates import MAX_CANDIDATES, Candidate, NoLikelyState, TooManyCandidates
-from clusckpt.oracle.factored import focus
 from clusckpt.oracle.factored.bursts import Bursts
 from clusckpt.oracle.factored.cell import place_of
 from clusckpt.oracle.factored.component import Component
 from clusckpt.oracle.factored.guesses import with_fewest_persistent, with_one_version
-from clusckpt.oracle.factored.layout import Cell, Layout, LayoutTooFine
+from clusckpt.oracle.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFine
 from clusckpt.oracle.factored.look_ahead import UNREAD_BACKUP, LookAhead, backups_read_by
 from clusckpt.oracle.factored.provenance import with_history
 from clusckpt.oracle.factored.regrouping import multiplied_out
@@ -30,8 +29,6 @@ from clusckpt.oracle.factored.states import (
 )
 from clusckpt.oracle.factored.transitions import Precision, transitions_for
 from clusckpt.oracle.histories.expansion import History
-from clusckpt.oracle.histories.reduction import Choice
-from clusckpt.oracle.histories.search import Focus
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.missing.log import IncompleteLog
 from clusckpt.oracle.replay import MAX_NAMED_RESOURCES, UNDECIDED_ERRORS, BaseFollower, Progress
@@ -149,6 +146,11 @@ class ProductFollower(BaseFollower[FactoredStates]):
         Each backup holds one of several possible copies, so together they multiply the states.
         """
         later, event = self._now.later, line.event
+        if isinstance(line, Step) and (line.planned or line.planned_roots) and not self.has_ended:
+            try:
+                self._follow_plan(line)
+            except UNDECIDED_ERRORS as reason:
+                self._give_up(reason, line)
         # After a violation, `explained` is too low, which only keeps backups for longer.
         if (
             isinstance(event, events.BackupClusterDatabase)
@@ -163,6 +165,22 @@ class ProductFollower(BaseFollower[FactoredStates]):
             for path in backups_read_by(line):
                 if not later.reads_backup(path, self._now.explained):
                     self._forget_backup(fold(path), line)
+
+    def _follow_plan(self, step: Step) -> None:
+        """Take a restore or capture that a plan names. If no state allows it, none needs it."""
+        states = self._now.states
+        if step.planned_roots:
+            cells = {*map(states.layout.cell_of_key, step.planned_roots)} - {UNCOVERED}
+            self._now.states = states.mapped(
+                states.components,
+                lambda part: part.with_products([p.with_plan(cells) for p in part.products]),
+            )
+        if step.planned:
+            line = TraceLine(step.number, step.planned)
+            after = self._attempt(
+                lambda now: LineApplier(now, line, now.route(line)).accepted(), [line]
+            )
+            self._now.states = after or self._now.states
 
     def _forget_backup(self, path: Folded, line: TraceLine) -> None:
         forget = partial(Component.without_backup, path=path)
@@ -249,20 +267,6 @@ class ProductFollower(BaseFollower[FactoredStates]):
             known.append(states)
         return True
 
-    def focus(self, rejected: Step, /) -> Focus | None:
-        """Return the parts of the cluster that the last rejection is about, if they are known."""
-        if self._now.decisive or not self.is_separable():
-            return None
-        return focus.parts_of(self._now.states, rejected, self._now.violations[-1].mismatch)
-
-    def restricted(self, choices: Sequence[Choice], parts: Focus, /) -> list[Choice] | None:
-        """Return what some steps do to these parts; None if other parts may bear on them."""
-        return focus.restricted(self._now.states, choices, parts)
-
-    def is_separable(self) -> bool:
-        """Return whether no root has affected anything but itself so far."""
-        return not self._now.states.layout.coupled
-
     def _attempt(self, operation: Callable[[FactoredStates], _T], lines: Sequence[TraceLine]) -> _T:
         """Run an operation, with a coarser layout or a lower precision if it needs one."""
         request = None
@@ -301,7 +305,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
             cells = [route.cell, *checks] if is_local and None not in checks else None
             self._flush_cells(number, cells)
 
-    def _flush_cells(self, number: int, cells: Iterable[Cell | None] | None = None) -> None:
+    def _flush_cells(self, number: int, cells: Collection[Cell | None] | None = None) -> None:
         self._now.states = self._now.bursts.flush(self._now.states, number, cells)
 
     def _flush_all(self, numbers: Iterable[int]) -> FactoredStates:

@@ -73,13 +73,15 @@ class Unfinished:
     state: those crash first, so the later line is about another start. Any part of a group in
     `groups` may be behind, including every step of a move, and so may the failover of a group in
     `failovers`. A moving group in `moves` may still be on its old node. If a node is given, a later
-    line shows the group there, which counts only if that is the old node.
+    line shows the group there, which counts only if that is the old node. A group in `busy`
+    has a call in progress, during which it may also fail over and restart.
     """
 
     states: Mapping[Folded, tuple[str, frozenset[Folded]]] = field(default_factory=dict)
     groups: frozenset[Folded] = frozenset()
     failovers: frozenset[Folded] = frozenset()
     moves: Mapping[Folded, Folded | None] = field(default_factory=dict)
+    busy: frozenset[Folded] = frozenset()
 
     def delays_move(self, group: Folded, owner: Folded) -> bool:
         """Return whether a group may take any time to leave a node."""
@@ -202,6 +204,18 @@ def advanced(
     return component.with_products([product for similar in kept.values() for product in similar])
 
 
+def _after_step(
+    component: Component, product: Product, event: InternalEvent, urgency: _Urgency
+) -> list[Product]:
+    """Take a step. If it is due, the model adds the restores and saves that a plan lacks."""
+    found, name = [*component.after_internal(product, event)], resource_of(event)
+    if found or urgency is not _Urgency.DUE:
+        return found
+    cells = [c for c, states in product.cells.items() if states.is_planned and name in c.resources]
+    free = component.with_closed_cells(product.with_plan(cells, is_planned=False))
+    return [end.with_plan(cells) for end in component.after_internal(free, event)] if cells else []
+
+
 def _require_small(component: Component, product: Product, pace: LineTiming) -> None:
     can_sample = pace.is_quick and component.precision < Precision.SAMPLED
     if can_sample and shared_weight(product) > _QUICK_SHARED_WEIGHT:
@@ -282,7 +296,7 @@ class _Judge:
             )
             return [
                 _Successor(successor, restarts | {event} if is_restart else restarts)
-                for successor in component.after_internal(product, event)
+                for successor in _after_step(component, product, event, urgency(event))
                 if self._pace.excuses(successor)
                 if successor.control.state != state or urgency(event) is _Urgency.OPTIONAL
             ]
@@ -396,6 +410,8 @@ class _Judge:
             return _Urgency.FORBIDDEN
         if shown:
             return _Urgency.DUE
+        if group in self._unfinished.busy and isinstance(event, events.FailoverClusterGroup):
+            return _Urgency.OPTIONAL
         if state.nodes[owner].up:
             return _Urgency.OPTIONAL if self._pace.is_spontaneous else _Urgency.FORBIDDEN
         may_wait = group in self._unfinished.failovers or not self._pace.slow.isdisjoint(
@@ -453,6 +469,7 @@ class _Judge:
                 return _Urgency.FORBIDDEN  # it fails over first
             if shown not in _STARTED and owner == self._start.groups[group].owner:
                 may_start = self._pace.is_spontaneous or not (is_failed or self._kept_offline[name])
+                may_start |= is_failed and group in self._unfinished.busy
                 return _Urgency.OPTIONAL if may_start else _Urgency.FORBIDDEN
         may_wait = (
             group in self._behind

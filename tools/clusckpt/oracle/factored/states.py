@@ -30,6 +30,7 @@ from clusckpt.oracle.factored.routing import Checks, Route, Router
 from clusckpt.oracle.factored.sampling import sampled
 from clusckpt.oracle.factored.shapes import Place
 from clusckpt.oracle.factored.transitions import Precision, Transitions
+from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.line import call_failed, force_event, is_pending_move
 from clusckpt.oracle.observation import ObservationComparer
 from clusckpt.oracle.partial_order import observed_online, resource_of
@@ -128,7 +129,8 @@ class FactoredStates:
         self, line: TraceLine, earlier: Observation | None = None
     ) -> tuple["FactoredStates", Violation | None]:
         """Return the states after a line; if there are none, the nearest ones and the violation."""
-        return LineApplier(self, line, self.route(line)).result(earlier)
+        is_refuted = isinstance(line, Step) and line.is_refuted
+        return LineApplier(self, line, self.route(line)).result(earlier, trusts_sample=is_refuted)
 
     def union(self, other: "FactoredStates") -> "FactoredStates | None":
         """Return the states that are in either set: this object if the other adds none.

@@ -4,15 +4,20 @@ A key has a slot for its existence. A value has one for its existence, which a d
 one for its data. Only what some step reads gets a slot, and all data that no step observes is 0.
 """
 
-from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import cache
+from dataclasses import dataclass, field
+from functools import cache, cached_property
 from typing import Any, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, has_status, is_refused_write
+from clusckpt.files.trace_line import (
+    has_status,
+    has_succeeded,
+    is_refused_write,
+)
 from clusckpt.oracle.histories.linearizability import Action, Values
 from clusckpt.oracle.histories.steps import Step
 from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, lies_under, overlap
@@ -23,14 +28,23 @@ from clusckpt_model.registry import (
     find,
     key_path,
     value_of,
+    walk,
 )
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import UNKNOWN, ObservedKey, ObservedTree
+from clusckpt_spec.formats.cluster import Platform, View
+from clusckpt_spec.formats.trace import ObservedKey, ObservedTree
 
 _IMPOSSIBLE: Final = -1
+
+_VIEWS: Final[Mapping[ControlCode, View]] = {
+    ControlCode.ADD_REGISTRY_CHECKPOINT: "native",
+    ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT: "32",
+    ControlCode.ADD_REGISTRY_CHECKPOINT_64BIT: "64",
+    ControlCode.DELETE_REGISTRY_CHECKPOINT: "native",
+}
 
 
 class Item(NamedTuple):
@@ -60,21 +74,48 @@ class _Use(NamedTuple):
     after: tuple[tuple[int, int], ...]
 
 
+@dataclass(eq=False, slots=True)
+class RootCheckpoint:
+    """A checkpoint at or below the root `top`. `reads` has what steps saw of its copy, by rank."""
+
+    resource: Folded
+    given: str
+    path: FoldedPath
+    is_in_header: bool
+    top: FoldedPath = ()
+    reads: dict[int, Values] = field(default_factory=dict)
+
+
 class RootAccesses:
-    """The accesses to one root. Its trees are numbered by node, and the stored copy is the last."""
+    """The accesses to one root. `trees` numbers the nodes, and `steps` is by rank."""
 
     def __init__(self, root: FoldedPath, state: ClusterState) -> None:
-        """Start without accesses. `resources` and `paths` describe each checkpoint in the tree."""
-        self.resources: list[Folded] = []
-        self.paths: list[FoldedPath] = []
-        self.root, self._state = root, state
+        """Start without checkpoints and accesses."""
+        self.checkpoints: list[RootCheckpoint] = []
+        self.steps: dict[int, Step] = {}
+        self.platform, self.has_deletions = state.platform, False
+        self.root, self.state = root, state
         self.trees = {node: number for number, node in enumerate(sorted(state.nodes))}
         self.slots: dict[Item, int] = {}
         self.accesses: list[Access] = []
-        self.solutions: dict[object, Any] = {}  # the cache of `roots`
+        self.cache: dict[object, Any] = {}  # for `roots.solve`
         self._uses: list[_Use] = []
         self._data: dict[tuple[int, int, bytes], int] = {}
         self._below: dict[FoldedPath, dict[int, int]] = defaultdict(dict)
+
+    @property
+    def resources(self) -> list[Folded]:
+        """The resources that checkpoint a part of the tree."""
+        return sorted({checkpoint.resource for checkpoint in self.checkpoints})
+
+    def slots_below(self, path: FoldedPath) -> Collection[int]:
+        """Return the slots of a key and of its subkeys."""
+        return self._below[path].keys()
+
+    def slots_touching(self, path: FoldedPath) -> set[int]:
+        """Return the slots that the restore of a key can change. It creates the parent keys too."""
+        parents = (Item(path[:length]) for length in range(len(path)))
+        return {*self._below[path], *(self.slots[item] for item in parents if item in self.slots)}
 
     def _slot(self, item: Item) -> int:
         if item not in self.slots:
@@ -93,7 +134,10 @@ class RootAccesses:
         has_own_status: bool,
     ) -> None:
         """Add a step. The status of a deletion shows whether its key or value existed."""
-        event, before = step.event, []
+        event, before, self.steps[step.rank] = step.event, [], step
+        self.has_deletions |= isinstance(event, events.RegDeleteTree) and any(
+            lies_under(writes or (), checkpoint.path) for checkpoint in self.checkpoints
+        )
         is_deletion = isinstance(event, events.RegDeleteValue | events.RegDeleteTree)
         if writes is not None and is_deletion and step.returned is not None:
             name = fold(event.name) if isinstance(event, events.RegDeleteValue) else None
@@ -102,6 +146,32 @@ class RootAccesses:
             writes = writes if existed else None
         after = (need for path, key in seen for need in self._observed(path, key))
         self._uses.append(_Use(step, node, writes, tuple(before), tuple(after)))
+
+    def add_stored(self, step: Step, checkpoint: RootCheckpoint, tree: ObservedTree | None) -> None:
+        """Add an observation of a stored copy. A missing copy is like a missing root."""
+        depth, self.steps[step.rank] = len(key_path(checkpoint.given)), step
+        keys = {checkpoint.given: None} if tree is None else tree
+        checkpoint.reads[step.rank] = dict(
+            need
+            for text, key in keys.items()
+            for need in self._observed((*checkpoint.path, *key_path(text)[depth:]), key)
+        )
+
+    def is_change(self, access: Access) -> bool:
+        """Return whether a write changes the tree in every order."""
+        event = access.step.event
+        if isinstance(event, events.RegSetValueEx):
+            return self._counts[fold(event.name), value_of(event.name, event.value).content] == 1
+        return access.step.returned is not None and not isinstance(event, events.RegCreateKeyEx)
+
+    @cached_property
+    def _counts(self) -> Counter[tuple[Folded, bytes]]:
+        """How often each name and data occur, in writes and in the initial trees."""
+        trees = filter(None, (find(node.registry, self.root) for node in self.state.nodes.values()))
+        values = [v for tree in trees for _, key in walk(tree) for v in key.values.values()]
+        writes = (s.event for s in self.steps.values() if isinstance(s.event, events.RegSetValueEx))
+        values += (value_of(event.name, event.value) for event in writes)
+        return Counter((fold(value.name), value.content) for value in values)
 
     def _observed(self, path: FoldedPath, key: ObservedKey) -> Iterator[tuple[int, int]]:
         if key is None or all(data is None for data in key.values()):
@@ -117,6 +187,8 @@ class RootAccesses:
     def finish(self) -> None:
         """Make the actions, now that it is known what is read."""
         wanted = {need for use in self._uses for need in (*use.before, *use.after)}
+        reads = (needs for checkpoint in self.checkpoints for needs in checkpoint.reads.values())
+        wanted.update(need for needs in reads for need in needs.items())
         actions: dict[object, Action] = {}
         for step, node, writes, before, after in self._uses:
             event, name, data = step.event, None, 0
@@ -165,7 +237,7 @@ class RootAccesses:
 
     def narrowed(self, step: Step, slots: Iterable[int]) -> Step:
         """Return a step that observes only as much of the registry as shows some slots."""
-        if step.observed is None:
+        if step.observed is None or step.observed.stored:
             return step
         registry: dict[str, ObservedTree] = defaultdict(dict)
         for path, name, _ in map(list(self.slots).__getitem__, sorted(slots)):
@@ -185,7 +257,7 @@ class RootAccesses:
         """Return a step without the data of other roots; unless `is_checked`, without results."""
         event, seen = step.event, step.observed
         if isinstance(event, events.RegistryWrite):
-            is_own = overlap(self.root, key_path(event.key, event.view, self._state.platform))
+            is_own = overlap(self.root, key_path(event.key, event.view, self.platform))
             step = step if is_own and is_checked else replace(step, returned=None)
             step = step if is_own else replace(step, event=events.Observe())
         if seen is None:
@@ -196,14 +268,14 @@ class RootAccesses:
         }
         return replace(step, observed=replace(seen, registry=registry, stored={}))
 
-    def holders(self) -> set[Folded]:
-        """Return the nodes that have the root at the start of the trace."""
-        nodes = self._state.nodes.items()
-        return {name for name, node in nodes if find(node.registry, self.root) is not None}
+    def holders(self, path: FoldedPath) -> set[Folded]:
+        """Return the nodes that have a key at the start of the trace."""
+        nodes = self.state.nodes.items()
+        return {name for name, node in nodes if find(node.registry, path) is not None}
 
     def initial(self, node: Folded) -> Values:
         """Return the tree of a node at the start of the trace."""
-        registry = self._state.nodes[node].registry
+        registry = self.state.nodes[node].registry
         return {slot: self._value(registry, item, slot) for item, slot in self.slots.items()}
 
     def _value(self, registry: RegistryKey, item: Item, slot: int) -> int:
@@ -217,31 +289,40 @@ class RootAccesses:
 
 
 def _may_be_refused(step: Step, path: FoldedPath) -> bool:
-    is_unknown = step.source is not None and step.source.returned == UNKNOWN
-    return step.returned is None and (is_unknown or len(path) > MAX_LEVELS_PER_CALL)
+    return step.returned is None and (step.is_unknown or len(path) > MAX_LEVELS_PER_CALL)
+
+
+def listed_root(event: events.ClusterResourceControl, platform: Platform) -> FoldedPath | None:
+    """Return the root that a control code adds or removes, if the line says which."""
+    view = _VIEWS.get(control_code(event.code))
+    with suppress(InvalidPath):
+        return (
+            key_path(event.input, view, platform)
+            if view and event.input and not event.caller
+            else None
+        )
+    return None
 
 
 def _topmost_roots(state: ClusterState, steps: Sequence[Step]) -> dict[FoldedPath, RootAccesses]:
-    roots = [
-        (entry.folded_root, name)
+    checkpoints = {
+        (entry.folded_root, name): RootCheckpoint(
+            name, entry.given, entry.folded_root, is_in_header=True
+        )
         for name, resource in state.resources.items()
         for entry in resource.checkpoints.values()
         if entry.root
-    ]
-    # A root that the trace adds is taken to be there from the start. That only suggests an order.
-    for event in (step.event for step in steps if step.returned in SUCCESS_OR_OMITTED):
-        if (
-            isinstance(event, events.ClusterResourceControl)
-            and control_code(event.code) is ControlCode.ADD_REGISTRY_CHECKPOINT
-            and fold(event.resource) in state.resources
-        ):
-            with suppress(InvalidPath):
-                roots.append((key_path(event.input or ""), fold(event.resource)))
+    }
+    for step in steps:
+        if isinstance(event := step.event, events.ClusterResourceControl) and has_succeeded(step):
+            name, path = fold(event.resource), listed_root(event, state.platform)
+            if path and name in state.resources:
+                added = RootCheckpoint(name, event.input or "", path, is_in_header=False)
+                checkpoints.setdefault((path, name), added)
     found: dict[FoldedPath, RootAccesses] = {}
-    for path, name in sorted(roots):
-        top = next((path[:n] for n in range(len(path)) if path[:n] in found), path)
-        found.setdefault(top, RootAccesses(top, state)).resources.append(name)
-        found[top].paths.append(path)
+    for (path, _), checkpoint in sorted(checkpoints.items()):
+        top = checkpoint.top = next((path[:n] for n in range(len(path)) if path[:n] in found), path)
+        found.setdefault(top, RootAccesses(top, state)).checkpoints.append(checkpoint)
     return found | {(): RootAccesses((), state)}
 
 
@@ -272,6 +353,16 @@ def accesses_by_root(state: ClusterState, steps: Sequence[Step]) -> dict[FoldedP
             root, node = place
             writes, keys = written.get(place), seen.get(place, ())
             found[root].add(step, node, writes, keys, has_own_status=len(written) == 1)
+        _add_stored(step, found)
     for accesses in found.values():
         accesses.finish()
-    return {root: own for root, own in found.items() if own.accesses}
+    return {root: own for root, own in found.items() if own.steps}
+
+
+def _add_stored(step: Step, roots: Mapping[FoldedPath, RootAccesses]) -> None:
+    for name, copies in step.observed.stored.items() if step.observed else ():
+        seen = {fold(given): tree for given, tree in copies.items()}
+        for root in roots.values():
+            for checkpoint in root.checkpoints:
+                if checkpoint.resource == fold(name) and fold(checkpoint.given) in seen:
+                    root.add_stored(step, checkpoint, seen[fold(checkpoint.given)])

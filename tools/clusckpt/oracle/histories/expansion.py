@@ -1,23 +1,27 @@
 """Turn the lines of a trace into the steps of a history."""
 
+from bisect import bisect_right
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from itertools import pairwise
+from itertools import pairwise, starmap
 from math import inf
 from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.files.trace_line import has_status, is_extended
+from clusckpt.files.trace_line import has_status, is_extended, orders_by_time
 from clusckpt.oracle.histories.accesses import RootAccesses, accesses_by_root
 from clusckpt.oracle.histories.application import ApplicationView, Implied
-from clusckpt.oracle.histories.intervals import Call, margin_of, timed_calls
+from clusckpt.oracle.histories.intervals import ROUNDING, Call, margin_of, timed_calls
+from clusckpt.oracle.histories.lifetimes import Lifetimes
+from clusckpt.oracle.histories.polls import Request, group_of, polls_in, prolonged_calls
 from clusckpt.oracle.histories.steps import SETTLED, Run, Step, precedes
 from clusckpt.oracle.histories.whole_keys import with_whole_keys
 from clusckpt.oracle.refused_writes import without_refused_write
 from clusckpt_model.initial import initial_state
-from clusckpt_model.names import Folded, FoldedPath, fold
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
@@ -25,9 +29,9 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, TraceLine
 
 _OBSERVE: Final = events.Observe()
+_PENDING: Final = Status.ERROR_IO_PENDING.value
 
-_Process = events.MoveClusterGroup | events.OnlineClusterResource | events.OfflineClusterResource
-"""The requests that pass through states which another line can see."""
+_MAX_SIMPLE_STEPS: Final = 16
 
 
 @dataclass(frozen=True)
@@ -59,6 +63,41 @@ class History:
         return all(first.end <= second.begin for first, second in pairwise(writes))
 
     @cached_property
+    def is_simple(self) -> bool:
+        """Whether the model can afford to try every restore and capture."""
+        resources = self.start.resources.values()
+        roots = sorted(e.folded_root for r in resources for e in r.checkpoints.values() if e.root)
+        starts = (s for s in self.other_steps if isinstance(s.event, events.OnlineClusterResource))
+        is_hard = any(starmap(lies_under, pairwise(roots))) or any(s.closes for s in starts)
+        return not is_hard or len(self.steps) <= _MAX_SIMPLE_STEPS
+
+    @cached_property
+    def other_steps(self) -> list[Step]:
+        """The steps that are not just a write to the registry."""
+        return [
+            s for s in self.steps if s.observed or not isinstance(s.event, events.RegistryWrite)
+        ]
+
+    @cached_property
+    def groups(self) -> Mapping[Folded, Folded]:
+        """The group of each resource."""
+        return _groups_of(self.header, self.other_steps)
+
+    @cached_property
+    def controls(self) -> Mapping[Folded, Sequence[Step]]:
+        """By group: its own steps, the polls of it, and the steps that are about no group."""
+        found: dict[Folded, list[Step]] = {group: [] for group in sorted(self.start.groups)}
+        for step in self.other_steps:
+            own = step.group or group_of(step.event, self.groups)
+            polled, seen = polls_in(step.observed, self.groups), step.observed
+            is_local = isinstance(step.event, events.KeyEvent | events.Observe)
+            is_common = not (own or is_local) or isinstance(step.event, events.NodeJoin)
+            is_common |= bool(seen and not own and (seen.containers or not polled))
+            for group in found if is_common else found.keys() & {own, *polled}:
+                found[group or Folded("")].append(step)
+        return found
+
+    @cached_property
     def start(self) -> ClusterState:
         """The initial state."""
         return initial_state(self.header)
@@ -67,6 +106,14 @@ class History:
     def accesses(self) -> Mapping[FoldedPath, RootAccesses]:
         """What the steps read and write, by root. It is the same under every reading."""
         return accesses_by_root(self.start, self.steps)
+
+
+def _groups_of(header: Header, lines: Iterable[TraceLine]) -> dict[Folded, Folded]:
+    groups = {fold(entry.name): fold(entry.group) for entry in header.cluster.resources}
+    for line in lines:
+        if isinstance(line.event, events.CreateClusterResource):
+            groups[fold(line.event.resource)] = fold(line.event.group)
+    return groups
 
 
 def history_of(header: Header, lines: Iterable[TraceLine]) -> History | None:
@@ -80,7 +127,9 @@ def history_of(header: Header, lines: Iterable[TraceLine]) -> History | None:
         return None
     given = list(lines)
     if steps := [line for line in given if isinstance(line, Step)]:
-        return History(header, steps)
+        return History(
+            header, [replace(s, planned_roots=(), is_refuted=False) for s in steps if not s.planned]
+        )
     return _Builder(header, with_whole_keys(header, given)).history()
 
 
@@ -89,15 +138,29 @@ class _Builder:
 
     def __init__(self, header: Header, lines: Sequence[TraceLine]) -> None:
         self._calls, self._margin = timed_calls(header, lines), margin_of(header)
-        self._header, self._view = header, ApplicationView(header, self._calls)
-        self._groups = {fold(entry.name): fold(entry.group) for entry in header.cluster.resources}
+        self._header, self._groups = header, _groups_of(header, lines)
+        self._by_time = calls = sorted(self._calls, key=lambda call: (call.begin, call.clock))
+        self._log = Lifetimes(header, calls, self._groups)
+        self._view = ApplicationView(header, self._log, len(calls))
+        self._polled: dict[Folded, list[float]] = defaultdict(list)
+        for call in (call for call in calls if call.line.observed):
+            for group in polls_in(call.line.observed, self._groups):
+                self._polled[group].append(call.begin)
+        if self._polled and not header.missing and any(map(orders_by_time, lines)):
+            for call, group, poll in prolonged_calls(calls, self._groups):
+                if not self._log.of_group.get(group):
+                    self._view.prolonged[call.index][group] = poll
         self._steps: list[tuple[float, str, int, Step]] = []
         self._variants: dict[int, tuple[Step, ...]] = {}
 
     def history(self) -> History:
-        implied, deaths = self._view.implied, self._view.deaths
+        view, implied = self._view, self._view.implied
         for call in self._calls:
             line = without_refused_write(self._header, call.line)
+            if call.index in view.prolonged:
+                self._prolong(call, view.prolonged[call.index])
+            if call.index in view.before:
+                self._add_implied(view.before[call.index])
             if call.index in implied:
                 self._add_implied(implied[call.index], self._view.overlaps.get(call.index, ""))
             elif (
@@ -109,8 +172,8 @@ class _Builder:
                 self._add(call, line, self._likely_time(call))
             else:
                 self._add_lasting(call)
-            if call.index in deaths:
-                self._add_implied(deaths[call.index])
+            if call.index in view.after:
+                self._add_implied(view.after[call.index])
         self._steps.sort()
         return History(self._header, [entry[3] for entry in self._steps], self._variants)
 
@@ -120,7 +183,26 @@ class _Builder:
             return call.begin
         if call.line.event.traits.is_write:
             return call.end
-        return self._view.due.get(call.index, (call.begin + call.end) / 2)
+        return self._log.due.get(call.index, call.begin if self._is_polled(call) else call.middle)
+
+    def _is_polled(self, call: Call) -> bool:
+        """Return whether another line shows the group of a request before it returns."""
+        group = group_of(call.line.event, self._groups)
+        if not (group and isinstance(call.line.event, Request)):
+            return False
+        times = self._polled[group]
+        return bisect_right(times, call.begin) < bisect_right(times, call.end)
+
+    def _prolong(self, call: Call, ends: Mapping[Folded, Call]) -> None:
+        """Let some groups be busy from a call until the lines that show their work done."""
+        line = TraceLine(call.line.number, _OBSERVE)
+        for group, last in ends.items():
+            first = self._instant(call.line, call.clock, call.begin)
+            step = self._add(first, line, call.begin, group=group, source=None)
+            self._variants[step.rank] = step, replace(step, opens=group, variant=1)
+            first.end = max(first.end, last.end)
+            time = max(call.begin, self._likely_time(last) - ROUNDING / 2)
+            self._add(first, line, time, group=group, source=None, closes=True)
 
     def _add(self, call: Call, line: TraceLine, time: float, **more: object) -> Step:
         source, rank, is_unknown = call.line, len(self._steps), line.returned == UNKNOWN
@@ -141,7 +223,9 @@ class _Builder:
             source,
             margin=self._margin,
         )
-        step = replace(step, **more) if more else step
+        if not isinstance(line.event, events.KeyEvent):
+            named = (group_of(part.event, self._groups) for part in (line, source))
+            step = replace(step, **{"group": next(filter(None, named), None)} | more)
         if is_unknown and line.observed:
             # The observation was made when the call gave up, which can be before its effect.
             seen = TraceLine(line.number, _OBSERVE, None, line.observed)
@@ -155,11 +239,13 @@ class _Builder:
         return step
 
     def _add_implied(self, parts: Iterable[Implied], overlap: str = "") -> None:
-        for call, line, node, opens, closes in parts:
-            time = call.end if closes else call.begin
-            self._add(
+        for call, line, node, time, opens, closes in parts:
+            step = self._add(
                 call, line, time, node=fold(node), opens=opens, closes=closes, overlap=overlap
             )
+            if opens and isinstance(line.event, events.MoveClusterGroup) and self._polled[opens]:
+                # A poll can see the group's other resources stop.
+                self._variants[step.rank] = step, replace(step, returned=_PENDING, variant=1)
             overlap = ""
 
     def _instant(self, source: TraceLine, clock: str, time: float) -> Call:
@@ -175,33 +261,28 @@ class _Builder:
             return
         own, later = _split(line.observed)
         step = self._add(call, replace(line, observed=own), time)
-        event = line.event
-        if isinstance(event, events.CreateClusterResource):
-            self._groups[fold(event.resource)] = fold(event.group)
-        if isinstance(event, _Process) and (group := self._group(event)):
-            self._add_process(call, step, group, time)
+        if isinstance(line.event, Request) and step.group:
+            time = call.end if self._is_polled(call) and call.index not in self._log.due else time
+            self._add_process(call, step, step.group, time)
         if later:
             self._add(call, TraceLine(line.number, _OBSERVE, None, later), time)
-
-    def _group(self, event: _Process) -> Folded | None:
-        if isinstance(event, events.MoveClusterGroup):
-            return fold(event.group)
-        return self._groups.get(fold(event.resource))
 
     def _add_process(self, call: Call, step: Step, group: Folded, time: float) -> None:
         """Let a request also be in progress for a while, instead of taking effect at once."""
         result = _result(call.line)
-        if result is None or not isinstance(step.event, _Process):
+        if result is None:
             return
+        if call.index in self._view.prolonged:
+            result = replace(result, groups={})
         variants = self._variants.get(step.rank, (step,))
-        begun = replace(step, returned=Status.ERROR_IO_PENDING.value, opens=group)
+        begun = replace(step, returned=_PENDING, opens=group)
         self._variants[step.rank] = *variants, replace(begun, variant=len(variants))
         self._add(call, TraceLine(step.number, _OBSERVE, None, result), time, closes=True)
 
     @cached_property
     def _overlapping(self) -> set[int]:
         """The indexes of the calls that may overlap another one."""
-        calls = sorted(self._calls, key=lambda call: call.begin)
+        calls = self._by_time
         found, late = set(), -inf
         for call, following in zip(calls, [*calls[1:], None], strict=True):
             if call.begin <= late or (following and following.begin <= call.end + self._margin):

@@ -28,9 +28,19 @@ class Call:
     end: float = 0
 
     @property
+    def middle(self) -> float:
+        """The time at which the call is first tried, unless something else is known."""
+        return self.begin if self.line.done is None else (self.begin + self.end) / 2
+
+    @property
     def is_open(self) -> bool:
         """Whether the call never returned, so that it can take effect at any later time."""
         return self.line.returned == UNKNOWN and self.line.done is None
+
+
+def begin_of(call: Call) -> float:
+    """Return the sort key of a call."""
+    return call.begin
 
 
 def margin_of(header: Header) -> float:

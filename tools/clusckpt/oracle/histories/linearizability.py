@@ -54,6 +54,8 @@ class Action:
         is_optional: whether the operation may have had no effect.
         is_unseen: whether it needs nothing, and no operation needs any of its effects.
         is_urgent: whether to try it as early as possible first.
+        region: the slots that a copy replaces, if not all.
+        after: the labels of copies that must come first. Those must also begin and end first.
     """
 
     source: int
@@ -63,6 +65,8 @@ class Action:
     is_optional: bool = False
     is_unseen: bool = False
     is_urgent: bool = False
+    region: frozenset[int] | None = None
+    after: tuple[int, ...] = ()
 
     @property
     def is_copy(self) -> bool:
@@ -93,12 +97,14 @@ class Result(NamedTuple):
         stuck: the first operation to return that no order includes; None for a linearization.
         slots: the history has no order even on these slots alone; None if the budget ran out.
         since: it has none whatever the state was when this operation was the next to return.
+        needs_start: whether the failure depends on the initial trees after all.
     """
 
     order: list[tuple[Operation, bool]]
     stuck: Operation | None = None
     slots: frozenset[int] | None = None
     since: Operation | None = None
+    needs_start: bool = False
 
 
 _Trees = tuple["HashTrieMap[int, int]", ...]
@@ -149,6 +155,7 @@ class _Search:
     def __init__(self, operations: Sequence[Operation]) -> None:
         self._operations = operations
         self._actions = [operation.action for operation in operations]
+        self._copies = {op.label: n for n, op in enumerate(operations) if op.action.is_copy}
         ends = [operation.end for operation in operations]
         self._called: list[list[int]] = [[] for _ in range(len(operations) + 1)]
         self._reads, self._urgent = set[int](), set[int]()
@@ -189,7 +196,8 @@ class _Search:
                         stack.pop()
                     if self._is_refuted or not stack:
                         stuck, since = operations[furthest], operations[self._next]
-                        return Result(self._order(longest), stuck, failure.slots, since)
+                        order = self._order(longest)
+                        return Result(order, stuck, failure.slots, since, bool(failure.facts))
         except OutOfWork:
             return Result(self._order(longest), operations[furthest])
         return Result(self._order(path))
@@ -207,22 +215,23 @@ class _Search:
         if first in self._cache and (known := self._cached(trees)):
             return known
         # A read that is right now loses nothing by being taken now.
-        for number in sorted(self._waiting & self._reads):
-            if number != first and _is_enabled(actions[number], trees):
-                return (yield from self._take(number, trees, path))
+        if self._reads and (number := self._right_read(trees)) is not None:
+            return (yield from self._take(number, trees, path))
         todo, slots, facts = [first], frozenset[int](), frozenset[_Fact]()
         if actions[first].is_optional:
             failure = slots, facts = yield from self._take(first, trees, path, has_effect=False)
             if not actions[first].touches(slots):
                 return failure
-        todo += self._waiting & self._urgent
+        todo += (n for n in self._waiting & self._urgent if not self._awaited(actions[n]))
         tried: set[Action] = set()
         while todo:
             action = actions[number := todo.pop()]
             if action in tried:  # Of two equal operations, the one that returns first is enough.
                 continue
             tried.add(action)
-            if _is_enabled(action, trees):
+            if action.after and (awaited := self._awaited(action)):
+                others, failure = awaited, _Failure(slots, facts)
+            elif _is_enabled(action, trees):
                 failure = yield from self._take(number, trees, path)
                 if not action.touches(failure.slots):
                     return failure
@@ -233,6 +242,17 @@ class _Search:
             spend(_STEP_UNITS + 2 * len(self._waiting) + len(slots) + len(facts))
             todo += sorted(others, reverse=True)
         return self._remembered(_Failure(slots, facts))
+
+    def _right_read(self, trees: _Trees) -> int | None:
+        for number in sorted(self._waiting & self._reads):
+            action = self._actions[number]
+            if number != self._next and _is_enabled(action, trees) and not self._awaited(action):
+                return number
+        return None
+
+    def _awaited(self, action: Action) -> list[int]:
+        """Return the copies that have yet to be taken before an action."""
+        return [n for label in action.after if (n := self._copies.get(label, -1)) in self._waiting]
 
     def _take(self, number: int, trees: _Trees, path: _Path, *, has_effect: bool = True) -> _Visit:
         """Take an operation, search on from there, and take it back."""
@@ -300,11 +320,12 @@ class _Search:
     def _before(self, action: Action, failure: _Failure) -> _Failure:
         """Restate a failure after an action in terms of the state before it."""
         source, target, needs = action.source, action.target, action.needs
+        region = failure.slots if action.region is None else action.region
         facts = {
-            (source if tree == target else tree, slot, value, holds)
+            (source if tree == target and slot in region else tree, slot, value, holds)
             for tree, slot, value, holds in failure.facts
             if not (tree == target and slot in action.effects)
-            if not (tree in {source, target} and slot in needs)
+            if not (slot in needs and (tree == source or (tree == target and slot in region)))
         }
         # In a state without such a value the action fails too, unless another can supply it.
         facts.update(
@@ -360,6 +381,8 @@ def _is_enabled(action: Action, trees: _Trees) -> bool:
 
 def _applied(action: Action, trees: _Trees) -> _Trees:
     tree = trees[action.source]
+    if action.region is not None:
+        tree = trees[action.target].update({slot: tree.get(slot, 0) for slot in action.region})
     for slot, value in action.effects.items():
         if tree.get(slot, 0) != value:
             tree = tree.insert(slot, value)
@@ -385,7 +408,9 @@ def _disturbs_write(other: Action, write: Action, failure: _Failure) -> bool:
 
 def _disturbs_copy(other: Action, copy: Action, failure: _Failure) -> bool:
     """Return whether an action uses the tree that a copy replaces, or changes a copied fact."""
-    if other.is_copy or other.target == copy.target:
+    if other.is_copy:
+        return copy.target in {other.source, other.target} or other.target == copy.source
+    if other.target == copy.target:
         return other.touches(failure.slots)
     return other.target == copy.source and any(
         tree == copy.target and slot in other.effects and (other.effects[slot] == value) != holds

@@ -1,26 +1,27 @@
-"""Solve each root of a history by itself, and merge the results into one order of its steps.
+"""Solve each root of a history by itself, and propose orders of its steps to the model.
 
 Linearizability is local (Herlihy and Wing): if each object has an order, so does the history.
 """
 
-from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cache
 from typing import Final, NamedTuple
 
-from clusckpt.oracle.budget import OutOfWork, share_of_budget, spend
+from clusckpt.oracle.budget import OutOfWork, is_out_of_work, share_of_budget, spend
 from clusckpt.oracle.histories.accesses import RootAccesses
+from clusckpt.oracle.histories.controls import ModelSearch, given_controls, searched_controls
 from clusckpt.oracle.histories.expansion import History
-from clusckpt.oracle.histories.roots import RootHistory, Solution
-from clusckpt.oracle.histories.runs import Runs, Semantics, is_understood
-from clusckpt.oracle.histories.steps import Step, arranged
-from clusckpt.oracle.partial_order import resource_of
-from clusckpt_model.names import Folded, fold
-from clusckpt_spec.formats import events
+from clusckpt.oracle.histories.roots import Solution, solve
+from clusckpt.oracle.histories.schedule import schedule
+from clusckpt.oracle.histories.stays import Semantics, Stays, stays_of
+from clusckpt.oracle.histories.steps import Step
+from clusckpt_model.names import Folded, FoldedPath
 
 _ROOT_SHARE: Final = 0.6
 """One root may use this much of the remaining budget, so that another can still be refuted."""
+
+_CONTROL_SHARE: Final = 0.5
 
 
 class Plan(NamedTuple):
@@ -28,83 +29,90 @@ class Plan(NamedTuple):
 
     Attributes:
         refuted: by rank, the steps that no order explains, with only the values that show this.
-        may_repair: whether to repair the order if the model rejects another step.
+        may_reorder: whether to search for another order if the model rejects any other step.
     """
 
     order: list[Step]
     refuted: dict[int, Step]
-    may_repair: bool = True
+    may_reorder: bool = False
 
 
-def plans_for(history: History, semantics: Semantics) -> Iterator[Plan]:
-    """Yield an order in which every read and every status is right, as far as there is one.
+def plans_for(
+    history: History, semantics: Semantics, search: ModelSearch | None = None
+) -> Iterator[Plan]:
+    """Yield orders to try, the cheapest first. If a step is refuted, the model has to confirm that.
 
-    If a step is refuted, the model has to confirm and describe that. Should it reject another step
-    first, the second plan has only the data of the refuted root. The last plan refutes nothing.
+    1. Every request takes effect at once, and the model finds the restores and captures.
+    2. Requests take time, and the model replays the restores and captures of the solutions.
+    3. As before, in an order of the requests and polls that `search` finds.
+    4. Only the data of a refuted root is kept, in case the model has rejected another step first.
+    5. Nothing is refuted, and the model searches by itself.
     """
     solutions = [*_solutions(history, semantics, history.accesses.values())]
-    skipped = {rank for solution in solutions for rank in solution.skipped}
-    steps = [
-        history.variants.get(step.rank, (step,))[-1] if step.rank in skipped else step
-        for step in history.steps
+    failures = [(found.refuted, found) for found in solutions if found.refuted]
+    refuted = {step.rank: step for step, _ in reversed(failures)}
+    skipped = {rank: -1 for solution in solutions for rank in solution.skipped}
+    steps = _with_variants(history, history.steps, skipped)
+    plain = schedule(steps, solutions)
+    if history.is_simple:
+        yield Plan(plain, refuted)
+    roots: Collection[FoldedPath] = [s.root.root for s in solutions if s.root.checkpoints]
+    roots = () if semantics.rules.has_side_effects else roots
+    logged = {step.group for step in history.other_steps if step.node}
+    slow = {
+        rank: -1
+        for rank, (*_, last) in history.variants.items()
+        if last.opens and not last.node and (last.group not in logged or not last.source)
+    }
+    steps = _with_variants(history, steps, slow)
+    controls = given_controls(history, plain if history.header.skew else steps)
+    yield Plan(schedule(steps, solutions, roots, controls.chains), refuted)
+    if search and not is_out_of_work():
+        with suppress(OutOfWork), share_of_budget(_CONTROL_SHARE):
+            start = _with_variants(history, plain, slow) if history.header.skew else steps
+            controls = searched_controls(history, start, semantics.rules, search)
+        steps = _with_variants(history, steps, controls.variants | skipped)
+        for planned in (roots, ()):
+            order = schedule(steps, solutions, planned, controls.chains)
+            yield Plan(order, refuted | controls.refuted)
+    if failures:
+        step, first = min(failures, key=lambda failure: failure[0].begin)
+        own = [first.root.isolated(s, is_checked=False) for s in steps]
+        yield Plan(schedule(own, [first], roots, controls.chains), {step.rank: step})
+        own = [first.root.isolated(s, is_checked=s.rank in first.placed) for s in steps]
+        yield Plan(schedule(own, [first]), {step.rank: step}, may_reorder=True)
+    yield Plan(plain, {}, may_reorder=True)
+
+
+def _with_variants(
+    history: History, steps: Sequence[Step], chosen: Mapping[int, int]
+) -> list[Step]:
+    variants = history.variants
+    return [
+        variants[s.rank][chosen[s.rank]] if s.rank in chosen and s.rank in variants else s
+        for s in steps
     ]
-    order = arranged(steps, (chain for solution in solutions for chain in solution.chains))
-    if failures := [(solution.refuted, solution) for solution in solutions if solution.refuted]:
-        yield Plan(order, {step.rank: step for step, _ in reversed(failures)}, may_repair=False)
-        refuted, first = min(failures, key=lambda failure: failure[0].begin)
-        own = [first.root.isolated(step, is_checked=step.rank in first.placed) for step in steps]
-        yield Plan(arranged(own, first.chains), {refuted.rank: refuted})
-    yield Plan(order, {})
 
 
 def solutions_at(
     history: History, semantics: Semantics, step: Step, controls: History | None = None
 ) -> list[Solution]:
     """Solve the roots that a step accesses. `controls` has other starts and stops to use."""
-    roots = (
-        root
-        for root in history.accesses.values()
-        if any(access.step.rank == step.rank for access in root.accesses)
-    )
+    roots = (root for root in history.accesses.values() if step.rank in root.steps)
     return [*_solutions(controls or history, semantics, roots)]
 
 
 def _solutions(
     history: History, semantics: Semantics, roots: Iterable[RootAccesses]
 ) -> Iterator[Solution]:
-    resources, (of_group, unclear) = history.start.resources, _control_steps(history)
-
     @cache
-    def runs_of(name: Folded) -> Runs:
-        spend(len(steps := of_group[resources[name].group]))
-        return Runs(history.start, name, steps, semantics)
+    def stays(name: Folded) -> Stays:
+        spend(len(history.controls[history.groups[name]]))
+        return stays_of(history, name, semantics)
 
     for root in roots:
-        names, solution = root.resources, None
+        solution = None
         with suppress(OutOfWork), share_of_budget(_ROOT_SHARE):
-            solution = RootHistory(root, runs_of(names[0]) if names else None).solve()
+            solution = solve(history, root, {n: stays(n) for n in root.resources}, semantics)
         if solution:
-            groups = {None, *(resources[name].group for name in names)}
-            is_certain = len({*names}) <= 1 and groups.isdisjoint(unclear)
-            yield solution if is_certain else solution._replace(refuted=None)
-
-
-def _control_steps(history: History) -> tuple[dict[Folded, list[Step]], set[Folded | None]]:
-    """Return the steps that bear on each group, and the groups with a step that `runs` lacks.
-
-    None stands for all groups.
-    """
-    state = history.start
-    of_group: dict[Folded, list[Step]] = defaultdict(list)
-    unclear: set[Folded | None] = set()
-    for step in history.steps:
-        if isinstance(step.event, events.RegistryWrite) and step.observed is None:
-            continue
-        event = step.source.event if step.closes and step.source else step.event
-        resource = state.resources.get(resource_of(event))
-        group = resource.group if resource else fold(getattr(event, "group", "")) or None
-        if not is_understood(step):
-            unclear.add(None if event.traits.can_change("lists") else group)
-        for name in [group] if group else state.groups:
-            of_group[name].append(step)
-    return of_group, unclear
+            yield solution

@@ -34,26 +34,26 @@ def projected(operations: Sequence[Operation], slots: AbstractSet[int]) -> list[
 
 
 def wrong_slots(
-    operations: Sequence[Operation], trees: Sequence[Values], result: Result, kept: int
+    operations: Sequence[Operation], trees: Sequence[Values], result: Result
 ) -> list[int]:
     """Return as few of the slots that the stuck operation needs as still leave it stuck.
 
-    They only describe the violation, so the trials start at the run in which the search ended, and
-    have a small budget. The slot `kept` is in every trial.
+    They only describe the violation, so the trials start where the search ended, and
+    have a small budget.
     """
     stuck, since, involved = result.stuck, result.since, result.slots
     if not (stuck and since and involved):
         return []
-    slots = sorted(involved & stuck.action.needs.keys() - {kept})
+    slots = sorted(involved & stuck.action.needs.keys())
     if len(slots) <= 1:
         return slots
-    earlier = [*takewhile(lambda taken: taken[0].end[0] < since.end[0], result.order)]
+    earlier = [*takewhile(lambda taken: taken[0].end < since.end, result.order)]
     start, done = trees_after(earlier, trees), {operation for operation, _ in earlier}
     recent = [op for op in operations if op.begin <= stuck.end and op not in done]
 
     def is_stuck(fewer: Sequence[int]) -> bool:
         spend(len(recent))
-        trial = linearize(projected(recent, {*fewer, kept}), start)
+        trial = linearize(projected(recent, {*fewer}), start)
         return bool(trial.slots and trial.stuck and trial.stuck.end == stuck.end)
 
     with suppress(OutOfWork), share_of_budget(0.5), work_budget(_MINIMIZING_UNITS):

@@ -8,8 +8,9 @@ from math import inf
 from typing import Final
 
 from clusckpt.oracle.budget import spend
-from clusckpt_model.names import Folded
-from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_model.names import Folded, FoldedPath
+from clusckpt_spec.formats.events import InternalEvent
+from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 
 SETTLED: Final = "not pending"
 """A group state that only a step can observe: the group has finished moving and starting."""
@@ -28,7 +29,11 @@ class Step(TraceLine, frozen=True, gc=False):
         opens: the group of a call that is in progress from this step on.
         closes: whether this step ends the call that its thread opened, if it opened one.
         node: the node of the application whose log implies the step.
-        overlap: for a start, what shows that the resource was still running on another node.
+        overlap: for a start or a stop, what shows that something was still running which must not.
+        is_refuted: whether the linearizability search has shown that no order explains it.
+        group: the group that it is about, if any.
+        planned: a restore or capture for the model to take here, if it can.
+        planned_roots: from here on, these roots are restored and captured only as planned.
     """
 
     begin: float = 0
@@ -43,6 +48,15 @@ class Step(TraceLine, frozen=True, gc=False):
     margin: float = 0
     node: Folded | None = None
     overlap: str = ""
+    is_refuted: bool = False
+    group: Folded | None = None
+    planned: InternalEvent | None = None
+    planned_roots: tuple[FoldedPath, ...] = ()
+
+    @property
+    def is_unknown(self) -> bool:
+        """Whether its call may have had no effect."""
+        return self.source is not None and self.source.returned == UNKNOWN
 
 
 class Run(tuple[TraceLine, ...]):
@@ -153,12 +167,14 @@ def _graph(
     return successors, priority, unmet
 
 
-def arranged(steps: Sequence[Step], chains: Iterable[Sequence[int]]) -> list[Step]:
+def arranged(steps: Sequence[Step], chains: Iterable[Sequence[int]], eager: int = 0) -> list[Step]:
     """Return a possible order that contains some sequences of ranks, and is near the given order.
 
-    This is a topological sort. Where the sequences contradict the times, the times win.
+    This is a topological sort. Where the sequences contradict the times, the times win. The last
+    `eager` steps are placed as early as the sequences allow.
     """
     successors, priority, unmet = _graph(steps, chains)
+    asap = len(steps) - eager
     # The times hold a step back at two gates, and behind the previous step of its thread.
     clocks, held, next_in_thread = defaultdict(list), [2] * len(steps), {}
     for index, step in enumerate(steps):
@@ -185,7 +201,7 @@ def arranged(steps: Sequence[Step], chains: Iterable[Sequence[int]]) -> list[Ste
         for later in successors.get(index, ()):
             unmet[later] -= 1
             if not (unmet[later] or held[later]):
-                heappush(ready, (False, priority[later], later))
+                heappush(ready, (False, -1 if later >= asap else priority[later], later))
     return order
 
 

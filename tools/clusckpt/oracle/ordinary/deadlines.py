@@ -27,6 +27,7 @@ from clusckpt.oracle.histories.steps import Step
 from clusckpt_model.names import FoldedPath
 from clusckpt_model.registry import RegistryKey, walk
 from clusckpt_model.state import ClusterState, Copy
+from clusckpt_spec.formats.events import CaptureCheckpoint
 from clusckpt_spec.formats.trace import TraceLine
 
 
@@ -129,7 +130,7 @@ class Deadlines:
             self._examined[cell] = states
             stored = current = _in_cells(states)
             # The rows include those after each capture, so with one copy there is nothing to do.
-            if len(stored) > len({copy.checkpoint for copy in stored}):
+            if states[0].is_planned or len(stored) > len({copy.checkpoint for copy in stored}):
                 current = _in_cells(
                     after for product in products for after in _captured(component, product, cell)
                 )
@@ -166,7 +167,7 @@ class Deadlines:
                 continue
             timely = {
                 # A sample may lack the rows in which the capture is done.
-                cell: self._timely(states) or _captured(component, product, cell)[0]
+                cell: self._timely(states) or self._caught_up(component, product, cell)
                 for cell, states in product.cells.items()
                 if any(map(self._has_overdue, cell.checkpoints))
             }
@@ -174,6 +175,17 @@ class Deadlines:
         return self.examine(
             component.with_products(products) if products else component.step(IMPLIED_DELAY, 0)
         )
+
+    def _caught_up(self, component: Component, product: Product, cell: Cell) -> CellStates:
+        """Capture what is overdue. A plan may rely on the other copies staying as they are."""
+        states, context = product.cells[cell], component.context(product, cell)
+        for checkpoint in (
+            filter(self._has_overdue, sorted(cell.checkpoints)) if states.is_planned else ()
+        ):
+            states = next(
+                iter(states.step(context, CaptureCheckpoint(*checkpoint)).values()), states
+            )
+        return self._timely(states) or _captured(component, product, cell)[0]
 
     def _timely(self, states: CellStates) -> CellStates | None:
         spend(5 * len(states.rows))

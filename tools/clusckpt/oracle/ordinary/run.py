@@ -1,6 +1,6 @@
 """Check a trace against the ordinary run."""
 
-from collections.abc import Hashable, Iterable, Mapping
+from collections.abc import Collection, Hashable, Iterable, Mapping
 from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
@@ -16,7 +16,7 @@ from clusckpt.oracle.factored.pace import LineTiming, Unfinished
 from clusckpt.oracle.factored.states import FactoredStates
 from clusckpt.oracle.histories.expansion import History, history_of
 from clusckpt.oracle.histories.plan import Plan, plans_for
-from clusckpt.oracle.histories.runs import Semantics
+from clusckpt.oracle.histories.stays import Semantics
 from clusckpt.oracle.histories.steps import Step
 from clusckpt.oracle.line import call_failed
 from clusckpt.oracle.ordinary.deadlines import Deadlines
@@ -124,7 +124,16 @@ class OrdinaryFollower(ProductFollower):
 
     def _plans(self, history: History) -> Iterable[Plan]:
         is_prompt = not (self._slow or self._now.pace.is_spontaneous)
-        return plans_for(history, Semantics(self._rules, self._longest_delay, is_prompt))
+        semantics = Semantics(self._rules, self._longest_delay, is_prompt)
+        return plans_for(history, semantics, self._accepted_order)
+
+    def _follow_plan(self, step: Step) -> None:
+        if step.planned:
+            self._set_pace(step)
+            self._now.pace.kept_offline_before = self._now.pace.kept_offline
+        super()._follow_plan(step)
+        if step.planned:
+            self._record_changes(TraceLine(step.number, step.planned))
 
     def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
         """Remember the states at a place of a search. A copy with a later deadline is new too."""
@@ -146,7 +155,8 @@ class OrdinaryFollower(ProductFollower):
             now.index += 1
         pace.before, pace.after = pace.after, now.shown
         if now.calls:
-            pace.after = replace(now.shown, groups=now.shown.groups.union(now.calls.values()))
+            busy = frozenset(now.calls.values())
+            pace.after = replace(now.shown, groups=now.shown.groups | busy, busy=busy)
         if pace.logged is not None:
             pace.logged = (line.observed and line.observed.logged) or ()
         if self._slow:
@@ -212,7 +222,7 @@ class OrdinaryFollower(ProductFollower):
         elif self._now.bursts.changed:
             self._now.deadlines.record_deferred(self._now.bursts.changed)
 
-    def _flush_cells(self, number: int, cells: Iterable[Cell | None] | None = None) -> None:
+    def _flush_cells(self, number: int, cells: Collection[Cell | None] | None = None) -> None:
         before = self._now.states
         super()._flush_cells(number, cells)
         if self._now.states is not before:
