@@ -27,6 +27,7 @@ LIST_MODULES = (
         (["check", LOST_BY_THE_RULES], 0, DIAGNOSIS),
         (["review", DESIGN], 1, ("clusckpt.cli.review_fleet",)),
         (["conform", "--help"], 0, ("clusckpt.cli.conform_runner",)),
+        (["check", "--strict", "missing.jsonl"], 2, ("pydantic",)),
     ],
 )
 def test_unneeded_modules_are_not_imported(arguments, status, unwanted):

@@ -113,6 +113,21 @@ ObservedKey = Mapping[str, WrittenValue | None] | None
 """An observed key: its values by name. None means that the value, or the key, does not exist."""
 
 
+class WholeKey(dict[str, WrittenValue | None]):
+    """The observed values of a key that has no others. If `subkeys` is set, it has only those."""
+
+    subkeys: frozenset[str] | None = None
+
+    def has_all_of(self, key: RegistryKey) -> bool:
+        """Return whether a key has no further value or subkey.
+
+        >>> WholeKey(Port=80).has_all_of(key_from_written({"Port": 80, "Name": "web"}))
+        False
+        """
+        has_subkeys = self.subkeys is None or self.subkeys.issuperset(key.subkeys)
+        return has_subkeys and {*map(fold, self)}.issuperset(key.values)
+
+
 def observed_matches(key: RegistryKey | None, seen: ObservedKey) -> bool:
     """Return whether a key matches an observation. Values that were not observed are ignored.
 
@@ -135,7 +150,7 @@ def observed_matches(key: RegistryKey | None, seen: ObservedKey) -> bool:
         expected = value_of(name, written)
         if value is None or (value.type, value.content) != (expected.type, expected.content):
             return False
-    return True
+    return not isinstance(seen, WholeKey) or seen.has_all_of(key)
 
 
 def _type_number(text: str) -> int:

@@ -163,7 +163,16 @@ class LogFile(_Part, frozen=True):
 class LogWarning(_Part, frozen=True):
     """A defect of the log (`text`), which could explain a violation or hide one."""
 
-    kind: Literal["cut line", "lost lines", "duplicate", "no start", "no log", "times", "clocks"]
+    kind: Literal[
+        "cut line",
+        "lost lines",
+        "duplicate",
+        "no start",
+        "no log",
+        "times",
+        "clocks",
+        "other messages",
+    ]
     line: int
     text: str
 

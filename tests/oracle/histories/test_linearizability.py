@@ -1,5 +1,6 @@
 """The search agrees with trying every order, on random operations over a few slots."""
 
+from dataclasses import replace
 from functools import cache
 from itertools import combinations
 from random import Random
@@ -19,6 +20,10 @@ def after(action, trees):
     tree = trees[action.source]
     if any(tree[slot] != value for slot, value in action.needs.items()):
         return None
+    if action.region is not None:
+        tree = [
+            trees[action.source if n in action.region else action.target][n] for n in range(SLOTS)
+        ]
     changed = tuple(action.effects.get(slot, value) for slot, value in enumerate(tree))
     return (changed, trees[1]) if action.target == 0 else (trees[0], changed)
 
@@ -29,7 +34,7 @@ def has_order(operations):
         return not rest or any(
             can_finish(rest - {op}, result)
             for op in rest
-            if all(other.end >= op.begin for other in rest)
+            if all(other.end >= op.begin and other.label not in op.action.after for other in rest)
             for result in filter(None, [after(op.action, trees), op.action.is_optional and trees])
         )
 
@@ -52,12 +57,19 @@ def random_operations(rng):
             trees = after(Action(source, target, {}, effects), trees)
         drafts.append((source, target, needs, effects, is_optional))
     wanted, actions = {need for draft in drafts for need in draft[2].items()}, {}
+    copy = None
     for time, draft in enumerate(drafts):
         source, target, needs, effects, _ = draft
         is_unseen = source == target and not needs and wanted.isdisjoint(effects.items())
         action = actions.setdefault(repr(draft), Action(*draft, is_unseen, source > target))
         begin, end = time - rng.choice([0, 0, 1, 2, 5]), time + rng.choice([0, 0, 1, 2, 5])
-        yield Operation((begin,), (end,), action, time)
+        if action.is_copy and rng.random() < 0.3:
+            action = replace(action, region=frozenset(rng.sample(range(SLOTS), 2)))
+        may_follow = copy and (action.is_copy or not effects) and rng.random() < 0.5
+        if may_follow and copy.begin <= (begin,) and copy.end < (end,):
+            action = replace(action, after=(copy.label,))
+        yield (operation := Operation((begin,), (end,), action, time))
+        copy = operation if action.is_copy else copy
 
 
 @pytest.mark.parametrize("seed", range(3))
@@ -73,6 +85,7 @@ def test_search_agrees_with_every_order(seed):
             assert has_effect or operation.action.is_optional
 
         assert all(late.end >= early.begin for early, late in combinations(order, 2))
+        assert all(late.label not in early.action.after for early, late in combinations(order, 2))
         if result.stuck:
             failures += 1
             assert not has_order(projected(operations, result.slots)), operations

@@ -103,8 +103,8 @@ def test_correct_threads_conform_with_a_coarse_clock(seed):
     assert verdict(recording.text(), strict=True) == "conforms"
 
 
-KNOWN_CASES = (366, 609, 2348, 4689, 5091, 5507, 5805, 6741)
-"""Seeds with a repeated restore, or with a write on a node to which the group failed over."""
+KNOWN_CASES = (354, 366, 609, 1151, 2348, 4689, 5091, 5507, 5805, 6741)
+"""Seeds with a repeated restore, or with a write during a restart or after a failover."""
 
 
 @pytest.mark.parametrize("is_ordinary", [True, False])

@@ -18,6 +18,7 @@ from tempfile import TemporaryDirectory
 from rich.console import Console
 from rich.table import Table
 
+from tests.support.oracle.histories.model_logs import Setup, Simulation
 from tests.support.oracle.histories.recorder import Shape, record
 from tests.support.oracle.histories.threads import Workload, simulate
 
@@ -104,6 +105,17 @@ def main():
                 with_threads(one, size, "cached"), with_threads(other, size), rounds
             )
             table.add_row(f"four threads, {size:,} lines, faulty / correct", *measured)
+        for path, layout in ((one, "shared"), (other, "separate")):
+            log = Simulation(Setup(layout, "move", 3, rounds=max(2, lines // 2000)))
+            path.write_text(log.text("application", polls=False), encoding="utf-8")
+        table.add_row(
+            "a shared key / separate keys", *compared((CHECK, one, 0), (CHECK, other, 0), rounds)
+        )
+    text = CHECK, RECORDED / "ok-8-threads.jsonl", 0
+    for form in ("json", "junit", "html"):
+        table.add_row(
+            f"{form} / text", *compared(((*CHECK, "--format", form), *text[1:]), text, rounds)
+        )
     Console().print(table)
 
 

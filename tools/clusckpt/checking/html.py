@@ -10,7 +10,7 @@ from clusckpt.checking.results import CheckedTrace
 from clusckpt.oracle.accepted_run import accepted_lines
 from clusckpt.oracle.budget import default_budget, work_budget
 from clusckpt.oracle.followers import follower_for
-from clusckpt.oracle.histories.steps import Step
+from clusckpt.oracle.histories.steps import Step, is_planned
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt.pages.descriptions import describe_mismatch, describe_other_rule, or_other_rule
 from clusckpt.pages.diagram import Diagram
@@ -51,8 +51,11 @@ class Drawing:
 def draw_trace(checked: CheckedTrace) -> Drawing:
     """Draw the run that the oracle accepted. If it is too large, draw its slice or first steps."""
     header, report = checked.header, checked.judgement.deciding_report
-    # A pass is drawn with every state that the rules allow, also in strict mode.
-    follower = checked.follower if report.violation else follower_for
+    # A pass is drawn with every state that the rules allow, also in strict mode. A long or
+    # planned history has too many, and is drawn as it was followed.
+    follower, run = checked.follower if report.violation else follower_for, report.run or ()
+    if checked.findings and (len(run) > MAX_STEPS // 4 or any(map(is_planned, run))):
+        follower = checked.findings.follower
     shown = filter(_is_drawn(report.run or ()), accepted_lines(checked.lines, report))
     first = tuple(islice(shown, MAX_STEPS + 1))
     is_large = len(first) > MAX_STEPS or count_checkpoints(header) > MAX_ROOTS

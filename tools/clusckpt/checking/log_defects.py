@@ -119,12 +119,12 @@ def _missing_starts(
     relevant = resources_of(wrong.event) or logged
     is_running: dict[tuple[str, str], bool] = {}
     for line in sorted(lines, key=lambda line: line.at or 0):
-        for name in resources_of(line.event) & relevant:
+        for name in resources_of(line.event):
             run, is_start = (node_of(line), name), isinstance(line.event, events.Started)
-            # An application can still write after `Stopped`.
-            if not (
-                is_start or (is_running.get(run) if _is_run_event(line) else run in is_running)
-            ):
+            # An application can still write after `Stopped`, and any instance may be the writer.
+            has_writer = any((run[0], user) in is_running for user in resources_of(line.event))
+            has_start = is_start or (is_running.get(run) if _is_run_event(line) else has_writer)
+            if name in relevant and not has_start:
                 text = (
                     f"no Started precedes this {type(line.event).__name__} on its node; if the "
                     "log begins during a run, as after a rotation, add the earlier lines"

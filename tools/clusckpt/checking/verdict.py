@@ -9,6 +9,7 @@ from clusckpt.checking import additions
 from clusckpt.checking.decision import decision_for, with_missed_choices
 from clusckpt.checking.log_defects import log_defects
 from clusckpt.checking.options import CheckOptions
+from clusckpt.checking.overwrites import overwrite_advice
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.time_outs import time_out_advice
 from clusckpt.checking.unobserved import WriteCoverage
@@ -136,6 +137,10 @@ class _Additions:
                     f"line {line} is allowed if the resource failed for a reason of its own; log "
                     "FailClusterResource, or use --assume-failures"
                 )
+        if self._done.has_passed and not is_from_system(trace.header):
+            with self._part("look for overwritten instances"):
+                found = self._done.deciding
+                advice += overwrite_advice(trace.header, found.lines, checked.rules, found.follower)
         advice += tolerance_notes(trace.header, report.reading)
         with self._part("look for a recreated key"):
             if additions.loses_recreated_key(trace, checked):

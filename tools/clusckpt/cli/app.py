@@ -1,11 +1,13 @@
 """The Typer application: load commands on demand, and turn exceptions and Ctrl-C into statuses."""
 
+import atexit
 import gc
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from importlib import import_module
+from pathlib import Path
 from typing import Annotated, Any, Final
 
 import typer
@@ -211,14 +213,29 @@ def main() -> None:
     # States and lines are small objects without cycles, so frequent collections only cost time.
     gc.set_threshold(50_000)
     with standard_streams(), interruptible():
-        sys.exit(_run_app())
+        status = _run_app()
+        atexit.register(gc.freeze)  # The last collection would take as long as a short check.
+        sys.exit(status)
+
+
+def _dispatch(arguments: Sequence[str]) -> None:
+    """Run a command. A plain `check` skips Typer's parser, which is slower than most checks."""
+    files = [argument for argument in arguments[1:] if argument != "--strict"]
+    if arguments[:1] != ["check"] or not files or any(file[:1] in "-" for file in files):
+        app(arguments)
+    check = import_module("clusckpt.cli.check").check
+    try:
+        with failed_outputs(), missing_outputs():
+            check([*map(Path, files)], strict="--strict" in arguments)
+    except typer.Exit as ending:
+        sys.exit(ending.exit_code)
 
 
 def _run_app() -> str | int | None:
     """Run the application, print any error and return the exit status."""
     try:
         try:
-            app(expand_wildcards(sys.argv[1:]))
+            _dispatch(expand_wildcards(sys.argv[1:]))
         finally:
             sys.stdout.flush()
     except SystemExit as exit_request:

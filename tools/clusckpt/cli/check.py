@@ -5,15 +5,13 @@ from contextlib import ExitStack
 from enum import StrEnum
 from functools import cache
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import msgspec
 import typer
 from rich.console import Console
-from rich.status import Status
 
 from clusckpt.checking import CheckedTrace, CheckOptions, check_trace, document_of, read_trace
-from clusckpt.checking.junit import junit
 from clusckpt.checking.options import ALL, checked_budget
 from clusckpt.checking.text import show_report
 from clusckpt.cli.errors import print_error
@@ -30,6 +28,9 @@ from clusckpt.files.logs import Log, grouped
 from clusckpt.files.trace_file import TraceFile
 from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.readings import READINGS
+
+if TYPE_CHECKING:
+    from rich.status import Status
 
 
 class CheckFormat(StrEnum):
@@ -189,7 +190,7 @@ def _check_with_progress(trace: TraceFile, options: CheckOptions) -> CheckedTrac
     with ExitStack() as stack:
 
         @cache
-        def status() -> Status:
+        def status() -> "Status":
             return stack.enter_context(stderr_console().status("checking"))
 
         def searching(spent: int, units: int) -> None:
@@ -227,6 +228,8 @@ def _write_report(
 
     def render() -> str:
         if form is CheckFormat.JUNIT:
+            from clusckpt.checking.junit import junit  # noqa: PLC0415 - slow to import
+
             return junit(report)
         from clusckpt.checking import html  # noqa: PLC0415 - Jinja is slow to import
 

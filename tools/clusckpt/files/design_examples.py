@@ -4,8 +4,6 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
-from yaml import MarkedYAMLError
-
 from clusckpt.files.conversion import SEE_FORMAT_DOCS
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import Fault, Location, Source
@@ -110,7 +108,7 @@ def syntax_error_with_example(error: UnusableInput, text: str) -> UnusableInput:
     if error.line is None:
         return error
     lines = text.split("\n", error.line)[: error.line]
-    if isinstance(cause := error.__cause__, MarkedYAMLError) and (mark := cause.problem_mark):
+    if mark := getattr(error.__cause__, "problem_mark", None):
         lines[-1] = lines[-1][: mark.column]
         # The parser notices an unclosed bracket or quote only on a later line.
         if cause.context_mark and "block" not in (cause.context or ""):

@@ -16,6 +16,13 @@ _DATE_AND_TIME: Final = re.compile(r"[0-9]{4}[-0-9W]+[Tt ][0-9]{2}")
 
 MIN_MILLISECONDS: Final = 1e12
 
+_UNITS: Final = (
+    *((unit, 0) for unit in (1e3, 1e6, 1e9)),
+    (1e7, 116_444_736_000_000_000),  # FILETIME
+    (1e7, 621_355_968_000_000_000),  # .NET ticks
+)
+"""Each unit's counts in a second, and its count at the start of 1970."""
+
 _TIME_FAULT: Final = (
     "seconds as a number, or an ISO 8601 date and time from 1970 on",
     'write the time as 12.5 or as "2024-05-01T12:00:00Z"',
@@ -39,9 +46,9 @@ def times_of(moment: Moment, source: FileLine) -> tuple[float | None, float | No
 def in_seconds(time: float) -> float:
     """Convert a time that is between 2001 and 2096 in a smaller unit. Any other is in seconds."""
     if time >= MIN_MILLISECONDS:
-        for unit in (1e3, 1e6, 1e9):
-            if 1e9 * unit <= time < 4e9 * unit:
-                return time / unit
+        for unit, origin in _UNITS:
+            if 1e9 * unit <= time - origin < 4e9 * unit:
+                return (time - origin) / unit
     return time
 
 

@@ -1,7 +1,9 @@
 """The fields that logging libraries add to a line. Any other unknown field is an error."""
 
 from functools import lru_cache
-from typing import Final
+from typing import Final, get_args
+
+from clusckpt_spec.formats.events import AnyEvent, RunEvent
 
 _NAMES: Final = {
     "call": (
@@ -9,7 +11,8 @@ _NAMES: Final = {
         "renderedmessage event eventid @m @mt @i @r logger loggername category sourcecontext "
         "thread threadid threadname tid taskname pid process processid processname host hostname "
         "machinename caller source file filename pathname module func funcname function line "
-        "lineno traceid spanid @tr @sp app application service env environment v @version"
+        "lineno traceid spanid @tr @sp app application service env environment v @version "
+        "qualmodule qualname args"
     ),
     "at": "time timestamp ts t @t @timestamp asctime created msecs relativecreated date datetime",
     "returned": "error err exception excinfo exctext stack stackinfo stacktrace @x",
@@ -17,6 +20,12 @@ _NAMES: Final = {
 """By the field that the line must have too: a time or an error could be meant in its place."""
 
 LOGGER_FIELDS: Final = {name: ours for ours, names in _NAMES.items() for name in names.split()}
+
+_VALUE_CALLS: Final = ("RegSetValueEx", "RegDeleteValue")
+_CALLS: Final = tuple(event.__name__ for event in get_args(AnyEvent | RunEvent))
+_NAMELESS_CALLS: Final = tuple(call for call in _CALLS if call not in _VALUE_CALLS)
+_MESSAGES: Final = {"msg", "message", "messagetemplate", "renderedmessage", "event", "@m", "@mt"}
+_OURS: Final = {"call", "observed", "returned", "value_name"}
 
 
 @lru_cache(maxsize=256)
@@ -30,7 +39,15 @@ def required_beside(name: str) -> str:
 
 
 def without_logger_fields(fields: dict[str, object]) -> dict[str, object]:
-    """Return the other fields of a line. A control call has a `caller` of its own."""
+    """Return the other fields of a line. A control call has a `caller` of its own.
+
+    Python's `logging` reserves `name` for the logger, so a value can be named in `value_name`.
+    """
+    call, fields = fields.get("call"), dict(fields)
+    if call in _VALUE_CALLS and "value_name" in fields:
+        fields["name"] = fields.pop("value_name")
+    elif call in _NAMELESS_CALLS and (call != "RegDeleteTree" or any(map(required_beside, fields))):
+        fields.pop("name", None)  # Without a logger, that call with a name means RegDeleteValue.
     return {
         name: value
         for name, value in fields.items()
@@ -38,3 +55,20 @@ def without_logger_fields(fields: dict[str, object]) -> dict[str, object]:
         or (value is not None and fields.get(ours) is None)
         or (name == "caller" and fields.get("call") == "ClusterResourceControl")
     }
+
+
+def is_other_message(fields: dict[str, object]) -> bool:
+    """Return whether a line is an ordinary message of the application, and no event in disguise.
+
+    >>> is_other_message({"msg": "ready"}), is_other_message({"msg": "", "cal": "Started"})
+    (True, False)
+    """
+    names = {name.lower() for name in fields if fields[name] is not None}
+    if names.isdisjoint(_MESSAGES) or names & _OURS or names >= {"node", "key"}:
+        return False
+    # A message can be the word "Started", but then it names no resource.
+    values = (
+        v for name, v in fields.items() if "resource" in names or name.lower() not in _MESSAGES
+    )
+    is_nested = any("'call':" in str(v) or '"call"' in str(v) for v in fields.values())
+    return not (is_nested or any(value in _CALLS for value in values))

@@ -16,6 +16,8 @@ from msgspec.structs import replace
 
 from clusckpt.files.cut_json import cut_object, object_in, split_glued
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.logger_fields import is_other_message
+from clusckpt.files.messages import counted
 from clusckpt.files.source_text import (
     STANDARD_INPUT,
     TruncatedGzip,
@@ -40,6 +42,7 @@ from clusckpt_spec.formats.trace import Header, TraceLine
 _GAP: Final = re.compile('\0+|\ufeff(?={")')
 _CUT_CHARACTER: Final = re.compile("[\ud800-\udfff]{1,3}$")
 _LACKS_FIELD: Final = re.compile(r'missing field "\w+"$|"[^"]+" without "')
+_HAS_CALL: Final = re.compile(r'"(?:call|format)"\s*:\s*"')
 _LARGE_TIME: Final = re.compile(r'"at": *[0-9]{12}')
 
 _IMPLAUSIBLE_SECONDS: Final = {"skew": 50, "capture_delay": 500}
@@ -91,6 +94,7 @@ class Log:
                 or text.count("{") != text.count("}")
                 or "\0" in text
                 or "}{" in text
+                or ("{" in text and not _HAS_CALL.search(text))
                 for _, text in self
             )
         return False
@@ -125,6 +129,9 @@ def read_logs(logs: Sequence[Log]) -> TraceFile:
     for log in logs:
         reader.read(log, number if log is logs[0] else 0)
     reader.reject_typing_errors()
+    if skipped := reader.messages:
+        text = f'skipped {counted(len(skipped), "message")} without "call", from this line on'
+        reader.warnings.append(LogWarning("other messages", skipped[0], text))
     files = tuple(reader.files) if len(logs) > 1 else ()
     return TraceFile(
         path, reader.header, tuple(reader.lines), files, tuple(reader.cuts), tuple(reader.warnings)
@@ -150,6 +157,7 @@ class _Reader:
         self.cuts: list[CutLine] = []
         self.warnings: list[LogWarning] = []
         self._doubtful: list[tuple[CutLine, UnusableInput]] = []
+        self.messages: list[int] = []
         self._offset = 0
 
     def read(self, log: Log, skipped: int) -> None:
@@ -186,11 +194,15 @@ class _Reader:
         if "\0" in text:
             message = "NUL padding was skipped; a crash may have lost lines here"
             self.warnings.append(LogWarning("lost lines", joined, message))
+        if text.strip() == "{" and text.endswith("\n") and not self.lines:
+            raise error
         pieces = content_lines(enumerate(_GAP.split(text.rstrip("\r\n"))))
         parts = [part for _, piece in pieces for part in split_glued(piece)]
         for part in parts:
             rest = check_line(_CUT_CHARACTER.sub("", part), error.path, number)
-            if object_in(rest) is not None:
+            if (fields := object_in(rest)) is not None and is_other_message(fields):
+                self.messages.append(joined)
+            elif fields is not None:
                 self.lines.append(replace(parser.parsed(rest, number), number=joined))
             elif left := cut_object(rest):
                 _check_whole_fields(parser, left.whole, number)

@@ -153,3 +153,10 @@ def counted(number: int, singular: str, plural: str = "") -> str:
     ('1 new name', '2 new names', '2 own keys')
     """
     return f"{number} {singular if number == 1 else plural or f'{singular}s'}"
+
+
+KEEP_KEY_ADVICE = (
+    "In scripts, set values with Set-ItemProperty, and call New-Item only if Test-Path finds no "
+    "key: New-Item -Force deletes an existing key and recreates it."
+)
+"""How to avoid the loss that follows the deletion of a checkpointed key (A45)."""

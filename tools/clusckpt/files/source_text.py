@@ -244,6 +244,10 @@ def _standard_input() -> BufferedReader:
         raise unreadable(STANDARD_INPUT, error) from error
 
 
+_RESUMED_GZIP = re.compile(rb"\x00\x00\xff\xff\x00*\x1f\x8b\x08")
+"""The end of a flush, followed by a new gzip header instead of more data."""
+
+
 def _decompressed(file: BufferedReader, path: str | Path) -> tuple[BufferedReader, bool]:
     """Return the contents of gzip data, and whether it is complete."""
     import gzip  # noqa: PLC0415 - rarely needed
@@ -261,6 +265,10 @@ def _decompressed(file: BufferedReader, path: str | Path) -> tuple[BufferedReade
         # The last four bytes of complete data are its size, which often ends with zeros.
         if not isinstance(problem, EOFError) and not packed.endswith(bytes(4)):
             break
+    if _RESUMED_GZIP.search(packed):
+        came = "gzip data that was appended to after a crash had left it unfinished"
+        advice = "split the file where the next run begins (bytes 1f 8b 08), and pass each part"
+        raise UnusableInput(str(path), None, came, "one gzip file for each run", advice)
     if not isinstance(problem, EOFError):
         raise unreadable(path, ValueError(f"corrupt gzip data ({problem})"))
     text.seek(0)

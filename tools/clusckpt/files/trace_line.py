@@ -5,6 +5,7 @@ sound because a valid line stays valid: the set of known names only grows, and v
 neither on the line number nor on the data in a registry value.
 """
 
+import re
 from collections.abc import Callable, Container
 from functools import lru_cache
 from itertools import chain
@@ -72,6 +73,11 @@ CALLS = {
 SUCCESS_OR_OMITTED: Final = frozenset({None, 0, "ERROR_SUCCESS"})
 """The values of `returned` for a call that counts as successful."""
 
+CUT_BY_POWERSHELL: Final = re.compile(r'"(?:System\.Collections\.|System\.Object\[\]"|@\{)')
+"""What ConvertTo-Json writes in place of an object that is nested too deeply."""
+
+POWERSHELL_ADVICE: Final = "in PowerShell, use ConvertTo-Json -Depth 10 -Compress"
+
 NO_MOMENT = Moment()
 """The time of a line that has neither `at` nor `clock`."""
 
@@ -98,7 +104,11 @@ def parse_line(text: str, path: str, number: int, names: ClusterNames) -> TraceL
             raise UnusableInput(
                 path, number, problem, allowed, "the fields of a logger are not read"
             )
-    return line_of(fields, path, number, names)
+    try:
+        return line_of(fields, path, number, names)
+    except UnusableInput as error:
+        error.advice = POWERSHELL_ADVICE if CUT_BY_POWERSHELL.search(text) else error.advice
+        raise
 
 
 def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNames) -> TraceLine:
@@ -157,6 +167,9 @@ def parse_object(text: str, path: str, number: int) -> dict[str, object]:
     Raises:
         UnusableInput: The line is not valid JSON, or is not an object.
     """
+    if text.strip() == "{":
+        problem, allowed = "a JSON object that spans several lines", "one JSON object per line"
+        raise UnusableInput(path, number, problem, allowed, POWERSHELL_ADVICE)
     content = parse_json(text, path, number)
     if not isinstance(content, dict):
         fault = Fault(invalid(content), "one JSON object per line", SEE_FORMAT_DOCS)

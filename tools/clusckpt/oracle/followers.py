@@ -16,7 +16,12 @@ from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Report
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.state import ClusterState
-from clusckpt_spec.formats.events import OfflineClusterResource, OnlineClusterResource, Started
+from clusckpt_spec.formats.events import (
+    OfflineClusterResource,
+    OnlineClusterResource,
+    RestoreCheckpoint,
+    Started,
+)
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
@@ -52,6 +57,8 @@ class Position:
         A bare offline request cannot, and nor can what a start implies before it is online.
         """
         line = self.line
+        if isinstance(line, Step) and line.planned:
+            return isinstance(line.planned, RestoreCheckpoint)
         if isinstance(line, Step) and line.source and isinstance(line.source.event, Started):
             return isinstance(line.event, OnlineClusterResource)
         return line.observed is not None or not isinstance(line.event, OfflineClusterResource)
@@ -60,6 +67,8 @@ class Position:
         """Return the most advanced state of the components that the line involves."""
         if self._sample is None:
             line = self.line
+            if isinstance(line, Step) and line.planned:
+                line = TraceLine(line.number, line.planned)
             parts = tuple(self.follower.inspect(lambda states: states.route(line).components, line))
             if parts not in self._samples:
                 self._samples[parts] = self.follower.sample(line)
@@ -78,7 +87,7 @@ class Watcher(Protocol):
     def after(self, position: Position) -> None:
         """Look at the states after a line."""
 
-    def finish(self, follower: ProductFollower) -> None:
+    def finish(self, follower: ProductFollower, /) -> None:
         """Look at the final states. It is called only if the watcher saw every line."""
 
 

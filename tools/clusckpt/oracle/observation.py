@@ -22,6 +22,7 @@ from clusckpt_model.registry import (
     mismatched_values,
     observed_matches,
 )
+from clusckpt_model.registry.serialization import WholeKey
 from clusckpt_model.rules import LogEntry, Part
 from clusckpt_model.state import (
     Backup,
@@ -307,6 +308,13 @@ def _key_mismatch(
     create: Callable[..., Mismatch], what: str, seen: ObservedKey, expected: RegistryKey | None
 ) -> Mismatch:
     """Describe the observed and the expected contents of a key, omitting what they share."""
+    if isinstance(seen, WholeKey) and expected is not None:
+        others = sorted({*expected.values} - {*map(fold, seen)})
+        subkeys = [] if seen.subkeys is None else sorted({*expected.subkeys} - seen.subkeys)
+        seen = seen | {expected.values[name].name: None for name in others}
+        if observed_matches(expected, seen):
+            subkey = f"subkey {expected.subkeys[subkeys[0]][0]}"
+            return create(what, f"no {subkey}", subkey, seen={}, expected=expected)
     wrong = mismatched_values(expected, seen)
     got, allowed = describe_observed(wrong), describe_key(expected, wrong)
     return create(what, got, allowed, seen=wrong, expected=expected)

@@ -5,9 +5,8 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.files.messages import counted
+from clusckpt.files.messages import KEEP_KEY_ADVICE, counted
 from clusckpt.files.trace_line import status_number
-from clusckpt.importers.logs.findings import KEEP_KEY_ADVICE
 from clusckpt.oracle import Report, Violation
 from clusckpt.oracle.alternative_blame import OtherRule
 from clusckpt.oracle.histories.steps import Step

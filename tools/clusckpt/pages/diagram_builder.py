@@ -91,7 +91,9 @@ def replay_lines(
         elif _has_ended(follower) or not possible:
             yield ReplayedLine(line, is_followed=False)
         else:
-            yield ReplayedLine(line, possible, possible, is_sample=is_sample)
+            planned = line.planned if isinstance(line, Step) else None
+            shown = TraceLine(line.number, planned) if planned else line
+            yield ReplayedLine(shown, possible, possible, is_sample=is_sample)
 
 
 def _possible_states(follower: ProductFollower) -> tuple[list[Candidate], bool]:

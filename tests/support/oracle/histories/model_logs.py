@@ -2,7 +2,7 @@
 
 `python -m tests.support.oracle.histories.model_logs [SEEDS]` prints the matrix of verdicts.
 """
-# ruff: noqa: T201
+# ruff: noqa: D102, T201
 
 import json
 import sys
@@ -100,12 +100,11 @@ class Simulation:
         )
         self.state = outcome.state
         for name in self.roots:
-            is_online = self.state.resource_state(name) == "Online"
-            if is_online and name not in self.running:
+            label = self.state.resource_state(name)
+            if label == "Online" and name not in self.running:
                 self.start_application(name)
-            elif not is_online and self.running.pop(name, None):
-                if self.state.resource_state(name) == "OfflinePending":
-                    self.log("application", ev.Stopped(name, self.state.owner(name)))
+            elif label != "Online" and self.running.pop(name, None) and label == "OfflinePending":
+                self.log("application", ev.Stopped(name, self.state.owner(name)))
         for internal in internal_events(self.state, RULES):
             if internal not in self.scheduled and not isinstance(internal, ev.DllTerminate):
                 self.scheduled.add(internal)
@@ -131,7 +130,15 @@ class Simulation:
         node, roots = self.state.owner(name), self.roots[name]
         keys = self.state.registry(node)
         seen = {key: keys[key] for key in keys if any(is_under(root, key) for root in roots)}
-        boxes = {node: {BOX: box.keys} for box in self.state.nodes[node].containers.values()}
+        boxes = {
+            node: dict(
+                zip(
+                    [BOX],
+                    (b.keys for b in self.state.nodes[node].containers.values()),
+                    strict=False,
+                )
+            )
+        }
         return {"registry": {node: seen}, "containers": boxes, "whole_tree": True}
 
     def start_application(self, name):

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from clusckpt.files.messages import cut, quoted
+from clusckpt.files.messages import KEEP_KEY_ADVICE, cut, quoted
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.events import ROOT_DELETED
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED
@@ -16,10 +16,6 @@ from clusckpt_spec.register import RuleID
 
 EVENTS_REFERENCE = "Microsoft's system-events reference"
 
-KEEP_KEY_ADVICE = (
-    "In scripts, set values with Set-ItemProperty, and call New-Item only if Test-Path finds no "
-    "key: New-Item -Force deletes an existing key and recreates it."
-)
 """Advice that stops scripts from recreating a checkpointed key."""
 
 

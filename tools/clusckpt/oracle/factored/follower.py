@@ -118,6 +118,11 @@ class ProductFollower(BaseFollower[FactoredStates]):
         """Whether some line is neither known to be possible, nor known to be a violation."""
         return bool(self._now.decisive) and not self._now.violations
 
+    @property
+    def has_shared_data(self) -> bool:
+        """Whether several resources checkpoint one key or container."""
+        return any(len(cell.resources) > 1 for cell in self._now.states.layout.cells)
+
     def without_snapshots(self) -> Self:
         """Let each capture take one step. That explains most traces, with far fewer states.
 

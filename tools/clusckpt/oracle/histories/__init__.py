@@ -7,8 +7,10 @@ Start with `linearizability`, which has the algorithm and knows nothing of clust
 
 1. `expansion` turns the lines into `steps`: plain events, each with an interval. On the way,
    `application` replaces `Started` and `Stopped`, and `whole_keys` replaces `exact`.
-2. `roots` states a linearizability problem for each root. It takes the reads and writes from
-   `accesses`, and the restores and captures from `runs` and `sections`.
-3. `plan` merges the solutions into one order, and `search` has the reference model follow it.
-   Only the model accepts a history, and it also confirms and describes each violation.
+2. `problem` states a linearizability problem for each root, which `roots` solves. The reads and
+   writes come from `accesses`, and the restores and captures from `stays` and `transfers`.
+   `doubts` lists what the problem leaves out.
+3. `plan` proposes orders, which `schedule` merges from the solutions and from `controls`. `search`
+   has the reference model follow them. Only the model accepts a history, and it also confirms and
+   describes each violation.
 """

@@ -83,6 +83,7 @@ class RootCheckpoint:
     path: FoldedPath
     is_in_header: bool
     top: FoldedPath = ()
+    spelling: str = ""  # of the resource
     reads: dict[int, Values] = field(default_factory=dict)
 
 
@@ -99,6 +100,7 @@ class RootAccesses:
         self.slots: dict[Item, int] = {}
         self.accesses: list[Access] = []
         self.cache: dict[object, Any] = {}  # for `roots.solve`
+        self._items: list[Item] = []
         self._uses: list[_Use] = []
         self._data: dict[tuple[int, int, bytes], int] = {}
         self._below: dict[FoldedPath, dict[int, int]] = defaultdict(dict)
@@ -120,6 +122,7 @@ class RootAccesses:
     def _slot(self, item: Item) -> int:
         if item not in self.slots:
             slot = self.slots[item] = len(self.slots)
+            self._items.append(item)
             for length in range(len(item.path) + 1):
                 self._below[item.path[:length]][slot] = 0
         return self.slots[item]
@@ -226,9 +229,9 @@ class RootAccesses:
 
     def with_implied(self, needs: Values) -> Values:
         """Add what an observation shows indirectly, such as that the key of a value exists."""
-        items, implied = list(self.slots), dict[int, int]()
+        implied = dict[int, int]()
         for slot, value in needs.items():
-            path, name, _ = items[slot]
+            path, name, _ = self._items[slot]
             others = [Item(path, name, is_data=not value)]
             others += (Item(path[:length]) for length in range(len(path) + 1) if value)
             implied |= {self.slots[item]: int(value > 0) for item in others if item in self.slots}
@@ -240,7 +243,7 @@ class RootAccesses:
         if step.observed is None or step.observed.stored:
             return step
         registry: dict[str, ObservedTree] = defaultdict(dict)
-        for path, name, _ in map(list(self.slots).__getitem__, sorted(slots)):
+        for path, name, _ in map(self._items.__getitem__, sorted(slots)):
             for node, tree in step.observed.registry.items():
                 # The key itself, or else an absent ancestor or an existing descendant.
                 texts = [text for text in tree if key_path(text) == path] or [
@@ -320,7 +323,8 @@ def _topmost_roots(state: ClusterState, steps: Sequence[Step]) -> dict[FoldedPat
                 added = RootCheckpoint(name, event.input or "", path, is_in_header=False)
                 checkpoints.setdefault((path, name), added)
     found: dict[FoldedPath, RootAccesses] = {}
-    for (path, _), checkpoint in sorted(checkpoints.items()):
+    for (path, name), checkpoint in sorted(checkpoints.items()):
+        checkpoint.spelling = state.resources[name].name
         top = checkpoint.top = next((path[:n] for n in range(len(path)) if path[:n] in found), path)
         found.setdefault(top, RootAccesses(top, state)).checkpoints.append(checkpoint)
     return found | {(): RootAccesses((), state)}

@@ -333,6 +333,8 @@ class ApplicationView:
         """Add a death between the last sign of life and the first line that shows it."""
         log, start, bounds = self._log, lifetime.start, lifetime.bounds
         calls, skew = self._calls_before(lifetime, own, bounds), log.margin - ROUNDING
+        if restart := lifetime.restart:  # A call that overlaps the next start can be a part of it.
+            calls = [call for call in calls if _alive_at(call) <= restart.begin]
         signs = [(_alive_at(call), call.index, call) for call in (start, *calls)]
         signs += (
             (poll.begin - skew * (poll.clock != start.clock), poll.index, poll)

@@ -94,16 +94,13 @@ class Problem:
         if not (read := next(reads, None)) or self._has_doubt(capture.end[0], read.step.end):
             return
         end = self._timeline.between(None, read.step, node)[1]
-        slots = {*self._root.slots_below(restore.checkpoint.path)} if end < limit else set()
+        seen, own = self._root.with_implied(read.action.needs), restore.checkpoint.path
+        slots = {slot for slot in seen if end < limit and slot in self._root.slots_below(own)}
         for access in self._timeline.overlapping(node, restore.begin, end):
-            needed = read.action.needs
-            slots -= {
-                s for s, value in access.action.effects.items() if needed.get(s, value) == value
-            }
+            slots -= {s for s, value in access.action.effects.items() if seen.get(s) == value}
         for other in nearby:
             if other is not restore and other.begin <= end:
                 slots.difference_update(self._root.slots_touching(other.checkpoint.path))
-        seen = self._root.with_implied(read.action.needs)
         capture.needs, capture.reader = {s: seen[s] for s in seen if s in slots}, read.step
 
     def _follows(self, access: Access, restore: Transfer) -> bool:

@@ -103,7 +103,7 @@ def _with_transfers(order: Sequence[Step], transfers: dict[int, Transfer]) -> It
             yield step
             yield from stores.pop(step.rank, ())
             continue
-        names = transfer.checkpoint.resource, transfer.checkpoint.given
+        names = transfer.checkpoint.spelling, transfer.checkpoint.given
         line = transfer.cause or transfer.before or transfer.after or step
         own, reader = replace(step, number=line.number), readers.get(transfer.checkpoint, -1)
         if transfer.kind is Kind.RESTORE:

@@ -79,7 +79,10 @@ def slow_start(log: Lifetimes, lifetime: Lifetime, free_at: float) -> SlowStart 
         return None
     arrived = max([free_at, *(call.middle for call in moved)]) + 3 * ROUNDING
     likely = max([earliest, arrived, *(call.middle + 3 * ROUNDING for call in waiting)])
-    likely = min(likely, start.end)
+    likely = min(
+        likely if log.sharers(name) else max(likely, min(shown + skew, start.begin) - 4 * ROUNDING),
+        start.end,
+    )
     has_arrived = any(poll.owner == node for _, poll in polls) or bool(log.providers(name))
     arrived = min(arrived, likely) if polls and has_arrived else likely
     return SlowStart(arrived, min(earliest, start.begin), likely, bool(polls))

@@ -154,7 +154,7 @@ class _LoggedStays(Stays):
                 is_finished = not step.opens or isinstance(stay.last.event, events.DllOffline)
                 stay.is_orderly = is_finished and not isinstance(step.event, events.Died)
             elif isinstance(step.event, _Control):
-                for stay in latest.values():
+                for stay in dict.fromkeys((*self.stays[-2:], *latest.values())):
                     is_over = stay.last and precedes(stay.last, step)
                     if self._stops(step, stay.node) and not is_over:
                         others.append((stay, step))
@@ -220,7 +220,7 @@ class _RequestedStays(Stays):
         self._ends = {step.thread: step for step in steps if step.closes}
         self._finishes = {step.number: step for step in steps if step.closes}
         positions = [position for position, step in enumerate(steps) if self._concerns(step)]
-        previous = None
+        previous: Step | None = None
         for first, following in pairwise([*positions, len(steps)]):
             step, limit = steps[first], steps[following : following + 1]
             self._busy_until = max(self._busy_until, step.late)

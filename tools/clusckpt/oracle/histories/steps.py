@@ -59,6 +59,11 @@ class Step(TraceLine, frozen=True, gc=False):
         return self.source is not None and self.source.returned == UNKNOWN
 
 
+def is_planned(line: TraceLine) -> bool:
+    """Return whether a line is a restore or capture that a plan has added."""
+    return isinstance(line, Step) and line.planned is not None
+
+
 class Run(tuple[TraceLine, ...]):
     """Lines or steps whose order is fixed, whatever their times say."""
 

@@ -1,0 +1,115 @@
+"""Verdicts on logs of instances that share a key, and of starts that take time."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+import clusckpt
+from clusckpt.files.trace_file import parse_trace
+
+DATA = Path(__file__).parents[1] / "data" / "instances"
+KEY = "Software\\Acme"
+VIOLATIONS = {
+    "bad-rule6-skip-3": "N1-B.jsonl:1",
+    "bad-rule6-crash-skip-2": "N1-B.jsonl:1",
+    "bad-stop-order-2": "N1-Api.jsonl:40",
+    "offline-edit-kept": ":5",
+    "ignored-move": ":4",
+    "shared-w3-bad-s1": ":193",
+    "backup-w3-bad-s1": ":187",
+    "stored-w3-bad-s2": ":156",
+}
+
+
+@pytest.mark.parametrize("strict", [True, False])
+@pytest.mark.parametrize("path", sorted(DATA.glob("[rs]*/*")), ids=lambda path: path.stem)
+def test_verdict(path, strict):
+    files = sorted(path.glob("*.jsonl")) or [path]
+    report = clusckpt.check(files, strict=strict, other_readings=False)
+    (trace,), lines = report.traces, str(report).splitlines()
+
+    assert (trace.warnings, trace.assumptions) == ((), ())
+    assert len(lines) < 60
+    if place := VIOLATIONS.get(path.stem):
+        assert report.status == 1
+        assert lines[0].endswith(f"{place} (windows-observed)")
+    else:
+        assert report.status == 0
+        is_shared = "rule6" in path.stem or "shared" in path.stem
+        assert any("clusckpt review" in advice for advice in trace.advice) == is_shared
+
+
+def started(at, resource, node, **values):
+    seen = {"registry": {node: {KEY: values}}, "whole_tree": True}
+    return {"at": at, "call": "Started", "resource": resource, "node": node, "observed": seen}
+
+
+def stopped(at, resource, node):
+    return {"at": at, "call": "Stopped", "resource": resource, "node": node}
+
+
+def write(at, node="N1"):
+    return {"at": at, "call": "RegSetValueEx", "node": node, "key": KEY, "name": "Port", "value": 9}
+
+
+def poll(at, state, owner="N1"):
+    return {
+        "at": at,
+        "call": "Observe",
+        "observed": {"states": {"A": state}, "owners": {"G": owner}},
+    }
+
+
+def checked(*lines, strict=True):
+    """A starts with Port 1 on N1, and B with Port 2 on N2."""
+    header = (DATA / "small" / "rule6-logged-crash.jsonl").read_text().splitlines()[0]
+    trace = parse_trace("\n".join([header, *map(json.dumps, lines)]), "log")
+    return clusckpt.check(trace, strict=strict, other_readings=False).traces[0]
+
+
+FIRST = started(1, "A", "N1", Port=1)
+RAN, KEPT = [FIRST, stopped(5, "A", "N1")], started(402, "A", "N1", Port=9)
+CRASH = {"at": 5, "call": "NodeCrash", "node": "N1"}
+
+
+@pytest.mark.parametrize(
+    ("lines", "verdict"),
+    [
+        ([*RAN, poll(399, "OnlinePending"), write(400), KEPT], "conforms"),
+        ([*RAN, write(400), poll(401, "OnlinePending"), KEPT], "violates"),
+        ([*RAN, write(400), KEPT | {"at": 399, "done": 402}], "conforms"),
+        ([*RAN, write(400), KEPT | {"at": 401, "done": 402}], "violates"),
+        ([*RAN, started(9, "B", "N1", Port=2), write(400), KEPT], "conforms"),
+        ([*RAN, started(9, "B", "N2", Port=2), write(400), KEPT], "violates"),
+        (
+            [*RAN, started(9, "B", "N1", Port=2), stopped(10, "B", "N1"), write(400), KEPT],
+            "violates",
+        ),
+        ([FIRST, CRASH, write(6, "N2"), started(9, "A", "N2", Port=9)], "violates"),
+        ([FIRST, CRASH, write(6, "N2"), started(9, "A", "N2", Port=1)], "conforms"),
+        ([FIRST, write(400), KEPT | {"at": 399, "done": 402}], "conforms"),
+        ([FIRST, started(6, "B", "N1", Port=1)], "violates"),
+        ([FIRST, started(1.2, "B", "N1", Port=1)], "conforms"),
+        ([FIRST, poll(2, "OnlinePending"), poll(4, "OfflinePending"), RAN[1]], "conforms"),
+        ([FIRST, poll(2, "Offline"), RAN[1]], "violates"),
+        ([*RAN, poll(6, "Offline", "N2"), poll(7, "OnlinePending", "N2")], "conforms"),
+    ],
+)
+def test_a_start_takes_time_only_where_the_log_gives_a_reason(lines, verdict):
+    assert checked(*lines).verdict == verdict
+
+
+def test_a_pass_names_the_overwrite():
+    lost, review = checked(FIRST, started(6, "B", "N1", Port=2)).advice
+
+    assert lost.startswith(f"A lost Port = 1 in {KEY} on N1 at line 3, when B started")
+    assert "clusckpt review" in review
+    assert checked(FIRST, started(6, "B", "N2", Port=2)).advice == ()
+
+
+def test_a_trace_without_times_names_the_overwrite_too():
+    online = [{"call": "OnlineClusterResource", "resource": name} for name in "AB"]
+    advice = checked(*online, {"call": "NodeCrash", "node": "N2"}).advice
+
+    assert advice[0].startswith(f"A lost Port = 1 in {KEY} on N1 at line 4")
