@@ -16,7 +16,7 @@ VIOLATIONS = {
     "bad-stop-order-2": "N1-Api.jsonl:40",
     "offline-edit-kept": ":5",
     "ignored-move": ":4",
-    "shared-w3-bad-s1": ":193",
+    "shared-w3-bad-s1": ":288",
     "backup-w3-bad-s1": ":187",
     "stored-w3-bad-s2": ":156",
 }
@@ -113,3 +113,24 @@ def test_a_trace_without_times_names_the_overwrite_too():
     advice = checked(*online, {"call": "NodeCrash", "node": "N2"}).advice
 
     assert advice[0].startswith(f"A lost Port = 1 in {KEY} on N1 at line 4")
+
+
+@pytest.mark.parametrize(
+    ("state", "verdict"), [("Online", "violates"), ("OnlinePending", "conforms")]
+)
+def test_a_read_after_a_pending_move_counts_unless_a_poll_excuses_it(state, verdict):
+    online = {"at": 1, "call": "OnlineClusterResource", "resource": "A", "returned": 0}
+    move = {
+        "at": 2,
+        "done": 3,
+        "call": "MoveClusterGroup",
+        "group": "G",
+        "node": "N2",
+        "returned": 997,
+    }
+    read = {"at": 5, "call": "Observe", "observed": {"registry": {"N2": {KEY: {"Port": 2}}}}}
+
+    assert (
+        checked(online, move, read, poll(6, state, "N2"), poll(7, "Online", "N2")).verdict
+        == verdict
+    )

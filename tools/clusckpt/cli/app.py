@@ -221,7 +221,7 @@ def main() -> None:
 def _dispatch(arguments: Sequence[str]) -> None:
     """Run a command. A plain `check` skips Typer's parser, which is slower than most checks."""
     files = [argument for argument in arguments[1:] if argument != "--strict"]
-    if arguments[:1] != ["check"] or not files or any(file[:1] in "-" for file in files):
+    if arguments[:1] != ["check"] or not files or any(file[:1] in {"", "-"} for file in files):
         app(arguments)
     check = import_module("clusckpt.cli.check").check
     try:

@@ -108,7 +108,9 @@ def syntax_error_with_example(error: UnusableInput, text: str) -> UnusableInput:
     if error.line is None:
         return error
     lines = text.split("\n", error.line)[: error.line]
-    if mark := getattr(error.__cause__, "problem_mark", None):
+    from yaml import MarkedYAMLError  # noqa: PLC0415 - slow to import
+
+    if isinstance(cause := error.__cause__, MarkedYAMLError) and (mark := cause.problem_mark):
         lines[-1] = lines[-1][: mark.column]
         # The parser notices an unclosed bracket or quote only on a later line.
         if cause.context_mark and "block" not in (cause.context or ""):

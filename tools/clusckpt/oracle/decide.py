@@ -1,7 +1,7 @@
 """Decide the verdict on one trace: by the ordinary run if it can, and else by the full search."""
 
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Final
@@ -32,6 +32,8 @@ from clusckpt_spec.readings import WINDOWS_OBSERVED
 OPEN_CHOICES_SHARE: Final = 1
 """The budget for trying the open choices on a violation, relative to that of the full pass."""
 
+_MIN_OTHER_UNITS: Final = 20_000
+
 
 class BudgetedLines:
     """The lines of a trace. Its budget grows as they are read, so they need not be counted."""
@@ -41,7 +43,7 @@ class BudgetedLines:
     ) -> None:
         """`factor` multiplies every budget. With None, the work is not limited."""
         self._lines, self._factor, self._progress = lines, factor, progress
-        self._count = BASE_LINES
+        self._count, self.spent = BASE_LINES, 0
         self._current: tuple[Budget, float] | None = None
 
     def __iter__(self) -> Iterator[TraceLine]:
@@ -68,6 +70,7 @@ class BudgetedLines:
         with work_budget(default_budget(self._count, factor), self._progress) as budget:
             self._current = budget, factor
             yield
+        self.spent += budget.spent
 
 
 @dataclass(frozen=True, slots=True)
@@ -196,7 +199,16 @@ class _Search:
         runs = [OrdinaryRun(header, lines, rules) for rules in rulebooks]
         take = partial(take_passes, budget=self.source.budget, is_strict=policy.strict)
         if isinstance(lines, History):
-            return {run.rules.reading.name: take(run).report for run in runs}
+            # Where a plan fails on a hard history, the model's own search would use every budget.
+            units = 2 * self.source.spent + _MIN_OTHER_UNITS
+            reports = {}
+            for run in runs:
+                is_limited = policy.budget and not lines.is_simple
+                with (
+                    work_budget(int(units * (policy.budget or 1))) if is_limited else nullcontext()
+                ):
+                    reports[run.rules.reading.name] = take(run).report
+            return reports
         with self.source.budget(ORDINARY_SHARE * len(runs)):
             reports = shared_quick_pass(runs)
         runs = [run for run in runs if run.rules.reading.name not in reports]

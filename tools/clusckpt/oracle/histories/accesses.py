@@ -240,21 +240,15 @@ class RootAccesses:
 
     def narrowed(self, step: Step, slots: Iterable[int]) -> Step:
         """Return a step that observes only as much of the registry as shows some slots."""
-        if step.observed is None or step.observed.stored:
+        if (seen := step.observed) is None:
             return step
-        registry: dict[str, ObservedTree] = defaultdict(dict)
-        for path, name, _ in map(self._items.__getitem__, sorted(slots)):
-            for node, tree in step.observed.registry.items():
-                # The key itself, or else an absent ancestor or an existing descendant.
-                texts = [text for text in tree if key_path(text) == path] or [
-                    text for text in tree if overlap(key_path(text), path)
-                ]
-                for text in texts:
-                    key, known = tree[text], registry[node].get(text) or {}
-                    registry[node][text] = key and known | {
-                        n: key[n] for n in key if fold(n) == name
-                    }
-        return replace(step, observed=replace(step.observed, registry=dict(registry)))
+        items = [self._items[slot] for slot in sorted(slots)]
+        registry = {n: part for n, tree in seen.registry.items() if (part := _part(tree, items))}
+        stored = {
+            name: {root: tree and (_part(tree, items) or tree) for root, tree in copies.items()}
+            for name, copies in seen.stored.items()
+        }
+        return replace(step, observed=replace(seen, registry=registry, stored=stored))
 
     def isolated(self, step: Step, *, is_checked: bool) -> Step:
         """Return a step without the data of other roots; unless `is_checked`, without results."""
@@ -289,6 +283,17 @@ class RootAccesses:
         if value is None or not item.is_data:
             return int(value is not None)
         return self._data.get((slot, value.type, value.content), 0)
+
+
+def _part(tree: ObservedTree, items: Iterable[Item]) -> ObservedTree:
+    part: ObservedTree = {}
+    for path, name, _ in items:
+        # The key itself, or else an absent ancestor or an existing descendant.
+        texts = [text for text in tree if key_path(text) == path]
+        for text in texts or [text for text in tree if overlap(key_path(text), path)]:
+            key, known = tree[text], part.get(text) or {}
+            part[text] = key and known | {n: key[n] for n in key if fold(n) == name}
+    return part
 
 
 def _may_be_refused(step: Step, path: FoldedPath) -> bool:

@@ -200,8 +200,8 @@ class _Builder:
             first = self._instant(call.line, call.clock, call.begin)
             step = self._add(first, line, call.begin, group=group, source=None)
             self._variants[step.rank] = step, replace(step, opens=group, variant=1)
-            first.end = max(first.end, last.end)
-            time = max(call.begin, self._likely_time(last) - ROUNDING / 2)
+            first.end = max(first.end, last.end - 2 * ROUNDING)
+            time = max(call.begin, self._likely_time(last) - 2 * ROUNDING)
             self._add(first, line, time, group=group, source=None, closes=True)
 
     def _add(self, call: Call, line: TraceLine, time: float, **more: object) -> Step:

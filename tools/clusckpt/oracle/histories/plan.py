@@ -6,7 +6,10 @@ Linearizability is local (Herlihy and Wing): if each object has an order, so doe
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cache
+from math import inf
 from typing import Final, NamedTuple
+
+from msgspec.structs import replace
 
 from clusckpt.oracle.budget import OutOfWork, is_out_of_work, share_of_budget, spend
 from clusckpt.oracle.histories.accesses import RootAccesses
@@ -64,7 +67,12 @@ def plans_for(
         for rank, (*_, last) in history.variants.items()
         if last.opens and not last.node and (last.group not in logged or not last.source)
     }
-    steps = _with_variants(history, steps, slow)
+    # The search has not checked the statuses of the writes that outlast a refuted step.
+    limit = min((step.end for step in refuted.values()), default=inf)
+    steps = [
+        replace(step, returned=None) if step.end > limit and step.event.traits.is_write else step
+        for step in _with_variants(history, steps, slow)
+    ]
     controls = given_controls(history, plain if history.header.skew else steps)
     yield Plan(schedule(steps, solutions, roots, controls.chains), refuted)
     if search and not is_out_of_work():

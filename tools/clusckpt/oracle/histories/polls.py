@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import chain
 from typing import Final, NamedTuple
 
 from clusckpt.files.trace_line import has_status, has_succeeded
@@ -79,7 +80,8 @@ def prolonged_calls(
     """Yield each call whose work goes on after it, with a group and the poll that shows it done.
 
     Those are failures, requests that returned 997, and requests after which a poll shows a pending
-    state. The calls must be in the order of their times.
+    state. Whoever reads the registry has waited for the work, unless a poll then shows otherwise.
+    The calls must be in the order of their times.
     """
     waiting: dict[Folded, list[_Work]] = defaultdict(list)
     started: list[tuple[Folded, _Work]] = []
@@ -93,6 +95,9 @@ def prolonged_calls(
                 going_on = [] if own else [work for work in waiting[group] if not work.is_done]
                 waiting[group] = [*going_on[:1], _Work(call, position)]
                 started.append((group, waiting[group][-1]))
+        if call.line.observed and call.line.observed.registry and not event.traits.is_write:
+            for work in chain(*waiting.values()):
+                work.read = work.read or call
         for group, poll in polls_in(call.line.observed, groups).items():
             for work in waiting[group]:
                 work.add(poll, call, position)
@@ -106,6 +111,7 @@ class _Work:
 
     def __init__(self, call: Call, position: int) -> None:
         self.call = self.last = call
+        self.read: Call | None = None
         self.is_slow = is_pending(call.line) or not isinstance(call.line.event, Request)
         self.is_done = self.has_others = False
         self._position, self._known, self._busy_at = position, Poll(None, None, {}), call.end
@@ -115,11 +121,12 @@ class _Work:
         known = Poll(poll.owner or old.owner, poll.label or old.label, old.states | poll.states)
         if poll.is_pending:
             self.is_slow, self._busy_at = self.is_slow or call.end > self.call.end, call.end
-        if known == old or call.begin > self._busy_at + MAX_PENDING_SECONDS:
+        if call.begin > self._busy_at + MAX_PENDING_SECONDS or (known == old and self.is_done):
             return
-        self._known, self.last = known, call
+        self._known, self.last = known, self.read or call
         self.has_others = position > self._position + 1 or self.call.line.done is not None
         wanted = OFFLINE if isinstance(event, events.OfflineClusterResource) else ONLINE
         self.is_done = not known.is_pending and wanted in {known.label, *known.states.values()}
         if isinstance(event, events.MoveClusterGroup) and event.node:
             self.is_done &= known.owner in {None, fold(event.node)}
+        self.read = self.read if self.is_done else None

@@ -24,6 +24,7 @@ _Claims = dict[tuple[FoldedPath, Folded | None], object]
 _MAX_CLAIMS: Final = 32
 """A line that shows more is left to the minimizer, which first finds out what is wrong."""
 
+_TREES: Final = (Part.REGISTRY, Part.COPY)
 _EXISTS, _UNCHANGED = object(), object()
 
 
@@ -95,8 +96,9 @@ def _claims(cluster: Cluster, line: TraceLine, violation: Violation) -> _Claims:
         name = fold(event.name) if isinstance(event, events.RegDeleteValue) else None
         path = key_path(event.key, event.view, cluster.platform)
         claims[path, name] = _EXISTS if line.returned in SUCCESS_OR_OMITTED else None
-    elif violation.mismatch and violation.mismatch.part is Part.REGISTRY and line.observed:
-        for tree in line.observed.registry.values():
+    elif violation.mismatch and violation.mismatch.part in _TREES and (seen := line.observed):
+        copies = (copy for roots in seen.stored.values() for copy in roots.values() if copy)
+        for tree in copies if violation.mismatch.part is Part.COPY else seen.registry.values():
             for key, values in tree.items():
                 path = key_path(key)
                 claims |= {(path, fold(name)): data for name, data in (values or {}).items()}
