@@ -156,7 +156,7 @@ def test_unit_of_time_changes_no_verdict(unit, gap, verdict):
 
 
 def test_doubtful_units_get_a_warning():
-    assert result(HEADER + write(133 * 10**15, 2)) == "conforms, times"
+    assert result(HEADER + write(33 * 10**15, 2)) == "conforms, times"
     assert result(HEADER.replace("0.5", "500") + write(1777636800000, 2)) == "conforms, times"
 
 

@@ -21,7 +21,7 @@ from tests.support.selection import sampled
 @pytest.fixture(autouse=True)
 def _skip_the_vacuity_check(monkeypatch):
     """It can only add a warning to a proof, and these tests compare verdicts."""
-    monkeypatch.setattr("clusckpt_proofs.queries.checking._Check._vacuity", lambda _: ())
+    monkeypatch.setattr("clusckpt_proofs.queries.attempt.Attempt._vacuity", lambda *_: ())
 
 
 def compare(path, reading, seed, names, steps):

@@ -4,7 +4,7 @@ Start reading at `checking`. The names in `__all__` are public.
 """
 
 from clusckpt_proofs.queries.bounded import Bounds
-from clusckpt_proofs.queries.checking import QueryResult, QueryVerdict, check_invariant
+from clusckpt_proofs.queries.checking import check_invariant
 from clusckpt_proofs.queries.loading import load_queries
 from clusckpt_proofs.queries.query import (
     Query,
@@ -14,6 +14,7 @@ from clusckpt_proofs.queries.query import (
     step_property,
     there_exists,
 )
+from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import (
     DELETED,

@@ -1,7 +1,8 @@
 """Bounded model checking: the transition system in a finite scope, as a SAT problem."""
 
 import time
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cache, cached_property
 from itertools import combinations
@@ -14,6 +15,7 @@ from clusckpt_proofs.finite.evaluation import Value
 from clusckpt_proofs.finite.instance import sizes
 from clusckpt_proofs.finite.interpretation import Interpretation
 from clusckpt_proofs.queries.building import SYMBOLS
+from clusckpt_proofs.queries.without import FAULTS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, equalities
 from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table
@@ -27,6 +29,14 @@ MAX_SIZE: Final = 4
 _NEXT: Final = "_next"
 _CONSTANTS: Final = {"absent": 0, "empty": 1}
 _RIGID: Final = {name for name, symbol in SYMBOLS.items() if symbol.role is Role.RIGID}
+
+_COSTS: Final = {
+    **dict.fromkeys(("remove_checkpoint", "recreate", "delete", "delete_tree", "backup"), 1),
+    **dict.fromkeys(FAULTS, 44),
+    "crash": 40,
+    "lose_copy": 48,
+}
+"""How unusual an action is. The number of faults counts most, and then their kind."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -169,31 +179,39 @@ class Encoding:
             terms = [*path, self._at_depth(target, start) if start >= 0 else z3.BoolVal(val=False)]
             terms.append(self._at_depth(at_end, depth))
             if depth > self.searched(goal) and is_satisfiable(solver := _solver(*terms), deadline):
-                # A run without restrictions on owners is easier to read.
-                for candidate in (_solver(*terms, plain), solver):
+                # A run with few faults, and without restrictions on owners, is easier to read.
+                usual = self._least_unusual(solver.model(), terms, depth, deadline)
+                for candidate in (_solver(*terms, usual, plain), _solver(*terms, usual), solver):
                     while is_satisfiable(candidate, deadline):
-                        model = candidate.model()
-                        chosen = [
-                            next(
-                                action
-                                for action in self._actions
-                                if _is_set(model, action.name, "!", index)
-                            )
-                            for index in range(depth)
-                        ]
+                        chosen = self._chosen(model := candidate.model(), depth)
                         yield self._decode(model, chosen)
-                        candidate.add(
-                            z3.Or(
-                                [
-                                    z3.Not(_bit(action.name, "!", index))
-                                    for index, action in enumerate(chosen)
-                                ]
-                            )
-                        )
+                        taken = (_bit(action.name, "!", n) for n, action in enumerate(chosen))
+                        candidate.add(z3.Or([*map(z3.Not, taken)]))
                 return
             # The goal is kept, so that Z3 does not reuse its ID.
             self._searched[goal.get_id()] = goal, max(depth, self.searched(goal))
             path.append(self._at_depth(step, depth))
+
+    def _chosen(self, model: z3.ModelRef, depth: int) -> list[Action]:
+        return [
+            next(action for action in self._actions if _is_set(model, action.name, "!", index))
+            for index in range(depth)
+        ]
+
+    def _least_unusual(
+        self, model: z3.ModelRef, terms: Sequence[Term], depth: int, deadline: float
+    ) -> Term:
+        """Return the lowest bound on a run's cost that is found in a part of the remaining time."""
+        costs = [(_bit(name, "!", n), cost) for name, cost in _COSTS.items() for n in range(depth)]
+        deadline = (2 * time.monotonic() + deadline) / 3
+        with suppress(TimeoutError):
+            while total := sum(_COSTS.get(action.name, 0) for action in self._chosen(model, depth)):
+                if not is_satisfiable(
+                    solver := _solver(*terms, z3.PbLe(costs, total - 1)), deadline
+                ):
+                    break
+                model = solver.model()
+        return z3.PbLe(costs, total) if costs else z3.BoolVal(val=True)
 
     def step_satisfying(
         self, terms: Iterable[Term], action: Action, deadline: float
@@ -276,7 +294,12 @@ class Encoding:
             name: table(name, (*sorts, "bool"))
             for name, sorts in self._constraints.predicates.items()
         }
-        return FiniteRun(program, program.concrete(**tables), steps, predicates)
+        return FiniteRun(
+            program,
+            program.concrete(**tables),
+            steps,
+            {**predicates, **self._constraints.constants},
+        )
 
 
 def _with_dependencies(symbols: set[str], updates: Collection[Mapping[str, Term]]) -> set[str]:

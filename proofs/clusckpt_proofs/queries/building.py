@@ -24,10 +24,12 @@ from clusckpt.files.messages import did_you_mean
 from clusckpt_proofs.queries.guard import guarded
 from clusckpt_proofs.queries.importing import importing_beside
 from clusckpt_proofs.queries.mistakes import QueryError, reject
+from clusckpt_proofs.queries.names import as_term
+from clusckpt_spec.prose.predicates import HELPERS, PARAMETER_SORTS
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.system import symbols
 from clusckpt_spec.system.solver import check_interruptibly
-from clusckpt_spec.system.state import State
+from clusckpt_spec.system.state import State, in_flight
 from clusckpt_spec.system.symbols import (
     Declaration,
     Symbol,
@@ -40,6 +42,7 @@ from clusckpt_spec.system.terms import Term, memoized, mentioned, same_structure
 
 SORTS: Final = ("node", "resource", "key", "data", "status")
 SYMBOLS: Final = {symbol.name: symbol for symbol in declarations(State)}
+PREDICATES: Final = {function.__name__: function for function in (*HELPERS[State], in_flight)}
 NEXT: Final = "_next"
 """The suffix of a symbol in the successor state."""
 
@@ -321,17 +324,38 @@ class _CheckedState(_Opaque):
         self._state, self.sorts, self.reading = state, state.sorts, state.reading
         self._used = used
 
-    def __getattr__(self, name: str) -> "_CheckedSymbol":
+    def __getattr__(self, name: str) -> "_CheckedSymbol | _Predicate":
         if name.startswith("__"):  # a library asks whether a protocol is supported
             raise AttributeError(name)
+        if name in PREDICATES and name not in SYMBOLS:
+            return _Predicate(name, self)
         if name not in SYMBOLS:
             reject(
-                f"unknown symbol {name!r}", did_you_mean(name, SYMBOLS, f"use {', '.join(SYMBOLS)}")
+                f"unknown symbol {name!r}",
+                did_you_mean(name, [*SYMBOLS, *PREDICATES], f"use {', '.join(SYMBOLS)}"),
             )
         return _CheckedSymbol(SYMBOLS[name], self._state, self._used)
 
     def _refuse(self) -> NoReturn:
         reject("a whole state is used as a value", "compare its symbols, as in t.up(n) == s.up(n)")
+
+
+class _Predicate(_Opaque):
+    """A predicate of the specification, such as `online`, applied to a state."""
+
+    def __init__(self, name: str, state: _CheckedState) -> None:
+        self._name, self._state = name, cast("State", state)
+        _, *self._parameters = inspect.signature(PREDICATES[name]).parameters
+
+    def _refuse(self) -> NoReturn:
+        usage = f"s.{self._name}({', '.join(self._parameters)})"
+        reject(f"s.{self._name} is not called with its arguments", f"write {usage}")
+
+    def __call__(self, *arguments: Term) -> Term:
+        if len(arguments) != len(self._parameters):
+            self._refuse()
+        sorts = (PARAMETER_SORTS.get(name, "") for name in self._parameters)
+        return PREDICATES[self._name](self._state, *map(as_term, arguments, sorts))
 
 
 class _CheckedSymbol(_Opaque):
@@ -348,6 +372,7 @@ class _CheckedSymbol(_Opaque):
 
     def __call__(self, *arguments: Term) -> Term:
         symbol = self._symbol
+        arguments = (*map(as_term, arguments, symbol.domain), *arguments[len(symbol.domain) :])
         given = tuple(
             term.sort().name().lower() if z3.is_expr(term) else repr(term) for term in arguments
         )

@@ -1,112 +1,43 @@
-"""Decide a query: try induction for any cluster size, then search a finite scope for a run."""
+"""Decide a query, for any cluster size or for one design."""
 
-import math
 import time
-from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
-from enum import StrEnum
-from functools import cache, partial
-from itertools import islice
+from functools import cache
 from pathlib import Path
-from typing import Final, cast
-
-import z3
+from typing import Final
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt_proofs.queries.bounded import Bounds, Constraints, Encoding, FiniteRun, is_satisfiable
+from clusckpt.files.messages import did_you_mean, quoted
+from clusckpt_model.names import fold
+from clusckpt_proofs.queries.attempt import Attempt
+from clusckpt_proofs.queries.bounded import Bounds
 from clusckpt_proofs.queries.design import Design, load_design
-from clusckpt_proofs.queries.design_runs import design_trace, with_names
-from clusckpt_proofs.queries.design_system import for_design, search_constraints, with_design
+from clusckpt_proofs.queries.design_system import with_design
 from clusckpt_proofs.queries.formulas import (
-    in_next_state,
-    is_finite,
     normalized,
-    premise_never_met,
-    sources,
-    state_symbols,
 )
-from clusckpt_proofs.queries.printing import formula_text, printable
+from clusckpt_proofs.queries.large_designs import MAX_NAMED, is_large, parts_to_search, summary
+from clusckpt_proofs.queries.names import Name, names_in
+from clusckpt_proofs.queries.printing import formula_text
 from clusckpt_proofs.queries.query import Property, Query, as_query
-from clusckpt_proofs.queries.replay import describe, trace_of, violates
-from clusckpt_proofs.queries.search import default_scopes, for_formula, schedule
+from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
+from clusckpt_proofs.queries.search import default_scopes, for_formula
 from clusckpt_proofs.queries.suspicions import formula_warnings
 from clusckpt_proofs.queries.without import excluded_actions, specification_without
-from clusckpt_proofs.stratification import sort_cycle
-from clusckpt_proofs.unbounded import after_action
-from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
+from clusckpt_spec.system.actions.restore import replicates
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.step_property import StepProperty
-from clusckpt_spec.system.symbols import Scope, declare, unbounded
+from clusckpt_spec.system.symbols import declare, unbounded
 from clusckpt_spec.system.system import TransitionSystem
-from clusckpt_spec.system.terms import Term, mentioned
+from clusckpt_spec.system.terms import Term
 
 DEFAULT_TIMEOUT: Final = 60.0
-MAX_REPLAYS: Final = 20
 
-_FIRST_TRY: Final = 0.5
-"""Seconds for an unbounded query before a finite scope is tried. Z3 is slow to find models."""
-
-
-class QueryVerdict(StrEnum):
-    """The answer to a query."""
-
-    PROVED = "proved"
-    VIOLATED = "violated"
-    REACHABLE = "reachable"
-    UNREACHABLE = "unreachable"
-    NOT_INDUCTIVE = "not inductive"
-    UNKNOWN = "unknown"
-
-
-@dataclass(frozen=True)
-class QueryResult:
-    """A verdict with its evidence.
-
-    `steps` are the actions of the shortest run or of the counterexample to induction, and
-    `counterexample` prints them with their states. `trace` is the run on the reference model.
-    The verdict is valid only under its `assumptions`. `formula` is what was checked, as text.
-    """
-
-    name: str
-    reading: str
-    verdict: QueryVerdict
-    summary: str
-    steps: tuple[str, ...] = ()
-    counterexample: tuple[str, ...] = ()
-    trace: Trace | None = None
-    warnings: tuple[str, ...] = ()
-    assumptions: tuple[str, ...] = ()
-    formula: str = ""
-
-    @property
-    def status(self) -> int:
-        """The exit status: 0 if the query's claim is true, 1 if it is false, 3 if undecided."""
-        return {"proved": 0, "reachable": 0, "violated": 1, "unreachable": 1}.get(self.verdict, 3)
-
-    @property
-    def passed(self) -> bool:
-        """Whether the status is 0. This is also the truth value of the result."""
-        return self.status == 0
-
-    def __bool__(self) -> bool:
-        return self.passed
-
-    def __str__(self) -> str:
-        warnings = (f"warning: {warning}" for warning in self.warnings)
-        return "\n  ".join(
-            (
-                f"{self.verdict}: {self.name} ({self.reading})",
-                *(f"  {line}" for line in printable(self.formula).splitlines()),
-                *self.assumptions,
-                self.summary,
-                *self.counterexample,
-                *warnings,
-            )
-        )
+_SUMMARY_SECONDS: Final = 3
+"""Time for one step of a proof from a summary. One that takes longer is nearly always false."""
 
 
 def check_invariant(  # noqa: PLR0913 - the options of the command
@@ -149,11 +80,11 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
         raise UnusableInput(source, None, problem, ", ".join(READINGS), "use a built-in reading")
     first, *others = map(as_query, (query, *lemmas))
     if first.undecorated_at:
-        summary = (
+        text = (
             f"Not checked: the function at {first.undecorated_at} is neither decorated nor used. "
             "Add @invariant, @reachable or @step_property, or remove it."
         )
-        return QueryResult(first.name, chosen.name, QueryVerdict.UNKNOWN, summary)
+        return QueryResult(first.name, chosen.name, QueryVerdict.UNKNOWN, text)
     others = [lemma for lemma in others if not lemma.undecorated_at]
     if design is None and resources:
         _reject_option("--resource", "needs --design")
@@ -164,14 +95,15 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
     excluded = excluded_actions(without)
     cluster = None if design is None else load_design(design, resources)
     formula, evaluation = first.evaluate(declare(State, unbounded(), chosen))
-    cluster = cluster and for_formula(cluster, formula, has_parameters=bool(first.variables))
-    # Only a search needs the roots of the other resources.
-    system = _system(chosen, excluded, cluster and replace(cluster, names_other_roots=False))
-    scopes = (
-        [bounds if steps is None else replace(bounds, steps=steps)]
-        if bounds
-        else default_scopes(normalized(formula), cluster, steps)
-    )
+    names = _checked_names((first, *others), cluster, chosen)
+    task = _Task(first, others, formula, chosen, excluded, steps, time.monotonic() + timeout)
+    cluster = cluster and cluster.with_names(names)
+    if cluster and is_large(cluster):
+        result = task.on_large_design(cluster, names)
+    else:
+        cluster = cluster and for_formula(cluster, formula, has_parameters=bool(first.variables))
+        scopes = [bounds if steps is None else replace(bounds, steps=steps)] if bounds else None
+        result = task.attempt(cluster, scopes).result()
     assumptions = (
         *(
             [f"Assuming that these actions never happen: {', '.join(excluded)}."]
@@ -180,13 +112,86 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
         ),
         *(cluster.assumptions if cluster else ()),
     )
-    result = _Check(first, others, system, scopes, timeout, cluster, formula).result()
     return replace(
         result,
         assumptions=assumptions,
-        warnings=(*formula_warnings(formula, evaluation), *result.warnings),
+        warnings=(
+            *formula_warnings(formula, evaluation, asks_reachable=first.asks_reachable),
+            *result.warnings,
+        ),
         formula=formula_text(formula, asks_reachable=first.asks_reachable),
     )
+
+
+def _checked_names(queries: Iterable[Query], design: Design | None, reading: Reading) -> set[Name]:
+    """Return the names in some queries, or reject one that the design does not have."""
+    state, found = declare(State, unbounded(), reading), set[Name]()
+    for query in queries:
+        for name in sorted(names_in(query.formula(state))):
+            known, text = design.spellings(name.sort) if design else {}, quoted(name.text)
+            if design is None:
+                query.reject(f"{text} is used as a {name.sort}", "use a variable, or add --design")
+            if fold(name.text) not in known:
+                advice = did_you_mean(name.text, [*known.values()], "check the spelling")
+                query.reject(f"the design has no fully known {name.sort} {text}", advice)
+            found.add(name)
+    return found
+
+
+@dataclass(frozen=True)
+class _Task:
+    """A query with its options, and one deadline for all attempts."""
+
+    query: Query
+    lemmas: Sequence[Query]
+    formula: Term
+    reading: Reading
+    excluded: tuple[str, ...]
+    steps: int | None
+    deadline: float
+
+    def attempt(
+        self, design: Design | None, scopes: Sequence[Bounds] | None = None, share: float = 1
+    ) -> Attempt:
+        """Prepare an attempt that may use a share of the remaining time."""
+        # Only a search needs the roots of the other resources.
+        proved = design and replace(design, names_other_roots=False)
+        system = _system(self.reading, self.excluded, proved)
+        if scopes is None:
+            scopes = default_scopes(normalized(self.formula), design, self.steps)
+        seconds = share * (self.deadline - time.monotonic())
+        return Attempt(self.query, self.lemmas, system, scopes, seconds, design, self.formula)
+
+    def on_large_design(self, design: Design, names: Collection[Name]) -> QueryResult:
+        """Try a proof that is independent of the size, then small parts, then the whole design."""
+        spreads, has_parameters = replicates(self.reading), bool(self.query.variables)
+        parts = [
+            *parts_to_search(
+                design, self.formula, names, has_parameters=has_parameters, replicates=spreads
+            )
+        ]
+        proof = self.attempt(summary(design, names, replicates=spreads), ())
+        if not proof.is_inductive(_SUMMARY_SECONDS):
+            can_name = max(len(design.members), len(design.roots)) <= MAX_NAMED
+            for number, part in enumerate(parts):
+                share = 1 / (len(parts) - number + 2 * can_name)
+                found = self.attempt(part, share=share).violation() if self.has_time else None
+                if found is not None and found.trace:
+                    return found
+            whole = self.attempt(design, ()) if can_name and self.has_time else None
+            if not (whole and whole.is_inductive()):
+                searched = "; ".join(", ".join(m.name for m in part.members) for part in parts)
+                text = (
+                    "Neither proved nor refuted. "
+                    f"Runs were searched only for: {searched or 'none'}. "
+                    "Add a lemma, raise --timeout, or select a few resources with --resource."
+                )
+                return QueryResult(self.query.name, self.reading.name, QueryVerdict.UNKNOWN, text)
+        return proof.proved(self.attempt(part, share=0.25) for part in parts if self.has_time)
+
+    @property
+    def has_time(self) -> bool:
+        return time.monotonic() < self.deadline
 
 
 def _reject_option(option: str, problem: str) -> None:
@@ -199,264 +204,3 @@ def _system(reading: Reading, excluded: tuple[str, ...], design: Design | None) 
     if design:
         specification = with_design(specification, design)
     return TransitionSystem(specification, reading, unbounded())
-
-
-@dataclass(frozen=True)
-class _Failure:
-    """A failed induction. No action means the initial states; `refuted` is false on a timeout."""
-
-    action: Action | None
-    refuted: bool
-    example: FiniteRun | None = None
-
-
-class _Check:
-    """The checking of one query, with one deadline for all its solver calls."""
-
-    def __init__(
-        self,
-        query: Query,
-        lemmas: Sequence[Query],
-        system: TransitionSystem,
-        scopes: Sequence[Bounds],
-        timeout: float,
-        design: Design | None,
-        formula: Term,
-    ) -> None:
-        self._query, self._system, self._scopes, self._design = query, system, scopes, design
-        self._written = formula
-        self._formula = self._normalized(self._written, query)
-        # A step property is proved from invariants, so as a lemma it would add nothing to them.
-        self._lemmas = [
-            (lemma.name, self._normalized(lemma.formula(system.before), lemma))
-            for lemma in lemmas
-            if not lemma.is_step
-        ]
-        # An invariant may be assumed before a step. Assuming a step property would be circular.
-        self._hypothesis = [] if query.is_step else [self._formula]
-        self._unproved: list[str] = []
-        state, after = cast("State", system.before), cast("State", system.after)
-
-        def encoding(scope: Scope) -> Encoding:
-            part = design.parts[scope.resource] if design else None
-            constraints = search_constraints(state, after, part) if part else Constraints()
-            return Encoding(system, scope, state_symbols(self._written), constraints)
-
-        self._encoding = cache(encoding)
-        self._deadline = time.monotonic() + timeout
-        self._result = partial(QueryResult, query.name, system.reading.name)
-
-    def _failure(self) -> _Failure | None:
-        failure = self._induction(self._formula, [], is_step=self._query.is_step)
-        return self._induction_with_lemmas() if failure and self._lemmas else failure
-
-    def result(self) -> QueryResult:
-        failure = self._failure()
-        if failure is None:
-            if self._query.asks_reachable:
-                subject = "No run of this design" if self._design else "No cluster of any size"
-                return self._result(QueryVerdict.UNREACHABLE, f"{subject} reaches such a state.")
-            return self._result(
-                QueryVerdict.PROVED,
-                "It holds in every run of this design, with any registry contents."
-                if self._design
-                else "It holds for any number of nodes, resources and keys.",
-                warnings=self._vacuity(),
-            )
-        violation = self._violation()
-        return self._undecided(failure) if violation is None else violation
-
-    def _normalized(self, formula: Term, query: Query) -> Term:
-        if self._design:
-            state = cast("State", self._system.before)
-            formula = for_design(formula, state, self._design, has_parameters=bool(query.variables))
-        return normalized(formula)
-
-    def _induction_with_lemmas(self) -> _Failure | None:
-        """Drop lemmas until the rest are inductive together with the query (Houdini)."""
-        lemmas = list(self._lemmas)
-        while True:
-            assumed = [*self._hypothesis, *(formula for _, formula in lemmas)]
-            if failure := self._induction(self._formula, assumed, is_step=self._query.is_step):
-                return failure
-            failed = next(
-                (
-                    index
-                    for index, (_, formula) in enumerate(lemmas)
-                    if self._induction(formula, assumed)
-                ),
-                None,
-            )
-            if failed is None:
-                return None
-            self._unproved.append(lemmas.pop(failed)[0])
-
-    def _induction(
-        self, formula: Term, assumed: Sequence[Term], *, is_step: bool = False
-    ) -> _Failure | None:
-        system = self._system
-        axioms = list(system.axioms.values())
-        # The first test needs no induction; what it cannot show at once is left to the others.
-        if self._solve([*axioms, system.invariant, z3.Not(formula)], _FIRST_TRY) is False:
-            return None
-        initially = [*axioms, system.initial, z3.Not(formula)]
-        if not is_step and (satisfiable := self._solve(initially)) is not False:
-            return _Failure(None, bool(satisfiable))
-        claim, hypothesis = (
-            (formula, []) if is_step else (in_next_state(system, formula), [formula])
-        )
-        for action in system.specification.actions_under(system.reading):
-            terms = [*after_action(system, action, claim), *hypothesis, *assumed]
-            if (satisfiable := self._solve(terms, _FIRST_TRY)) is False:
-                continue
-            example = (
-                self._example(terms, action) if all(map(is_finite, (formula, *assumed))) else None
-            )
-            if (satisfiable := satisfiable or bool(example) or self._solve(terms)) is not False:
-                return _Failure(action, bool(satisfiable), example)
-        return None
-
-    def _solve(self, terms: Sequence[Term], seconds: float = math.inf) -> bool | None:
-        """Return whether terms are satisfiable, or None. Half the remaining time is kept back."""
-        solver, now = z3.Solver(), time.monotonic()
-        solver.add(*terms)
-        with suppress(TimeoutError):
-            return is_satisfiable(solver, min(now + seconds, (now + self._deadline) / 2))
-        return None
-
-    def _example(self, terms: Sequence[Term], action: Action) -> FiniteRun | None:
-        smallest = () if self._design else (Scope(1, 1, 1, 4), Scope(1, 1, 2, 4))
-        with suppress(TimeoutError):
-            for scope in dict.fromkeys((*smallest, *(bounds.scope for bounds in self._scopes))):
-                if run := self._encoding(scope).step_satisfying(terms, action, self._deadline):
-                    return run
-        return None
-
-    def _runs_violating(self, formula: Term) -> Iterator[FiniteRun]:
-        """Yield shortest runs from the first scope that has any."""
-        if not is_finite(formula):
-            return
-        run = None
-        with suppress(TimeoutError):
-            for bounds in schedule(self._scopes):
-                if run or time.monotonic() >= self._deadline:
-                    return
-                runs = self._encoding(bounds.scope).shortest_runs(
-                    z3.Not(formula), bounds.steps, self._deadline, is_step=self._query.is_step
-                )
-                for run in islice(runs, MAX_REPLAYS):
-                    if not violates(run, formula, is_step=self._query.is_step):
-                        message = f"the solver's run does not execute as predicted: {run.steps}"
-                        raise AssertionError(message)
-                    yield run
-
-    def _searched(self, formula: Term) -> list[Bounds]:
-        return [
-            replace(bounds, steps=steps)
-            for bounds in self._scopes
-            if (steps := self._encoding(bounds.scope).searched(z3.Not(formula))) >= 0
-        ]
-
-    def _describe(self, run: FiniteRun, symbols: frozenset[str]) -> tuple[str, ...]:
-        lines = describe(run, symbols)
-        return tuple(with_names(lines, run, self._design) if self._design else lines)
-
-    def _violation(self) -> QueryResult | None:
-        verdict = QueryVerdict.REACHABLE if self._query.asks_reachable else QueryVerdict.VIOLATED
-        title = f"{self._query.name} is {verdict} under {self._system.reading.name}"
-        run, trace, is_step = None, None, self._query.is_step
-        for run in self._runs_violating(self._formula):
-            if trace := (
-                design_trace(run, self._design, self._formula, title, is_step=is_step)
-                if self._design
-                else trace_of(run, self._formula, title, is_step=is_step)
-            ):
-                break
-        if run is None:
-            return None
-        bounds = next(bounds for bounds in self._scopes if bounds.scope == run.program.scope)
-        return self._result(
-            verdict,
-            f"A shortest run within the bounds ({bounds}):",
-            tuple(name for name, _ in run.steps),
-            self._describe(run, state_symbols(self._formula) | {"owner", "registry", "under"}),
-            trace,
-            ()
-            if trace
-            else (
-                (
-                    "the transition system allows this run, but the reference model did not "
-                    "reproduce it, so there is no trace"
-                ),
-            ),
-        )
-
-    def _undecided(self, failure: _Failure) -> QueryResult:
-        bounds = self._searched(self._formula)
-        searched = (
-            f"Undecided: no run found within these bounds: {'; '.join(map(str, bounds))}."
-            if bounds
-            else "No runs were searched."
-        )
-        warnings = [
-            f"the lemma {name} was not proved, so it was not used" for name in self._unproved
-        ]
-        if bounds and bounds != [*self._scopes]:
-            warnings.append("the search timed out before the requested number of steps")
-        if not is_finite(self._formula):
-            warnings.append(
-                "the formula is outside the decidable fragment: it uses a theory such as arithmetic"
-            )
-        elif cycle := sort_cycle(self._system, self._formula):
-            warnings.append(
-                "the formula is outside the decidable fragment: its quantifiers create the sort "
-                f"cycle {' -> '.join(cycle)}"
-            )
-        result = partial(self._result, warnings=tuple(warnings))
-        if not failure.refuted:
-            return result(QueryVerdict.UNKNOWN, f"The solver timed out. {searched}")
-        if failure.action is None or failure.example is None:
-            where = f"after {failure.action.name}" if failure.action else "in an initial state"
-            return result(
-                QueryVerdict.NOT_INDUCTIVE,
-                (
-                    f"{searched} Induction fails {where}, in a cluster of a size that was not "
-                    "searched."
-                ),
-            )
-        guard = failure.action.clause(
-            self._system.before, *failure.action.arguments(self._system.sorts)
-        ).guard
-        return result(
-            QueryVerdict.NOT_INDUCTIVE,
-            (
-                f"{searched}\n  Induction fails from this state. If it is unreachable, add a "
-                "lemma that excludes it."
-            ),
-            (failure.action.name,),
-            (
-                self._describe(
-                    failure.example,
-                    state_symbols(self._formula)
-                    | mentioned(guard)
-                    | sources(self._system, failure.action, self._formula),
-                )
-            ),
-        )
-
-    def _vacuity(self) -> tuple[str, ...]:
-        never = premise_never_met(self._written)
-        if never is None:
-            return ()
-        never = self._normalized(never, self._query)
-        if self._induction(never, self._hypothesis, is_step=self._query.is_step) is None:
-            return ("its premise is never met, so it holds vacuously",)
-        if next(self._runs_violating(never), None):
-            return ()
-        searched = "; ".join(map(str, self._searched(never)))
-        return (
-            (
-                f"its premise was not met in any searched run ({searched or 'none'}); "
-                "it may hold vacuously"
-            ),
-        )

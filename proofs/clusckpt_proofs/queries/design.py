@@ -1,8 +1,10 @@
 """A cluster design as a query sees it: all nodes, the selected resources, and the others."""
 
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property, lru_cache
+from itertools import pairwise, starmap
 from pathlib import Path
 from typing import Final, NoReturn
 
@@ -21,7 +23,11 @@ from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import Folded, fold, fold_path, join_path, overlap, parse_path
 from clusckpt_proofs.queries.bounded import MAX_SIZE
+from clusckpt_proofs.queries.names import Name
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
+
+MAX_SELECTED: Final = 1000
+"""Limit on the selected resources, and on their keys."""
 
 MAX_KEYS: Final = MAX_SIZE + 2
 """Limit on the keys of a search, with those of resources that are not selected."""
@@ -57,6 +63,11 @@ class Member:
         """Whether a proof can name it: its roots are known, and it has a place."""
         return self.has_a_place and not (self.doubtful_roots or self.has_unlisted_roots)
 
+    @property
+    def has_nested_roots(self) -> bool:
+        """Whether one of its roots is below another."""
+        return any(starmap(overlap, pairwise(sorted(map(folded_path, self.roots)))))
+
     def may_overlap(self, roots: Iterable[str]) -> bool:
         """Return whether one of its roots can overlap one of these."""
         own = [*self.roots, *self.doubtful_roots]
@@ -83,6 +94,70 @@ class Design:
     """Whether a formula can read the `others`, so that a search must add them unchanged."""
     needs_all: bool = False
     """Whether a search must have all the `others`."""
+    is_summary: bool = False
+    """Whether the parameters of a query range over the `others` too."""
+    has_no_collision: bool = False
+    """Whether a summary may state that every resource is alone."""
+    is_fixed: bool = False
+    """Whether a search must use exactly these members and nodes."""
+    cluster: Cluster | None = field(default=None, compare=False)
+
+    @property
+    def everyone(self) -> tuple[Member, ...]:
+        """All resources of the file."""
+        return *self.members, *self.others
+
+    def hosts_of(self, member: Member) -> list[str]:
+        """Return the nodes on which a resource may run."""
+        return [node for node in self.nodes if member.hosts.may_include(fold(node))]
+
+    def collisions(self, *, replicates: bool) -> Iterator[tuple[Member, Member]]:
+        """Yield the edges of the collision graph: one resource may write where the other runs."""
+        users = defaultdict(list)
+        for member in self.everyone:
+            for root in member.roots:
+                users[folded_path(root)].append(member)
+        for member in self.everyone:
+            paths = (
+                path[:end]
+                for path in map(folded_path, member.roots)
+                for end in range(len(path) + 1)
+            )
+            for other in dict.fromkeys(user for path in paths for user in users.get(path, ())):
+                if other is not member and any(
+                    (writer.owners if replicates else writer.hosts).may_include(fold(node))
+                    for runner, writer in ((member, other), (other, member))
+                    for node in self.hosts_of(runner)
+                ):
+                    yield (other, member) if other.name < member.name else (member, other)
+
+    def spellings(self, sort: str) -> dict[Folded, str]:
+        """Return the nodes, resources or keys that a query can name."""
+        known = [member for member in self.everyone if member.is_exact]
+        roots = (root for member in known for root in member.roots)
+        names = {"node": self.nodes, "resource": (member.name for member in known), "key": roots}
+        return {fold(name): name for name in names[sort]}
+
+    def named(self, names: Iterable[Name]) -> list[Member]:
+        """Return the named resources, and one for each named key."""
+        found = (
+            next(
+                member
+                for member in self.everyone
+                if member.is_exact
+                if fold(text) in map(fold, member.roots if sort == "key" else [member.name])
+            )
+            for sort, text in sorted(names)
+            if sort != "node"
+        )
+        return [*dict.fromkeys(found)]
+
+    def with_names(self, names: Iterable[Name]) -> "Design":
+        """Make members of the resources that a query names, without selecting them."""
+        members = tuple(dict.fromkeys((*self.members, *self.named(names))))
+        return replace(
+            self, members=members, others=tuple(o for o in self.others if o not in members)
+        )
 
     def with_visible_others(self, *, needs_all: bool) -> "Design":
         """Return the design for a formula with an inner quantifier over resources.
@@ -123,7 +198,7 @@ class Design:
         A run of a part is a run of the design: the resources that it leaves out stay offline, or
         come online as dependencies without touching its roots.
         """
-        parts, added = {}, self._by_relevance()
+        parts, added = {}, [] if self.is_fixed else self._by_relevance()
         for count in range(len(added) + 1):
             names = {member.name for member in added[:count]}
             others = tuple(other for other in self.others if other.name not in names)
@@ -178,7 +253,8 @@ class Design:
     @property
     def assumptions(self) -> tuple[str, ...]:
         """The sentences that a verdict about this design repeats."""
-        names = ", ".join(member.name for member in self.members[: self.selected])
+        chosen = [member.name for member in self.members[: self.selected]]
+        names = ", ".join(chosen) if len(chosen) <= MAX_SIZE else abbreviated_list(chosen)
         relevant = (*self.members, *(o for o in self.others if overlapping(o.roots, self.roots)))
         unknown = abbreviated_list([member.name for member in relevant if not member.hosts.known])
         sentences = [
@@ -220,7 +296,7 @@ def load_design(path: str | Path, resources: str | Iterable[str] = ()) -> Design
 
     Raises:
         UnusableInput: if the file is invalid, a name is unknown, the nodes or the selected
-            checkpoints are not known, or the selection is too large to search.
+            checkpoints are not known, or the selection is too large.
     """
     cluster, source = with_links_resolved(load_cluster(path)), str(path)
     selected = _select(source, cluster, [resources] if isinstance(resources, str) else resources)
@@ -229,7 +305,9 @@ def load_design(path: str | Path, resources: str | Iterable[str] = ()) -> Design
     rest = (resource for resource in cluster.resources if resource not in selected)
     everyone, count = tuple(_members(cluster, [*selected, *rest])), len(selected)
     unlisted = "resources" in cluster.not_known
-    design = Design(source, cluster.nodes, everyone[:count], count, everyone[count:], unlisted)
+    design = Design(
+        source, cluster.nodes, everyone[:count], count, everyone[count:], unlisted, cluster=cluster
+    )
     for member in design.members:
         if not member.has_a_place:
             problem = f"no node can host the whole group {quoted(member.group)}"
@@ -302,8 +380,8 @@ def _require_known(source: str, cluster: Cluster, selected: Iterable[Resource]) 
 def _require_size(source: str, what: str, size: int, advice: str) -> None:
     if not size:
         _refuse(source, f"the design has no {what}", "add one")
-    if size > MAX_SIZE:
-        _refuse(source, f"{size} {what}, but a query can search at most {MAX_SIZE}", advice)
+    if size > MAX_SELECTED:
+        _refuse(source, f"{size} {what}, but a query can have at most {MAX_SELECTED}", advice)
 
 
 def _refuse(source: str, problem: str, advice: str) -> NoReturn:

@@ -8,12 +8,16 @@ from itertools import accumulate, product
 
 import msgspec
 
+from clusckpt.oracle.decide import BudgetedLines, decide
+from clusckpt.oracle.policy import Policy
+from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import fold, join_path, parse_path
+from clusckpt_model.rules import rulebook
 from clusckpt_proofs.queries.bounded import FiniteRun
-from clusckpt_proofs.queries.design import Design
+from clusckpt_proofs.queries.design import Design, overlapping
 from clusckpt_proofs.queries.design_system import HOSTS
 from clusckpt_proofs.queries.replay import StartedCluster, violating_trace
-from clusckpt_spec.formats.cluster import RegistryCheckpoint
+from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 from clusckpt_spec.formats.trace import Header, Trace
 from clusckpt_spec.formats.values import WrittenTree
 from clusckpt_spec.system.actions.restore import replicates
@@ -62,7 +66,29 @@ def design_trace(
         registry=tables["registry"],
         design=design,
     )
-    return violating_trace(cluster, run, formula, title, is_step=is_step)
+    trace = violating_trace(cluster, run, formula, title, is_step=is_step)
+    if trace and design.is_fixed and design.cluster:
+        return _on_whole_design(trace, design.cluster, design, run)
+    return trace
+
+
+def _on_whole_design(trace: Trace, whole: Cluster, part: Design, run: FiniteRun) -> Trace | None:
+    """Return the trace of a part with the header of the whole design, if the model accepts that."""
+    owners = {fold(group.name): group.owner for group in trace.header.cluster.groups}
+    groups = tuple(
+        msgspec.structs.replace(group, owner=owners.get(fold(group.name), group.owner))
+        for group in whole.groups
+    )
+    entries = (entry for resource in whole.resources for entry in resource.registry_checkpoints)
+    roots = (join_path(registry_checkpoint(entry, whole.platform).root) for entry in entries)
+    others = {fold(root): root for root in roots if not overlapping([root], part.keys)}
+    empty: WrittenTree = {root: {} for root in others.values()}
+    registry = {node: empty | trace.header.registry.get(node, {}) for node in whole.nodes}
+    cluster = msgspec.structs.replace(whole, groups=groups)
+    header = msgspec.structs.replace(trace.header, cluster=cluster, registry=registry)
+    policy = Policy((rulebook(run.program.reading),), budget=1)
+    has_passed = decide(header, BudgetedLines(trace.lines), policy).has_passed
+    return Trace(header, trace.lines) if has_passed else None
 
 
 def _key_paths(run: FiniteRun, design: Design) -> tuple[str, ...]:

@@ -31,6 +31,7 @@ from clusckpt_model.names import Folded, fold, lies_under
 from clusckpt_proofs.queries.bounded import Constraints
 from clusckpt_proofs.queries.design import Design, Member, folded_path, overlapping
 from clusckpt_proofs.queries.formulas import opened
+from clusckpt_proofs.queries.names import Name, names_in
 from clusckpt_spec.system.actions.restore import replicates
 from clusckpt_spec.system.checkpoints import axioms, initial
 from clusckpt_spec.system.clause import Action, Claim, Transition
@@ -91,6 +92,10 @@ def for_design(formula: Term, s: State, design: Design, *, has_parameters: bool)
 
     If a query has parameters, the outermost quantifier of its formula binds them.
     """
+    if names := sorted(names_in(formula)):
+        terms = _Terms(s, design)
+        formula = z3.substitute(formula, *((name.term, terms.named(name)) for name in names))
+    has_parameters &= not design.is_summary
     if replicates(s.reading):
         r, n = z3.Var(0, s.sorts.resource), z3.Var(1, s.sorts.node)
         formula = z3.substitute_funs(formula, (s.possible, _hosts(s, r, n)))
@@ -143,6 +148,14 @@ class _Terms:
         self.resources = {m: constant("resource", i) for i, m in enumerate(design.members)}
         self.keys = {key: constant("key", i) for i, key in enumerate(design.keys)}
 
+    def named(self, name: Name) -> Term:
+        constants = {
+            "node": self.nodes,
+            "resource": {fold(member.name): term for member, term in self.resources.items()},
+            "key": {fold(key): term for key, term in self.keys.items()},
+        }
+        return constants[name.sort][fold(name.text)]
+
     def structure(self) -> Iterator[Term]:
         s, design, keys = self.s, self.design, self.keys
         (n,), (r,), (k,) = bound(s, "node", "n"), bound(s, "resource", "r"), bound(s, "key", "k")
@@ -162,6 +175,16 @@ class _Terms:
             yield ForAll([n], And(*self._where(member, n)))
         for member in design.members:
             yield from self._alone(member)
+        yield from self._of_every_resource() if design.has_no_collision else ()
+
+    def _of_every_resource(self) -> Iterator[Term]:
+        s = self.s
+        (r,), (p, q) = bound(s, "resource", "r"), bound(s, "key", "p q")
+        yield ForAll([r], s.alone(r))
+        if not any(member.has_nested_roots for member in self.design.everyone):
+            yield ForAll(
+                [r, p, q], Implies(And(s.claims(r, p), s.claims(r, q), s.under(p, q)), p == q)
+            )
 
     def placement(self) -> Iterator[Term]:
         s = self.s

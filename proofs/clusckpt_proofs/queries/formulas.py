@@ -81,3 +81,9 @@ def quantified_sorts(formula: Term) -> frozenset[str]:
     count = formula.num_vars() if z3.is_quantifier(formula) else 0
     own = frozenset(formula.var_sort(index).name() for index in range(count))
     return own.union(*map(quantified_sorts, formula.children()))
+
+
+def universal_sorts(formula: Term) -> frozenset[str]:
+    """Return the sorts of which a counterexample to a formula must consider every element."""
+    # In this normal form of the negation, only the quantifiers over all elements are left.
+    return quantified_sorts(z3.Tactic("nnf")(z3.Not(formula)).as_expr())

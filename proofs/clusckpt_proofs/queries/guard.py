@@ -12,6 +12,7 @@ from typing import Any, Final
 import z3
 
 from clusckpt_proofs.queries.mistakes import is_trusted, reject, reporting_caught_errors
+from clusckpt_proofs.queries.names import as_term
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.terms import Term
 
@@ -65,6 +66,23 @@ def _checked(owner: object, name: str, check: Callable[..., None]) -> Iterator[N
 
 
 @contextmanager
+def _comparing_names(operator: str) -> Iterator[None]:
+    """Let a node, resource or key be compared with its name in a design."""
+    original = getattr(z3.ExprRef, operator)
+
+    def compare(term: Term, other: object) -> Term:
+        return original(
+            term, as_term(other, term.sort().name().lower()) if isinstance(other, str) else other
+        )
+
+    setattr(z3.ExprRef, operator, compare)
+    try:
+        yield
+    finally:
+        setattr(z3.ExprRef, operator, original)
+
+
+@contextmanager
 def guarded() -> Iterator[None]:
     """Raise a `QueryError` if Python evaluates a formula, or z3py ignores an argument."""
     with (
@@ -75,5 +93,7 @@ def guarded() -> Iterator[None]:
         if hasattr(z3.z3, _CONTEXT_OF)
         else nullcontext(),
         _checked(Reading, "__eq__", _check_reading),
+        _comparing_names("__eq__"),
+        _comparing_names("__ne__"),
     ):
         yield

@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 from types import FunctionType
-from typing import Any, cast
+from typing import Any, NoReturn, cast
 
 import z3
 
@@ -18,7 +18,8 @@ from clusckpt_proofs.queries.building import (
     sort_named,
     source_of,
 )
-from clusckpt_proofs.queries.mistakes import located, reject
+from clusckpt_proofs.queries.mistakes import error_at, located, reject
+from clusckpt_proofs.queries.names import names_in
 from clusckpt_spec.system.step_property import DECLARED, StepProperty
 from clusckpt_spec.system.symbols import Symbols
 from clusckpt_spec.system.terms import Term, memoized
@@ -63,6 +64,11 @@ class Query:
         """
         return self.evaluate(state)[0]
 
+    def reject(self, problem: str, advice: str) -> NoReturn:
+        """Report a mistake at the first line of the function."""
+        code = cast("FunctionType", source_of(self.function)).__code__
+        raise error_at(code.co_filename, code.co_firstlineno, problem, advice)
+
     def evaluate(self, state: Symbols) -> tuple[Term, Evaluation]:
         """Return `formula`, and what the function did to build it."""
         code = cast("FunctionType", source_of(self.function)).__code__
@@ -73,6 +79,7 @@ class Query:
             bound = list(arguments.variables.values())
             formula = z3.ForAll(bound, body) if bound else body
             known = {getattr(each, name).get_id() for each in arguments.states for name in SYMBOLS}
+            known |= {name.term.decl().get_id() for name in names_in(formula)}
             for symbol, name in sorted(_uninterpreted(formula)):
                 if symbol not in known:
                     reject(

@@ -6,16 +6,14 @@ from dataclasses import replace
 from math import prod
 from typing import Final
 
-import z3
-
 from clusckpt_proofs.finite.evaluation import Node, Reader
 from clusckpt_proofs.queries.bounded import MAX_SIZE, Bounds, DesignBounds
 from clusckpt_proofs.queries.design import Design
-from clusckpt_proofs.queries.formulas import is_finite, quantified_sorts
+from clusckpt_proofs.queries.formulas import is_finite, quantified_sorts, universal_sorts
 from clusckpt_spec.system.terms import Term
 
 SMALL_SCOPE_STEPS: Final = 14
-"""The default depth of a small scope. Microsoft's scenario for rule 7 takes 11 steps."""
+"""The default depth of a small scope. Microsoft's scenario for rule 6 takes 11 steps."""
 
 _SMALL: Final = 4
 """The largest product of nodes, resources and keys that counts as a small scope."""
@@ -55,8 +53,7 @@ def for_formula(design: Design, formula: Term, *, has_parameters: bool) -> Desig
 
     A run without the other resources, or their roots, could falsely refute that one exists.
     """
-    # In this normal form of the negation, only the quantifiers over all elements are left.
-    universal = quantified_sorts(z3.Tactic("nnf")(z3.Not(formula)).as_expr())
+    universal = universal_sorts(formula)
     design = replace(design, names_other_roots="Key" in universal)
     if "Resource" in quantified_sorts(formula.body() if has_parameters else formula):
         return design.with_visible_others(needs_all="Resource" in universal)

@@ -19,8 +19,12 @@ _TIMES: Final = {
 """The words in the name of a state that suggest an earlier or a later one."""
 
 
-def formula_warnings(formula: Term, evaluation: Evaluation) -> Iterator[str]:
+def formula_warnings(
+    formula: Term, evaluation: Evaluation, *, asks_reachable: bool = False
+) -> Iterator[str]:
     """Yield a warning for each sign."""
+    if asks_reachable and _is_implication(evaluation.term):
+        yield "an implication is true wherever its premise is false; to reach both parts, use And"
     if len(evaluation.arguments.states) > 1:
         yield from _swapped_states(evaluation.function)
     for name in sorted(_rebound(formula, frozenset())):
@@ -42,6 +46,12 @@ def formula_warnings(formula: Term, evaluation: Evaluation) -> Iterator[str]:
             f"the formula has the constant {' and '.join(sorted(values))}; check that Python did "
             "not compute it from a term, as with is or in, or from a list that is empty by mistake"
         )
+
+
+def _is_implication(term: Term) -> bool:
+    if z3.is_or(term) or (z3.is_quantifier(term) and term.is_exists()):
+        return any(map(_is_implication, term.children()))
+    return bool(z3.is_implies(term))
 
 
 def _swapped_states(function: Callable[..., Term]) -> Iterator[str]:

@@ -27,7 +27,7 @@ from clusckpt_spec.system.terms import Term
 PRIME: Final = "\N{PRIME}"
 """The suffix of a post-state symbol."""
 
-_PREDICATES: Final[Mapping[type[Symbols], tuple[Callable[..., Term], ...]]] = MappingProxyType(
+HELPERS: Final[Mapping[type[Symbols], tuple[Callable[..., Term], ...]]] = MappingProxyType(
     {
         State: (
             predicates.online,
@@ -61,7 +61,7 @@ _PREDICATES: Final[Mapping[type[Symbols], tuple[Callable[..., Term], ...]]] = Ma
 )
 """The helper predicates of each state type, in the order in which they are documented."""
 
-_SORTS: Final = MappingProxyType(
+PARAMETER_SORTS: Final = MappingProxyType(
     {
         "r": "resource",
         "resource": "resource",
@@ -130,7 +130,7 @@ def fold_updates(
 
 def _define_all(state_type: type[Symbols], suffix: str) -> tuple[Definition, ...]:
     state = declare(state_type, unbounded(), MSCS_PAGE, suffix)
-    return tuple(_define(state, predicate, suffix) for predicate in _PREDICATES[state_type])
+    return tuple(_define(state, predicate, suffix) for predicate in HELPERS[state_type])
 
 
 def _define(state: Symbols, predicate: Callable[..., Term], suffix: str) -> Definition:
@@ -139,7 +139,7 @@ def _define(state: Symbols, predicate: Callable[..., Term], suffix: str) -> Defi
     if names[0] == "t":  # a predicate about a step
         names.pop(0)
         states = [declare(type(state), state.sorts, state.reading, mark) for mark in ("", PRIME)]
-    sorts = [state.sorts.named(_SORTS[name]) for name in names]
+    sorts = [state.sorts.named(PARAMETER_SORTS[name]) for name in names]
     parameters = tuple(z3.Const(name, sort) for name, sort in zip(names, sorts, strict=True))
     return Definition(
         symbol=z3.Function(predicate.__name__ + suffix, *sorts, z3.BoolSort()),
@@ -150,7 +150,7 @@ def _define(state: Symbols, predicate: Callable[..., Term], suffix: str) -> Defi
 
 
 _DEFINITIONS: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = MappingProxyType(
-    {state_type: _define_all(state_type, "") for state_type in _PREDICATES}
+    {state_type: _define_all(state_type, "") for state_type in HELPERS}
 )
 """The predicate definitions of each state type."""
 

@@ -116,7 +116,11 @@ class Transfers:
 
     def _doubt_order(self, step: Step, starting: Stay | None) -> None:
         """A step overlaps the next use of the stored copy, or else a start."""
-        if starting and not self._changes(step) and starting.restored:
+        if starting and isinstance(step.event, events.RestoreClusterDatabase):
+            # It stops every resource, so a start that is seen complete later was restored later.
+            if starting.restored and precedes(step, starting.restored):
+                return
+        elif starting and not self._changes(step) and starting.restored:
             window = self._timeline.between(starting.start, step, starting.node)
             if not (self._writes(starting.node, *window) or self._foreign):
                 return  # No capture can have changed the copy yet.
