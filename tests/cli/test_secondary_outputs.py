@@ -8,8 +8,8 @@ from unittest.mock import Mock
 import pytest
 
 from clusckpt.oracle.verdict import RuleBroken
-from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
+from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.readings import MSCS_PAGE
 from tests.support.cli.secondary_outputs import (  # noqa: F401 - the last two are fixtures
     ARTIFACTS,

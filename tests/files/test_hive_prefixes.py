@@ -10,7 +10,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt.files.reading_file import load_reading
 from clusckpt.files.trace_file import parse_trace
-from clusckpt.pytest_plugin.clusters import SmallCluster
+from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.formats.events import ClusterResourceControl, LoseStoredCopy, RegSetValueEx
 from clusckpt_spec.formats.trace import LoggedEvent
 

@@ -39,15 +39,25 @@ from clusckpt_spec.register import RuleID
 from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 from tests.support import seven_rules_bugs as planted
 from tests.support.actual_cluster import Actual, copies_in
-from tests.support.expected_cluster import ExpectedCluster, is_under, subtree
+from tests.support.expected_cluster import (
+    BOX,
+    CONTAINER,
+    ExpectedCluster,
+    is_under,
+    plain_name,
+    subtree,
+)
 from tests.support.selection import sampled
 
 NODES, OWNERS = ("N1", "N2", "N3"), {"G1": "N1", "G2": "N2"}
 KEYS = ("APP", "APP\\DB", "APP\\DB\\LOG", "WEB")
 THEOREM, NOTHING_ELSE, SUCCEEDS = "the main theorem", "nothing else changes", "valid calls succeed"
+UNDOCUMENTED = [code for code in ControlCode if "TYPE_" in code.name or "_EX" in code.name]
+"""No source says what these codes do. They must return, and change nothing."""
 
 nodes, groups, keys = map(st.sampled_from, (NODES, [*OWNERS], KEYS))
-values = st.sampled_from([7, 8, 9, "no value", "no key"])
+values = st.sampled_from([7, 8, 9, "no value", "no key", "empty subkey"])
+roots = st.sampled_from([*KEYS, BOX])
 choices = st.sampled_from([0, 0, 0, 1, 2, 3, 4, 5])
 """Selects an outcome. In the first, the request has finished."""
 
@@ -66,12 +76,15 @@ class SevenRules(RuleBasedStateMachine):
         )
         # Each node begins with its own data, so that a missing restore shows.
         written = {node: {key: {"v": n} for key in KEYS} for n, node in enumerate(NODES)}
-        trees = {node: dict.fromkeys(KEYS, n) for n, node in enumerate(NODES)}
-        self.state = initial_state(Header(TRACE_FORMAT, cluster, registry=written))
+        trees = {node: dict.fromkeys([*KEYS, BOX], n) for n, node in enumerate(NODES)}
+        boxes = {node: {CONTAINER: str(n)} for n, node in enumerate(NODES)}
+        self.state = initial_state(
+            Header(TRACE_FORMAT, cluster, registry=written, containers=boxes)
+        )
         self.expected = ExpectedCluster(
             trees, {**OWNERS}, is_immediate=not rulebook.delays_captures
         )
-        self.unchecked, self.event, self.length = [], None, 0
+        self.unchecked, self.failures, self.length = [], [], 0
 
     def send(self, event, choice=0, effect=None, *, valid=False):
         """Apply an event, and continue from one outcome. `effect` is what a success should do.
@@ -82,8 +95,9 @@ class SevenRules(RuleBasedStateMachine):
         self.length += 1
         results = self.outcomes(event, effect)
         if valid and self.is_settled():
-            self.event = event
-            self.require(SUCCEEDS, min((status for status, *_ in results), default=None), 0)
+            best = min((status for status, *_ in results), default=None)
+            self.require(SUCCEEDS, "status", best, 0)
+            self.report(event)
         if results:
             _, self.state, self.expected = results[choice % len(results)]
         # Whichever step the Cluster service takes next must be right too.
@@ -103,24 +117,24 @@ class SevenRules(RuleBasedStateMachine):
         for outcome in sorted(outcomes, key=lambda o: (-len(o.moves), o.status, repr(o.moves))):
             expected = self.expected.next()
             for move in outcome.moves:
-                names = [getattr(name, "folded", name) for name in move.arguments[:2]]
+                names = [*map(plain_name, move.arguments[:2])]
                 expected.follow(move.action, *names or [None])
             if effect and outcome.status == 0:
                 effect(expected)
-            self.unchecked.append((event, self.state, expected, Actual(outcome.state)))
+            self.unchecked.append((event, self.state, expected, outcome))
             results.append((outcome.status, outcome.state, expected))
         return results
 
     @initialize(
         target=resources,
-        roots=st.tuples(keys, keys, keys),
+        roots=st.tuples(roots, keys, roots),
         online=st.sampled_from(["", "A", "AB", "ABC"]),
     )
     def set_up(self, roots, online):
         """Begin where the rules apply: with checkpoints, and usually with online resources."""
         for resource, group, root in zip("ABC", ["G1", "G2", "G2"], roots, strict=True):
             self.create(resource, group)
-            self.add_checkpoint(resource, root)
+            self.change_list(resource, root, "ADD")
         self.length = 0
         for resource in online:
             self.start(resource, 0)
@@ -144,31 +158,54 @@ class SevenRules(RuleBasedStateMachine):
         self.create(resource, group)
         return resource
 
-    @rule(resource=resources, root=keys)
-    def add_checkpoint(self, resource, root):
-        """Add a root, which fails if it is listed or does not exist."""
-        event = events.ClusterResourceControl(resource, ControlCode.ADD_REGISTRY_CHECKPOINT, root)
-        own = resource, root
-        valid = own not in self.expected.copies and bool(self.expected.tree(own))
-        self.send(event, effect=lambda expected: expected.add(own), valid=valid)
+    def control_call(self, resource, code, root):
+        """Return the event of a control code, its effect, and whether it must succeed."""
+        own = resource, BOX if "CRYPTO" in code.name else root
+        given = CONTAINER if own[1] == BOX else root
+        event = events.ClusterResourceControl(resource, code, None if "GET" in code.name else given)
+        is_listed = own in self.expected.copies
+        if code in UNDOCUMENTED or "GET" in code.name:
+            return event, None, code not in UNDOCUMENTED
+        if "DELETE" in code.name:
+            return event, lambda expected: expected.remove(own), is_listed
+        return event, lambda expected: expected.add(own), not is_listed and self.expected.tree(own)
 
-    @rule(resource=resources, root=keys)
-    def remove_checkpoint(self, resource, root):
-        """Remove a root, which fails unless it is listed."""
-        event = events.ClusterResourceControl(
-            resource, ControlCode.DELETE_REGISTRY_CHECKPOINT, root
-        )
-        valid = (resource, root) in self.expected.copies
-        self.send(event, effect=lambda expected: expected.remove((resource, root)), valid=valid)
+    @rule(resource=resources, root=roots, verb=st.sampled_from(["ADD", "ADD", "DELETE"]))
+    def change_list(self, resource, root, verb):
+        """Add or remove the checkpoint of a root or of the key container."""
+        code = ControlCode[f"{verb}_{'CRYPTO' if root == BOX else 'REGISTRY'}_CHECKPOINT"]
+        event, effect, valid = self.control_call(resource, code, root)
+        self.send(event, effect=effect, valid=valid)
 
-    @rule(node=nodes, key=keys, value=values)
+    @rule(resource=resources, root=keys, while_pending=st.booleans())
+    def try_every_control_code(self, resource, root, while_pending):
+        """Rule 7 matters while the resource is pending: its DLL is busy, and may be the caller."""
+        if while_pending:
+            (self.start if self.expected.is_stopped(resource) else self.stop)(resource, choice=-1)
+        is_up = self.state.nodes[self.expected.owner(resource)].up
+        is_pending = self.expected.states[resource] in {"starting", "stopping"}
+        self.exercised["codes while pending"] += is_pending
+        name = RuleID.NOT_PASSED_TO_DLL if is_pending else SUCCEEDS
+        for code in ControlCode:
+            event, effect, valid = self.control_call(resource, code, root)
+            statuses = [status for status, *_ in self.outcomes(event, effect)]
+            is_answered = 0 in statuses if valid and is_up else bool(statuses)
+            self.require(name, "answer", is_answered, expected=True)
+            self.report(event)
+
+    @rule(node=nodes, key=roots, value=values)
     def edit(self, node, key, value):
-        """Set or delete a value, or delete a tree, on any node."""
+        """Set or delete a value, create or delete a key, or generate new keys, on any node."""
+        subkey = f"{key}\\NEW"
         old = subtree(self.expected.registries[node], key)
         event, new = {
             "no key": (events.RegDeleteTree(node, key), {}),
             "no value": (events.RegDeleteValue(node, key, "v"), old | {key: None}),
+            "empty subkey": (events.RegCreateKeyEx(node, subkey), {key: None, subkey: None} | old),
         }.get(value, (events.RegSetValueEx(node, key, "v", value), old | {key: value}))
+        if key == BOX:
+            value = value if isinstance(value, int) else 6
+            event, new = events.CryptGenKey(node, CONTAINER, str(value)), {BOX: value}
         self.send(
             event,
             effect=lambda expected: expected.edit(node, key, new),
@@ -184,12 +221,19 @@ class SevenRules(RuleBasedStateMachine):
     def edit_settings(self, resource, number, value, then):
         """Edit a checkpointed key on the owner. An arbitrary edit would seldom hit one."""
         roots = [root for _, root in self.expected.checkpoints(resource)]
-        own = [key for key in KEYS if any(is_under(root, key) for root in roots)] or KEYS
+        own = [key for key in (*KEYS, BOX) if any(is_under(root, key) for root in roots)] or KEYS
         self.edit(self.expected.owner(resource), own[number % len(own)], value)
         if then == "wait":
             self.wait()
         elif then == "snapshot" and roots:  # The next edit then comes in the middle of a capture.
             self.send(events.TakeSnapshot(resource, min(roots)))
+
+    @rule(resource=resources, number=st.integers(0, 3), value=values)
+    def edit_while_offline(self, resource, number, value):
+        """The three steps of rule 2 would seldom follow each other by chance."""
+        self.stop(resource, 0)
+        self.edit_settings(resource, number, value, "")
+        self.start(resource, 0)
 
     @precondition(lambda self: self.rulebook.delays_captures)
     @rule()
@@ -204,7 +248,7 @@ class SevenRules(RuleBasedStateMachine):
 
     @precondition(lambda self: {*self.expected.states.values()} != {"stopped"})
     @rule(resource=resources, fails=st.booleans(), choice=choices)
-    def stop(self, resource, fails, choice):
+    def stop(self, resource, choice, *, fails=False):
         """Take a resource offline in order, or let it fail."""
         self.send(
             (events.FailClusterResource if fails else events.OfflineClusterResource)(resource),
@@ -239,35 +283,57 @@ class SevenRules(RuleBasedStateMachine):
     @rule()
     def try_the_backup(self):
         """A backup includes the checkpoints only if a database restore would bring them back."""
-        self.event = events.RestoreClusterDatabase("B", "N1", force=True)
-        (outcome,) = self.model(self.state, self.event, self.rulebook)
-        self.require(RuleID.IN_BACKUP, copies_in(outcome.state), self.expected.backup)
+        event = events.RestoreClusterDatabase("B", "N1", force=True)
+        (outcome,) = self.model(self.state, event, self.rulebook)
+        self.require(
+            RuleID.IN_BACKUP, "restored backup", copies_in(outcome.state), self.expected.backup
+        )
+        self.report(event)
 
-    def require(self, name, actual, expected):
+    def require(self, name, assertion, actual, expected):
         """Compare, and count that a rule was exercised."""
-        self.exercised[name] += 1
-        assert actual == expected, f"{name} is violated after {self.length} events: {self.event}"
+        self.exercised.update([name, ("assertion", assertion)])
+        if actual != expected:
+            self.failures.append((str(name), assertion, actual, expected))
+
+    def report(self, event):
+        """Fail with every rule that an event has violated, the most specific one first."""
+        assert not self.failures, "\n".join(
+            f"{name} is violated after {self.length} events ({assertion}): {event}: "
+            f"got {actual}, expected {expected}"
+            for name, assertion, actual, expected in self.failures
+        )
 
     @invariant()
     def every_outcome_obeys_the_page(self):
         """Check the events in order, so that the first wrong one names the rule."""
-        for event, before, expected, actual in self.unchecked:
-            self.event = event
+        for event, before, expected, outcome in self.unchecked:
+            actual = Actual(outcome.state)
             if isinstance(event, events.ClusterResourceControl):
                 self.code_is_not_passed_to_the_dll(Actual(before), actual)
+                self.code_has_its_effect(event, outcome, expected, actual)
             if isinstance(event, events.DeleteClusterResource | events.CreateClusterResource):
                 self.checkpoint_is_deleted_with_its_resource(event.resource, before, actual)
             if isinstance(event, events.BackupClusterDatabase):
                 self.backup_includes_checkpoints(expected, actual)
+            # Rules 6 and 2 are special cases of a restore, so they come before rule 3.
+            self.instances_overwrite_each_other(expected, actual)
+            self.offline_change_is_overwritten(expected, actual)
             self.tree_is_restored_before_online(expected, actual)
             self.online_change_is_stored(expected, actual)
-            self.offline_change_is_overwritten(expected, actual)
-            self.instances_overwrite_each_other(expected, actual)
             self.setting_survives(expected, actual)
-            self.nothing_is_captured_while_offline(expected, actual)
             for part in ("registries", "copies", "backup"):
-                self.require(NOTHING_ELSE, getattr(actual, part), getattr(expected, part))
+                self.require(NOTHING_ELSE, "rest", getattr(actual, part), getattr(expected, part))
+            self.report(event)
         self.unchecked.clear()
+
+    def code_has_its_effect(self, event, outcome, expected, actual):
+        """The page's table of control codes: they add, delete and list a resource's checkpoints."""
+        self.require(event.code.rule, "effect of a code", actual.copies, expected.copies)
+        if outcome.output is not None and event.code not in UNDOCUMENTED:
+            own = {root for _, root in expected.checkpoints(event.resource)}
+            listed = own & {BOX} if "CRYPTO" in event.code.name else own - {BOX}
+            self.require(event.code.rule, "list", {*map(plain_name, outcome.output)}, listed)
 
     def online_change_is_stored(self, expected, actual):
         """Rule 1.
@@ -276,9 +342,13 @@ class SevenRules(RuleBasedStateMachine):
         Cluster service stores a copy of the tree on the quorum resource."
         """
         for own in sorted(expected.captured):
-            self.require(RuleID.CAPTURE_ONLINE, actual.copies.get(own), expected.copies[own])
+            self.require(
+                RuleID.CAPTURE_ONLINE, "capture", actual.copies.get(own), expected.copies[own]
+            )
         for own in sorted(expected.due & expected.settings.keys()):
-            self.require(RuleID.CAPTURE_ONLINE, actual.copies.get(own), expected.settings[own])
+            self.require(
+                RuleID.CAPTURE_ONLINE, "due capture", actual.copies.get(own), expected.settings[own]
+            )
 
     def offline_change_is_overwritten(self, expected, actual):
         """Rule 2.
@@ -286,19 +356,15 @@ class SevenRules(RuleBasedStateMachine):
         "A change made to a checkpointed key while the resource is offline will be overwritten with
         the checkpointed data when the application comes online."
         """
-        for own in sorted(expected.edited - expected.captured):
-            self.require(RuleID.OFFLINE_OVERWRITTEN, actual.copies.get(own), expected.copies[own])
-        for own in sorted(expected.overwritten & expected.settings.keys()):
-            self.exercised["overwrites"] += 1
-            self.require(
-                RuleID.OFFLINE_OVERWRITTEN, actual.tree(expected, own), expected.copies[own]
-            )
-
-    def nothing_is_captured_while_offline(self, expected, actual):
-        """Rule 2 also covers a key that was changed on a node before the resource moved there."""
         for own, tree in sorted(expected.copies.items()):
-            if expected.is_stopped(own[0]) and expected.tree(own) != tree:
-                self.require(RuleID.OFFLINE_OVERWRITTEN, actual.copies.get(own), tree)
+            is_changed = expected.is_stopped(own[0]) and expected.tree(own) != tree
+            if (is_changed or own in expected.edited) and own not in expected.captured:
+                self.require(RuleID.OFFLINE_OVERWRITTEN, "no capture", actual.copies.get(own), tree)
+        for own in sorted(expected.overwritten):
+            self.exercised["overwrites"] += 1
+            is_restored = own in expected.settings and own in expected.started
+            tree = expected.copies[own] if is_restored else expected.tree(own)
+            self.require(RuleID.OFFLINE_OVERWRITTEN, "overwrite", actual.tree(expected, own), tree)
 
     def tree_is_restored_before_online(self, expected, actual):
         """Rule 3.
@@ -309,16 +375,21 @@ class SevenRules(RuleBasedStateMachine):
         """
         if expected.started or expected.has_restored:
             self.require(
-                RuleID.RESTORE_BEFORE_ONLINE, expected.started & expected.unrestored, set()
+                RuleID.RESTORE_BEFORE_ONLINE, "order", expected.started & expected.unrestored, set()
             )
-            self.require(RuleID.RESTORE_BEFORE_ONLINE, actual.registries, expected.registries)
+            self.require(
+                RuleID.RESTORE_BEFORE_ONLINE, "restore", actual.registries, expected.registries
+            )
 
     def checkpoint_is_deleted_with_its_resource(self, resource, before, actual):
         """Rule 4: "If the resource is deleted, the checkpoint is deleted"."""
         if resource not in actual.states or resource not in before.resources:
             self.exercised["deletions"] += any(own[0] == resource for own in before.copies)
             self.require(
-                RuleID.DELETED_WITH_RESOURCE, [c for c in actual.copies if c[0] == resource], []
+                RuleID.DELETED_WITH_RESOURCE,
+                "deletion",
+                [c for c in actual.copies if c[0] == resource],
+                [],
             )
 
     def backup_includes_checkpoints(self, expected, actual):
@@ -326,7 +397,7 @@ class SevenRules(RuleBasedStateMachine):
 
         "Checkpoints are included in backups created by the BackupClusterDatabase function."
         """
-        self.require(RuleID.IN_BACKUP, actual.backup, expected.copies)
+        self.require(RuleID.IN_BACKUP, "backup", actual.backup, expected.copies)
 
     def instances_overwrite_each_other(self, expected, actual):
         """Rule 6. Until they meet on one node, each instance has its own copy.
@@ -337,25 +408,29 @@ class SevenRules(RuleBasedStateMachine):
         roots = {root for _, root in expected.captured}
         for own in sorted(expected.copies.keys() - expected.captured):
             if own[1] in roots:
-                self.require(RuleID.INSTANCES, actual.copies.get(own), expected.copies[own])
+                self.require(
+                    RuleID.INSTANCES, "own copy", actual.copies.get(own), expected.copies[own]
+                )
         for own in sorted(expected.collided):
             self.exercised["collisions"] += 1
-            self.require(RuleID.INSTANCES, actual.tree(expected, own), expected.tree(own))
+            self.require(
+                RuleID.INSTANCES, "collision", actual.tree(expected, own), expected.tree(own)
+            )
 
     def code_is_not_passed_to_the_dll(self, before, actual):
-        """Rule 7. The model has no DLL, so all that can show is a resource that fails.
+        """Rule 7. The model has no DLL, so a code must return and leave the resource as it is.
 
         "The Cluster service does not pass any of the control codes involved with checkpointing to
         resource DLLs."
         """
         if ResourceState.ONLINE in before.states.values():
-            self.require(RuleID.NOT_PASSED_TO_DLL, actual.states, before.states)
+            self.require(RuleID.NOT_PASSED_TO_DLL, "state", actual.states, before.states)
 
     def setting_survives(self, expected, actual):
         """The main theorem: a setting under a root is there whenever its resource is online."""
         for own, tree in sorted(expected.settings.items()):
             if actual.states.get(own[0]) is ResourceState.ONLINE:
-                self.require(THEOREM, actual.tree(expected, own), tree)
+                self.require(THEOREM, "theorem", actual.tree(expected, own), tree)
 
 
 SEVEN = [rule.id for rule in PAGE_RULES]
@@ -368,6 +443,9 @@ SIZE = settings(
     phases=[Phase.generate, Phase.shrink],
     deadline=None,
 )
+
+
+UNSHRUNK = settings(SIZE, phases=[Phase.generate])
 
 
 def run(rulebook, model=step, number=0, size=SIZE):
@@ -390,9 +468,36 @@ def test_the_model_obeys_the_seven_rules(rulebook):
 
     assert [
         name
-        for name in (*SEVEN, THEOREM, "collisions", "deletions", "overwrites")
+        for name in (
+            *SEVEN,
+            THEOREM,
+            "collisions",
+            "deletions",
+            "overwrites",
+            "codes while pending",
+        )
         if exercised[name] < 25
     ] == []
+    assert {key[1] for key in exercised if isinstance(key, tuple)} <= {*planted.FIRST_TO_FAIL}
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("number", [0, pytest.param(1, marks=pytest.mark.repeated)])
+@pytest.mark.parametrize("name", planted.EDITS)
+def test_an_edit_of_the_model_is_found_under_its_rule(name, number):
+    with planted.model_with(name) as model, pytest.raises(AssertionError) as failure:
+        run(*model, number, UNSHRUNK)
+
+    assert str(failure.value).startswith(f"{planted.EDITS[name]['rule']} is violated")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("assertion", "name"), planted.FIRST_TO_FAIL.items())
+def test_each_assertion_is_the_first_to_fail_for_some_bug(assertion, name):
+    with planted.model_with(name) as model, pytest.raises(AssertionError) as failure:
+        run(*model, size=UNSHRUNK)
+
+    assert f"events ({assertion})" in str(failure.value).splitlines()[0]
 
 
 @pytest.mark.thorough
@@ -401,7 +506,7 @@ def test_a_planted_bug_is_found(name):
     bug = planted.BUGS[name]
 
     with pytest.raises(AssertionError, match=f"{planted.NAMED[bug.rule]} is violated"):
-        run(bug.rulebook, bug.behaviour, size=settings(SIZE, phases=[Phase.generate]))
+        run(bug.rulebook, bug.behaviour, size=UNSHRUNK)
 
 
 @pytest.mark.thorough

@@ -54,6 +54,8 @@ MODEL_LAYERS = (
     "rules",
     "initial",
     "steps",
+    "settling",
+    "cluster",
 )
 TOOLS_LAYERS = (
     "data",

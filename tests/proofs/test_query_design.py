@@ -167,8 +167,7 @@ def test_roots_are_compared_as_the_registry_does(tmp_path):
 @pytest.mark.parametrize(
     ("resources", "fields", "message"),
     [
-        ([{"name": name} for name in "ABCDE"], {}, "5 resources.*--resource NAME"),
-        ([with_roots("A", *"VWXYZ")], {}, "5 checkpointed keys"),
+        ([{"name": f"R{n}"} for n in range(1001)], {}, "001 resources.*--resource NAME"),
         ([], {}, "no resources"),
         ([{"name": "A"}], {"not_known": ["nodes"]}, "nodes is not known"),
         ([{"name": "A", "not_known": ["registry_checkpoints"]}], {}, "are not known"),

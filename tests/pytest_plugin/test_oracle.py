@@ -10,8 +10,8 @@ import pytest
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import JudgementKind
 from clusckpt.pytest_plugin.arguments import OBSERVATION_FIELDS
-from clusckpt.pytest_plugin.clusters import EXAMPLES, SmallCluster
 from clusckpt.pytest_plugin.oracle import CheckpointOracle, RuleBroken
+from clusckpt.testkit.systems.small_cluster import EXAMPLES, SmallCluster
 from clusckpt_spec.formats.events import AnyEvent, NodeCrash, OnlineClusterResource, RegSetValueEx
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED

@@ -62,7 +62,7 @@ for name in "CallInfo Config Parser Stash StashKey TerminalReporter TestReport".
 def test_fixture_types_are_importable_from_the_plugin() -> None:
     """Tests can use them in type annotations."""
     assert pytest_plugin.CheckpointOracle is CheckpointOracle
-    assert pytest_plugin.SmallCluster.__module__ == "clusckpt.pytest_plugin.clusters"
+    assert pytest_plugin.SmallCluster.__module__ == "clusckpt.testkit.systems.small_cluster"
     assert {pytest_plugin.RuleBroken.__name__, pytest_plugin.UndecidedWarning.__name__} == {
         "RuleBroken",
         "UndecidedWarning",

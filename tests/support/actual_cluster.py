@@ -1,10 +1,13 @@
 """A state of the reference model in the plain dictionaries that `ExpectedCluster` uses."""
 
-from tests.support.expected_cluster import subtree
+from clusckpt_model.state import Container
+from tests.support.expected_cluster import plain_name, subtree
 
 
 def plain(key, path=""):
-    """Convert a tree of the model to a dictionary."""
+    """Convert a tree of the model to a dictionary. A container is a tree of one key."""
+    if isinstance(key, Container):
+        return {path: int(key.keys)}
     tree = {path: next((value.content[0] for value in key.values.values()), None)} if path else {}
     for name, (_, subkey) in key.subkeys.items():
         tree |= plain(subkey, f"{path}\\{name}" if path else name)
@@ -13,9 +16,12 @@ def plain(key, path=""):
 
 def copies_in(database):
     """Return the stored copies of a state or a backup. A listed root without a copy has None."""
-    listed = [(r, root.folded) for r, own in database.resources.items() for root in own.checkpoints]
+    listed = [
+        (r, plain_name(root)) for r, own in database.resources.items() for root in own.checkpoints
+    ]
     stored = {
-        (r, root.folded): plain(tree, root.folded) for (r, root), tree in database.copies.items()
+        (r, plain_name(root)): plain(tree, plain_name(root))
+        for (r, root), tree in database.copies.items()
     }
     return dict.fromkeys(listed) | stored
 
@@ -26,6 +32,9 @@ class Actual:
     def __init__(self, state):
         """Convert a state to dictionaries."""
         self.registries = {name: plain(node.registry) for name, node in state.nodes.items()}
+        for name, node in state.nodes.items():
+            for given, container in node.containers.items():
+                self.registries[name] |= plain(container, plain_name(given))
         self.states = {name: resource.state for name, resource in state.resources.items()}
         self.copies = copies_in(state)
         self.backup = next(map(copies_in, state.backups.values()), None)

@@ -4,9 +4,17 @@ It uses no code of the reference model. The rules leave open when the Cluster se
 step, so `follow` is told the names of the steps. All data is computed here.
 
 A tree maps each key to its one value, or to None. A checkpoint is a resource and a root.
+The key container is one more key, `BOX`, whose changes the Cluster service does not notice.
 """
 
 from copy import copy
+
+BOX, CONTAINER = "BOX", "1\\\\BOX"
+
+
+def plain_name(name):
+    name = getattr(name, "folded", name)
+    return BOX if name == CONTAINER else name
 
 
 def is_under(root, key):
@@ -90,6 +98,8 @@ class ExpectedCluster:
             self.settings.pop(checkpoint, None)
             if state == "starting" and self.is_immediate:
                 self.unrestored.add(checkpoint)
+            elif key == BOX:
+                continue
             elif not self.tree(checkpoint):
                 # A deleted root cannot be copied, and Windows does not watch a recreated one.
                 self.unsaved.discard(checkpoint)
@@ -114,9 +124,11 @@ class ExpectedCluster:
 
     def _restore(self, checkpoint):
         (resource, root), node = checkpoint, self.owner(checkpoint[0])
-        self.registries[node] = replaced(self.registries[node], root, self.copies[checkpoint])
+        before = self.registries[node]
+        self.registries[node] = replaced(before, root, self.copies[checkpoint])
         self.unrestored.discard(checkpoint)
         self.has_restored = True
+        self.overwritten |= {checkpoint} & self.edited
         for other in [*self.copies]:
             state, overlaps = (
                 self.states[other[0]],
@@ -132,9 +144,10 @@ class ExpectedCluster:
             # The theorem's two exceptions: a collision, and a nested root with another copy.
             if self.settings.get(other) != self.tree(other):
                 self.settings.pop(other, None)
-                self.collided |= {other} if state == "online" else set()
+            if state == "online" and subtree(before, other[1]) != self.tree(other):
+                self.collided.add(other)
             self.unsaved -= set() if self.tree(other) else {other}
-            if self.is_immediate and state == "online":
+            if self.is_immediate and state == "online" and root != BOX:
                 self._capture(other, self.tree(other))
             elif self.is_immediate and state == "starting" and other[0] != resource:
                 self.unrestored.add(other)
@@ -178,3 +191,4 @@ class ExpectedCluster:
                     self._stop(resource)
             case "move" | "failover":
                 self.owners[subject] = other
+                self.edited -= {own for own in self.edited if self.groups[own[0]] == subject}

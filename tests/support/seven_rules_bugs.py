@@ -1,10 +1,18 @@
 """The planted bugs that the state machine of the seven rules must find."""
 
 import re
+import tomllib
+from contextlib import contextmanager
+from dataclasses import replace
+from importlib import import_module
+from inspect import iscode, isfunction
+from pathlib import Path
 
 import pytest
 
 from clusckpt.testkit.planted import GALLERY
+from clusckpt_model.rules import MSCS_PAGE_RULES, Move
+from clusckpt_model.steps import step
 from clusckpt_spec.formats import events
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
@@ -29,6 +37,74 @@ BUGS = {
     if bug.rule in NAMED and bug.judged_by in (MSCS_PAGE, WINDOWS_OBSERVED)
     if bug.name not in FAULTS
 }
+
+EDITS = tomllib.loads((Path(__file__).parents[1] / "data/model_bugs.toml").read_text("utf-8"))
+
+
+@contextmanager
+def edited(edit):
+    """Give the functions of a module the code of its edited source, wherever they are imported."""
+    module = import_module(f"clusckpt_model.{edit['file'].removesuffix('.py').replace('/', '.')}")
+    source = Path(module.__file__).read_text("utf-8")
+    assert source.count(edit["old"]) == 1
+    compiled = compile(source.replace(edit["old"], edit["new"]), module.__file__, "exec")
+    with pytest.MonkeyPatch.context() as patch:
+        for code in filter(iscode, compiled.co_consts):
+            if isfunction(function := getattr(module, code.co_name, None)):
+                patch.setattr(function, "__code__", code)
+        yield
+
+
+def move_without_a_stop(state, event, rules):
+    if not isinstance(event, events.MoveClusterGroup):
+        return step(state, event, rules)
+    (outcome,) = step(state, events.Observe(), rules)
+    group = replace(state.groups[event.group], owner=event.node)
+    moved = replace(state, groups=state.groups.insert(event.group, group))
+    return {replace(outcome, state=moved, moves=(Move("move", (event.group, event.node)),))}
+
+
+def back_up_at_a_crash(state, event, rules):
+    if isinstance(event, events.NodeCrash):
+        state = replace(state, backups=state.backups.insert("B", rules.backup(state)))
+    return step(state, event, rules)
+
+
+def refuse_moves(state, event, rules):
+    return set() if isinstance(event, events.MoveClusterGroup) else step(state, event, rules)
+
+
+FIRST_TO_FAIL = {
+    "capture": "skip capture",
+    "due capture": "watch a tree once",
+    "no capture": "capture while offline",
+    "overwrite": "r2-restore-compares-root-values-only",
+    "order": "restore after online",
+    "restore": "restore on the wrong node",
+    "deletion": "keep the checkpoint of a deleted resource",
+    "backup": "lose checkpoints in a backup",
+    "restored backup": "database-restore-keeps-the-newer-copies",
+    "own copy": "one copy for a key name",
+    "collision": "r6-restore-spares-a-running-instance",
+    "state": "pass codes to the resource DLL",
+    "answer": "r7-get-waits-for-a-busy-dll",
+    "effect of a code": "code-delete-drops-every-resources-copy",
+    "list": "code-get-lists-the-whole-group",
+    "theorem": move_without_a_stop,
+    "rest": back_up_at_a_crash,
+    "status": refuse_moves,
+}
+"""For each assertion of the machine, a bug that it finds before any other assertion does."""
+
+
+@contextmanager
+def model_with(bug):
+    """Yield the rulebook and the step function of a planted bug."""
+    if bug in EDITS:
+        with edited(EDITS[bug]):
+            yield MSCS_PAGE_RULES, step
+    else:
+        yield (BUGS[bug].rulebook, BUGS[bug].behaviour) if bug in BUGS else (MSCS_PAGE_RULES, bug)
 
 
 def shrunk_failure(run, bug, number):

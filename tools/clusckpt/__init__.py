@@ -16,7 +16,8 @@ Each report has `passed` and the exit `status` of its command, and prints as the
 
     assert report.passed, str(report)
 
-`step` is the reference model behind all three. It returns every allowed outcome of an event:
+`ReferenceCluster` is the model behind all three, as an ordinary object. It is built on `step`,
+which returns every allowed outcome of an event:
 
 >>> from clusckpt import step
 >>> from clusckpt.examples import two_nodes
@@ -42,6 +43,8 @@ if TYPE_CHECKING:
     from clusckpt.oracle.api import initial_state, replay, rulebook, step
     from clusckpt.testkit.api import conform
     from clusckpt.testkit.systems.copier import Copier
+    from clusckpt.testkit.systems.reference import ReferenceCluster
+    from clusckpt_model.cluster import CallRefused
     from clusckpt_model.rules import (
         KB174070_RULES,
         MS_CMRP_RULES,
@@ -57,9 +60,11 @@ __all__ = [
     "MSCS_PAGE_RULES",
     "MS_CMRP_RULES",
     "WINDOWS_OBSERVED_RULES",
+    "CallRefused",
     "ClusterState",
     "Copier",
     "Outcome",
+    "ReferenceCluster",
     "Report",
     "Rulebook",
     "VerdictKind",
@@ -83,6 +88,8 @@ _MODULE_EXPORTS = {
     "clusckpt.design.api": ("collision_graph", "review", "review_html"),
     "clusckpt.testkit.api": ("conform",),
     "clusckpt.testkit.systems.copier": ("Copier",),
+    "clusckpt.testkit.systems.reference": ("ReferenceCluster",),
+    "clusckpt_model.cluster": ("CallRefused",),
     "clusckpt.files.cluster_file": ("load_cluster",),
     "clusckpt.files.trace_file": ("load_trace",),
     "clusckpt.oracle": ("Report", "VerdictKind"),

@@ -13,6 +13,7 @@ MOVED: Final = {
     "clusckpt.core": "clusckpt_model",
     "clusckpt.parties": "clusckpt.testkit.systems",
     "clusckpt.predictions": "clusckpt.testkit.predictions",
+    "clusckpt.pytest_plugin.clusters": "clusckpt.testkit.systems.small_cluster",
 }
 """The current name of each moved module, by its old name. Submodules move with their package."""
 

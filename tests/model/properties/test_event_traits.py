@@ -10,10 +10,10 @@ from unittest.mock import patch
 import pytest
 
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.testkit.systems.model import canonical_text
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Part, rulebook
+from clusckpt_model.settling import canonical_text
 from clusckpt_model.state import STOPPED
 from clusckpt_model.steps import step
 from clusckpt_model.steps.elementary import can_host

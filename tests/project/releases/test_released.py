@@ -19,13 +19,13 @@ from typing import Any
 
 import msgspec
 import pytest
+from clusckpt.pytest_plugin.clusters import SmallCluster
 from jsonschema import Draft202012Validator
 
 from clusckpt import MSCS_PAGE_RULES, initial_state, replay, rulebook, step
 from clusckpt.examples import two_nodes
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import Judgement, Silence, with_open_choices, with_silences
-from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt.pytest_plugin.oracle import CheckpointOracle, RuleBroken
 from clusckpt_spec.formats.events import OnlineClusterResource, RegSetValueEx
 from clusckpt_spec.formats.trace import Observation, TraceLine

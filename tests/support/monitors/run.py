@@ -6,8 +6,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence
-from clusckpt.testkit.systems.model import Behaviour, canonical_text
+from clusckpt.testkit.systems.model import Behaviour
 from clusckpt_model.rules import Rulebook
+from clusckpt_model.settling import canonical_text
 from clusckpt_model.state import ClusterState
 from clusckpt_model.steps import Outcome, step
 from clusckpt_spec.api.status import Status

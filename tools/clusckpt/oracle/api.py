@@ -90,10 +90,7 @@ def step(
         _require_type(
             "step", state, ClusterState, "a ClusterState", "create one with initial_state(header)"
         )
-        _require_event("step", event)
-        if isinstance(event, RunEvent):
-            place, advice = "step", "pass it to check or replay, or step the requests it implies"
-            raise UnusableInput(place, None, invalid(event), "an event of the model", advice)
+        require_model_event("step", event)
         _require_rulebook("step", rules)
         source = FileLine("step")
         names = _cluster_names(sorted(node.name for node in state.nodes.values()))
@@ -302,6 +299,14 @@ def _require_event(place: str, event: object) -> None:
     if type(event) not in LINE_CALLS.values():
         advice = 'use a class from clusckpt_spec.formats.events, such as NodeCrash("N1")'
         raise UnusableInput(place, None, invalid(event), "an event", advice)
+
+
+def require_model_event(place: str, event: object) -> None:
+    """Raise `UnusableInput` unless an argument is an event that `step` accepts."""
+    _require_event(place, event)
+    if isinstance(event, RunEvent):
+        advice = "pass it to check or replay, or step the requests it implies"
+        raise UnusableInput(place, None, invalid(event), "an event of the model", advice)
 
 
 def _require_rulebook(place: str, rules: object) -> None:

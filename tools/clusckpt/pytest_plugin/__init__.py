@@ -31,8 +31,8 @@ import pytest
 if TYPE_CHECKING:
     from clusckpt.oracle.underspecified import Unspecified
     from clusckpt.oracle.verdict import RuleBroken
-    from clusckpt.pytest_plugin.clusters import SmallCluster
     from clusckpt.pytest_plugin.oracle import CheckpointOracle, UndecidedWarning
+    from clusckpt.testkit.systems.small_cluster import SmallCluster
     from clusckpt_spec.readings import Reading
 
 __all__ = ["CheckpointOracle", "RuleBroken", "SmallCluster", "UndecidedWarning", "Unspecified"]
@@ -104,7 +104,7 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.fixture
 def checkpoint_cluster(request: pytest.FixtureRequest) -> SmallCluster:
     """A small test cluster. To customize it, call it or use the checkpoint_cluster marker."""
-    from clusckpt.pytest_plugin.clusters import SmallCluster
+    from clusckpt.testkit.systems.small_cluster import SmallCluster
 
     changes: dict[str, object] = {}
     for marker in reversed(list(request.node.iter_markers("checkpoint_cluster"))):

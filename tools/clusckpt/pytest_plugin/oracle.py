@@ -25,7 +25,7 @@ from clusckpt.oracle.underspecified import failure_of
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import failure_message
 from clusckpt.pytest_plugin.arguments import line_fields
-from clusckpt.pytest_plugin.clusters import SmallCluster
+from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent

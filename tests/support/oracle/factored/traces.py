@@ -4,9 +4,9 @@ from itertools import count
 
 from msgspec.structs import replace
 
-from clusckpt.testkit.systems.model import canonical_text
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt_model.initial import initial_state
+from clusckpt_model.settling import canonical_text
 from clusckpt_model.steps import internal_events, step
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ObserveParams

@@ -4,8 +4,9 @@ import os
 import subprocess
 import sys
 
-from clusckpt.testkit.systems.model import ModelSystem, canonical_text
+from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_model.registry import RegistryKey, Value, put_key
+from clusckpt_model.settling import canonical_text
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -120,7 +121,7 @@ def test_outcomes_serialize_identically_in_every_process() -> None:
     program = """
 from clusckpt import step
 from clusckpt.examples import two_nodes
-from clusckpt.testkit.systems.model import canonical_text
+from clusckpt_model.settling import canonical_text
 from clusckpt_spec.formats.events import RegSetValueEx
 
 state = two_nodes()
