@@ -357,7 +357,9 @@ class SevenRules(RuleBasedStateMachine):
         the checkpointed data when the application comes online."
         """
         for own, tree in sorted(expected.copies.items()):
-            is_changed = expected.is_stopped(own[0]) and expected.tree(own) != tree
+            is_changed = (
+                expected.states[own[0]] in {"stopped", "starting"} and expected.tree(own) != tree
+            )
             if (is_changed or own in expected.edited) and own not in expected.captured:
                 self.require(RuleID.OFFLINE_OVERWRITTEN, "no capture", actual.copies.get(own), tree)
         for own in sorted(expected.overwritten):
@@ -482,7 +484,7 @@ def test_the_model_obeys_the_seven_rules(rulebook):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("number", [0, pytest.param(1, marks=pytest.mark.repeated)])
+@pytest.mark.parametrize("number", [0, pytest.param(2, marks=pytest.mark.repeated)])
 @pytest.mark.parametrize("name", planted.EDITS)
 def test_an_edit_of_the_model_is_found_under_its_rule(name, number):
     with planted.model_with(name) as model, pytest.raises(AssertionError) as failure:

@@ -60,10 +60,10 @@ def test_unknown_name_is_refused():
 
 
 def test_implication_in_a_reachability_question_gets_a_warning():
-    assert any("Implies" in warning for warning in ask("s6").warnings)
+    assert any("premise is false" in warning for warning in ask("s6").warnings)
 
 
-@pytest.mark.parametrize("seed", [0, 12])
+@pytest.mark.parametrize("seed", [0, 6])
 def test_query_agrees_with_review(tmp_path, seed):
     found, expected = verdicts(tmp_path, random_design(seed, 5 + 2 * seed, 4))
 

@@ -43,6 +43,7 @@ if TYPE_CHECKING:
     from clusckpt.oracle.api import initial_state, replay, rulebook, step
     from clusckpt.testkit.api import conform
     from clusckpt.testkit.systems.copier import Copier
+    from clusckpt.testkit.systems.memory import MemoryCopier
     from clusckpt.testkit.systems.reference import ReferenceCluster
     from clusckpt_model.cluster import CallRefused
     from clusckpt_model.rules import (
@@ -63,6 +64,7 @@ __all__ = [
     "CallRefused",
     "ClusterState",
     "Copier",
+    "MemoryCopier",
     "Outcome",
     "ReferenceCluster",
     "Report",
@@ -88,6 +90,7 @@ _MODULE_EXPORTS = {
     "clusckpt.design.api": ("collision_graph", "review", "review_html"),
     "clusckpt.testkit.api": ("conform",),
     "clusckpt.testkit.systems.copier": ("Copier",),
+    "clusckpt.testkit.systems.memory": ("MemoryCopier",),
     "clusckpt.testkit.systems.reference": ("ReferenceCluster",),
     "clusckpt_model.cluster": ("CallRefused",),
     "clusckpt.files.cluster_file": ("load_cluster",),

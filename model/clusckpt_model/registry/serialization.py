@@ -84,8 +84,22 @@ def written_value(value: Value) -> WrittenValue:
     if value.type == RegistryType.REG_DWORD and len(value.content) == _DWORD_BYTES:
         return int.from_bytes(value.content, "little")
     text = _decode_string(value.content) if value.type == RegistryType.REG_SZ else None
-    kind = RegistryType(value.type).name if value.type in _TYPES else str(value.type)
-    return RawValue(kind, value.content.hex()) if text is None else text
+    return RawValue(type_name(value.type), value.content.hex()) if text is None else text
+
+
+def type_name(number: int) -> str:
+    """Return the name of a registry type, or else its number."""
+    return RegistryType(number).name if number in _TYPES else str(number)
+
+
+def describe_name(name: str) -> str:
+    """Format a value name. One that could be mistaken for another is quoted.
+
+    >>> describe_name("Port"), describe_name(""), describe_name("(Default)")
+    ('Port', '(Default)', '"(Default)"')
+    """
+    is_unclear = name.strip('"').lower() == "(default)" or name != name.strip(" ")
+    return f'"{name}"' if is_unclear else name or "(Default)"
 
 
 def _decode_string(content: bytes) -> str | None:
@@ -181,7 +195,7 @@ def describe_value(written: WrittenValue | Value) -> str:
         return str(int.from_bytes(content, "little"))
     if value.type == RegistryType.REG_QWORD and len(content) == _QWORD_BYTES:
         return f"{name} {int.from_bytes(content, 'little')}"
-    text = content.decode("utf-16-le", "replace")
+    text = content.decode("utf-16-le", "surrogatepass") if len(content) % 2 == 0 else ""
     if value.type == RegistryType.REG_SZ and text.endswith("\0"):
         return _quote(text[:-1])
     if value.type == RegistryType.REG_EXPAND_SZ and text.endswith("\0"):
@@ -244,6 +258,6 @@ def describe_key(key: RegistryKey | None, seen: ObservedKey) -> str:
 
 def _describe_values(values: Mapping[str, WrittenValue | Value | None]) -> str:
     return ", ".join(
-        f"{name or '(Default)'} = {'(not set)' if value is None else describe_value(value)}"
+        f"{describe_name(name)} = {'(not set)' if value is None else describe_value(value)}"
         for name, value in values.items()
     )

@@ -13,12 +13,15 @@ import msgspec
 
 from clusckpt_spec.formats.cluster import Cluster, Platform
 from clusckpt_spec.formats.trace import Observation
-from clusckpt_spec.formats.values import ByteCount, HexBytes, WrittenTree
+from clusckpt_spec.formats.values import ByteCount, HexBytes, WrittenTree, WrittenValue
 
 ADAPTER_PROTOCOL: Final = "clusckpt-adapter/1"
 
 LIST_SUBKEYS: Final = "list_subkeys"
 """An optional method that is not an event. An adapter that has it lists it in `calls`."""
+
+EXCLUDES: Final = "excludes"
+"""Another such method."""
 
 Observable = Literal[
     "states",
@@ -66,6 +69,8 @@ InputKind = Literal[
     "rare-types",
     "empty-keys",
     "large-trees",
+    "malformed-data",
+    "unknown-types",
 ]
 """A kind of test input that can be left out."""
 
@@ -134,6 +139,14 @@ class ObserveParams(msgspec.Struct, frozen=True, omit_defaults=True):
     stored: dict[str, dict[str, NamedValues]] = {}
     backup_files: tuple[str, ...] = ()
     logged: bool = False
+
+
+class ExcludesParams(msgspec.Struct, frozen=True):
+    """The parameters of `excludes`. The result is true if tests must not write this value."""
+
+    key: str
+    name: str
+    value: WrittenValue
 
 
 class ListSubkeysParams(msgspec.Struct, frozen=True):

@@ -39,7 +39,7 @@ class FindingRecord(_Part, frozen=True):
     `steady` is false if rerunning the program gave a different result. `check` is the command that
     checks the saved trace, if it was saved. `or_else` is a second rule that may be the violated
     one, if the observations do not show which. `partly_shrunk` is true if shrinking was stopped.
-    `case` names the case of a fixed suite.
+    `case` names the case of a fixed suite. `regression_test` is Python source, for a class.
     """
 
     rule: str
@@ -54,6 +54,7 @@ class FindingRecord(_Part, frozen=True):
     or_else: str = ""
     partly_shrunk: bool = False
     case: str = ""
+    regression_test: tuple[str, ...] = ()
 
 
 class ReadingResult(_Part, frozen=True):
@@ -134,6 +135,7 @@ class ConformanceReport(_Part, Result, frozen=True):
     and `pairs_covered`, `pairs_not_covered` and `features_not_supported` the pairwise coverage.
     `required_not_tested` lists the rules of `--require` that were not tested, and
     `excluded_inputs` the kinds of input that were left out.
+    `additions` are the methods or calls that would let a run test more, the most useful first.
     `without_subkeys` is true if extra subkeys were not checked, for lack of `list_subkeys`.
 
     `suite` is the version of a fixed suite, `cases` has its results, and `decided` the ambiguities
@@ -182,6 +184,7 @@ class ConformanceReport(_Part, Result, frozen=True):
     refusals: dict[str, str] = {}
     excluded_inputs: tuple[str, ...] = ()
     without_subkeys: bool = False
+    additions: tuple[str, ...] = ()
 
     _renderer: ClassVar[str] = f"{_TEXT_MODULE}:as_text"
 

@@ -21,6 +21,7 @@ from clusckpt_spec.formats.adapter import (
     ADAPTER_PROTOCOL,
     Answer,
     Capabilities,
+    ExcludesParams,
     InitializeParams,
     ListSubkeysParams,
     ObserveParams,
@@ -120,7 +121,15 @@ def adapter_schema() -> Schema:
     """
     results = (Capabilities, Answer, Observation)
     _, definitions = _components(
-        (InitializeParams, ResetParams, ObserveParams, ListSubkeysParams, *results, *EVENTS)
+        (
+            InitializeParams,
+            ResetParams,
+            ObserveParams,
+            ListSubkeysParams,
+            ExcludesParams,
+            *results,
+            *EVENTS,
+        )
     )
     for event in EVENTS:
         parameters = definitions[event.__name__]
@@ -321,6 +330,7 @@ def _request() -> Schema:
         "reset": "ResetParams",
         "observe": "ObserveParams",
         "list_subkeys": "ListSubkeysParams",
+        "excludes": "ExcludesParams",
     } | {event.__name__: event.__name__ for event in EVENTS}
     methods = [
         {"properties": {"method": {"const": method}, "params": {"$ref": f"#/$defs/{kind}"}}}

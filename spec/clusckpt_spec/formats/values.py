@@ -24,9 +24,14 @@ class RegistryType(IntEnum):
 
 
 class RawValue(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A registry value of any type, with its exact bytes in hexadecimal."""
+    """A registry value of any type, with its exact bytes in hexadecimal.
 
-    type: Annotated[str, msgspec.Meta(pattern=f"^({'|'.join(RegistryType.__members__)})$")]
+    A type without a name is written as its decimal number, such as "12".
+    """
+
+    type: Annotated[
+        str, msgspec.Meta(pattern=f"^({'|'.join(RegistryType.__members__)}|[0-9]{{1,10}})$")
+    ]
     hex: Annotated[str, msgspec.Meta(pattern="^[0-9A-Fa-f]*$")]
 
 

@@ -46,7 +46,11 @@ def verdicts(folder, cluster):
     """Return the verdict of the query, and the one that `review` implies."""
     path = Path(folder, "design.yaml")
     path.write_text(dump_cluster(cluster), "utf-8")
-    expected = "violated" if clusckpt.review(cluster).findings else "proved"
+    # A finding that needs other possible owners is not a collision.
+    is_free = f"{len(cluster.resources)} resources without key collision" in str(
+        clusckpt.review(cluster)
+    )
+    expected = "proved" if is_free else "violated"
     return check_invariant(NO_SHARED_KEY, design=path).verdict.value, expected
 
 

@@ -11,7 +11,7 @@ from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.registry import RegistryKey
-from clusckpt_model.registry.serialization import written_tree
+from clusckpt_model.registry.serialization import describe_name, written_tree
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.rules.capture import local_copy
 from clusckpt_model.rules.restore import touches
@@ -106,4 +106,4 @@ def _lost(entry: Checkpoint, old: Copy | None, new: Copy | None) -> Iterator[str
     for key, values in sorted(written_tree(old, entry.root).items()):
         for name in sorted(values):
             if (fold(key), fold(name), values[name]) not in kept:
-                yield f"{name or '(Default)'} = {format_value(values[name])} in {key}"
+                yield f"{describe_name(name)} = {format_value(values[name])} in {key}"

@@ -235,7 +235,7 @@ def reference_faults(
 Tree = Mapping[str, Mapping[str, WrittenValue | None] | None]
 """Registry keys with their values, as in a trace's initial state or in an observation."""
 
-_BYTES = re.compile("(?:[0-9A-Fa-f][0-9A-Fa-f])*+")
+_BYTES = re.compile("[0-9A-Fa-f]*")
 
 
 def tree_faults(parent: Location, tree: Tree) -> Iterator[LocatedFault]:
@@ -266,12 +266,13 @@ def value_fault(value: WrittenValue | None) -> Fault | None:
     """
     if not isinstance(value, RawValue):
         return None
-    if value.type not in RegistryType.__members__:
-        allowed = f"one of {', '.join(RegistryType.__members__)}"
+    is_number = re.fullmatch("[0-9]{1,10}", value.type) and int(value.type) < 1 << 32
+    if value.type not in RegistryType.__members__ and not is_number:
+        allowed = f"one of {', '.join(RegistryType.__members__)}, or a 32-bit number"
         return Fault(
             f"unknown registry type {quoted(value.type)}", allowed, "use the name of the type"
         )
-    if not _BYTES.fullmatch(value.hex):
+    if len(value.hex) % 2 or not _BYTES.fullmatch(value.hex):
         allowed = "two hexadecimal digits for each byte"
         return Fault(
             f"invalid hexadecimal data {quoted(value.hex)}",

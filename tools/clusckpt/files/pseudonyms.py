@@ -27,6 +27,7 @@ from clusckpt.files.trace_file import CutLine, TraceFile
 from clusckpt_model.containers import InvalidContainer, parse_container
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_model.registry import value_of
+from clusckpt_model.registry.serialization import type_name
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Resource
 from clusckpt_spec.formats.stand_ins import STAND_INS_FORMAT, StandInFile
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
@@ -289,7 +290,7 @@ class Pseudonyms:
         if value.type == RegistryType.REG_DWORD:
             return number
         return msgspec.to_builtins(
-            RawValue(RegistryType(value.type).name, number.to_bytes(8, "little").hex())
+            RawValue(type_name(value.type), number.to_bytes(8, "little").hex())
         )
 
     def _number(self, kind: int, content: bytes) -> int:

@@ -15,6 +15,7 @@ from clusckpt_model.registry import (
     describe_value,
     value_of,
 )
+from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.formats.trace import ObservedKey
 
 EXCERPT: Final = "; from byte "
@@ -72,5 +73,5 @@ def _excerpts(key: RegistryKey | None, places: Sequence[tuple[str, int]]) -> str
             text = part.decode("utf-16-le", "replace")
             is_text = text.isascii() and text.replace("\0", "").isprintable()
             shown = repr(text) if is_text else part.hex()
-            parts.append(f"{EXCERPT}{offset} of {name or '(Default)'}: {shown}")
+            parts.append(f"{EXCERPT}{offset} of {describe_name(name)}: {shown}")
     return "".join(parts)

@@ -122,6 +122,7 @@ class RuleCoverage:
         self._deleted_roots: set[FoldedPath] = set()
         """The roots that were deleted while online, and have not been written since."""
         self._has_waited = False
+        self._last: dict[Folded, ObservedTree] = {}
         self._shown: dict[Folded, _Shown] = {}
         self._changed: dict[tuple[Folded, Where], bool] = {}
         """The keys and containers that the latest line shows changed, and if they lost a value."""
@@ -145,7 +146,7 @@ class RuleCoverage:
             components.setdefault(id(found[-1].state), found)
         for found in components.values():
             self._note_hosts([candidate.state for candidate in found], line.event)
-        self._observe(line.observed or Observation())
+        self._observe(line.observed or Observation(), is_write=line.event.traits.is_write)
         self.rules |= set.intersection(*(self._tested(line, *reading) for reading in witnesses))
         self.rules |= {same for rule, same in _RESTATED.items() if rule in self.rules}
 
@@ -297,14 +298,20 @@ class RuleCoverage:
                 shown[listed] |= {(path, name): None for name in self._names[path]}
         return shown
 
-    def _observe(self, seen: Observation) -> None:
+    def _observe(self, seen: Observation, *, is_write: bool) -> None:
         self._shown, self._changed = {}, {}
         for spelled, tree in seen.registry.items():
             node = fold(spelled)
-            self._shown[node] = self._shown_by(tree, seen)
+            # A key that looks as in the last line can test nothing new until something is restored.
+            last = self._last.get(node, {}) if is_write else {}
+            new = {key: named for key, named in tree.items() if not named or last.get(key) != named}
+            self._shown[node] = self._shown_by(tree if seen.whole_tree else new, seen)
             for path, values in self._shown[node].items():
-                if news := [new for at, new in values.items() if self._set(node, at, new) != new]:
+                if news := [
+                    data for at, data in values.items() if self._set(node, at, data) != data
+                ]:
                     self._changed[node, path] = None in news
+        self._last = {fold(node): tree for node, tree in seen.registry.items()}
         for spelled, containers in seen.containers.items():
             for name, keys in containers.items():
                 place = fold(spelled), container_id(name)
@@ -347,7 +354,7 @@ class RuleCoverage:
         """Yield the observed keys that test a rule if a restore gave them their values."""
         for spelled, tree in line.observed.registry.items() if line.observed else ():
             node = fold(spelled)
-            for path in map(key_path, tree):
+            for path in filter(self._shown.get(node, {}).__contains__, map(key_path, tree)):
                 hosts = self._covering(path)
                 # Of several resources, one that has stopped may not have restored the key.
                 restoring = {(node, True), (node, len(hosts) > 1)}

@@ -26,6 +26,7 @@ from clusckpt.pages.descriptions import (
 from clusckpt.pages.relevance import MAX_WRONG_VALUES, Focus
 from clusckpt_model.names import fold
 from clusckpt_model.registry import describe_value
+from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Cluster, Resource
@@ -168,7 +169,7 @@ def _setup(start: ResetParams, focus: Focus | None) -> Iterator[_Sentence]:
     for node, tree in start.registry.items():
         entries = [(key, name, value) for key in tree for name, value in tree[key].items()]
         items = [
-            f"{key}\\{name or '(Default)'} = {describe_value(value)}"
+            f"{key}\\{describe_name(name)} = {describe_value(value)}"
             for key, name, value in entries
         ]
         ranks = [focus.initial_rank(*entry) if focus else 0 for entry in entries]
@@ -250,7 +251,7 @@ def _first_values(results: list[str], names: Sequence[str]) -> list[str]:
     """
     if len(names) <= MAX_WRONG_VALUES:
         return results
-    separator = f", {names[MAX_WRONG_VALUES] or '(Default)'} = "
+    separator = f", {describe_name(names[MAX_WRONG_VALUES])} = "
     more = f" and {len(names) - MAX_WRONG_VALUES} more"
     parts = [text.partition(separator) for text in results]
     got, *allowed = (start + (more if found else "") for start, found, _ in parts)

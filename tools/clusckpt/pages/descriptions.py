@@ -15,6 +15,7 @@ from clusckpt.oracle.ordinary.advice import LOG_MISSING_EVENTS
 from clusckpt.oracle.verdict import Slice, status_name
 from clusckpt.pages.abbreviation import around_difference, without_middle
 from clusckpt_model.registry import describe_value
+from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionRecord, OtherRuleRecord, ViolationRecord
 from clusckpt_spec.formats.events import AnyEvent
@@ -27,7 +28,7 @@ _PART_WIDTH: Final = 80
 _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
     events.RegCreateKeyEx: lambda event: f"On {event.node} a process creates {event.key}",
     events.RegSetValueEx: lambda event: (
-        f"On {event.node} a process writes {event.key}\\{event.name} "
+        f"On {event.node} a process writes {event.key}\\{describe_name(event.name)} "
         f"= {describe_value(event.value)}"
     ),
     events.RegDeleteValue: lambda event: (

@@ -22,10 +22,12 @@ from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.register import RuleID
+from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 
 _SUBJECTS: Final = {"capture": RuleID.CAPTURE_ONLINE, "restore": RuleID.RESTORE_BEFORE_ONLINE}
 _SITUATIONS: Final = ("shared roots", "nested roots", "two roots at once", "three nodes")
 _THREE_NODES: Final = 3
+_EXAMPLES_BEFORE_CATALOGUE: Final = 4
 
 _MUTATIONS: Final = 6
 """The most mutations that Hypothesis makes of one example."""
@@ -82,7 +84,7 @@ class Coverage:
             sys.stderr.write(f"CoverageWarning: {message}\n")
 
     def __str__(self) -> str:
-        tested = ", ".join(rule for rule in RuleID if rule in self.rules) or "no rule"
+        tested = ", ".join(rule.id for rule in PAGE_RULES if rule.id in self.rules) or "no rule"
         untested = [subject for subject, rule in _SUBJECTS.items() if rule not in self.rules]
         first = (
             f"{self.machine}: {self.examples} examples with {self.calls} calls could have refuted "
@@ -184,8 +186,20 @@ class Examples:
     coverage: Coverage
     shrinking: Shrinking
     failures: dict[object, Failure] = field(default_factory=dict)
+    has_catalogue_passed: bool | None = None
+    unwritable: tuple[str, ...] = ()
     _latest_swarm: bytes = b""
     _repeats: int = 0
+
+    @property
+    def is_catalogue_due(self) -> bool:
+        """Whether to try the awkward data: once, and in every replay if it has failed.
+
+        A bug that affects all data should show first, because a short example shrinks faster.
+        """
+        if self.has_catalogue_passed is not None:
+            return not self.has_catalogue_passed
+        return self.coverage.examples >= _EXAMPLES_BEFORE_CATALOGUE and not self.coverage.has_failed
 
     def is_mutation(self, swarm: bytes) -> bool:
         """Return whether an example is a mutation of the previous one, before any has failed.

@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from hashlib import sha256
 from itertools import count
@@ -16,8 +17,9 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.printing import event_text
 from clusckpt.stateful.reduction import Case
+from clusckpt.testkit.next_steps import MAX_SHOWN_TEST, exclusion_advice, regression_test
 from clusckpt.testkit.systems.system import SystemFault
-from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.formats.trace import Trace, TraceLine
 
 _MAX_LINES: Final = 16
 _MAX_CHARACTERS: Final = 2000
@@ -64,6 +66,21 @@ class Artifacts:
             return [f"The full trace could not be saved: {cut(str(error), 200)}"]
         command = shell_command(("clusckpt", "check", *self.check_options, str(path)))
         return [f"Full trace: {escaped(command)}"] if path else []
+
+    def next_steps(self, failure: Failure, factory: str) -> list[str]:
+        """Return the exclusion that skips a failure and, for a class, a regression test."""
+        header, calls = failure.trace.header, failure.case.events
+        notes = exclusion_advice(header, calls)
+        # The trace lacks a call that raised an exception.
+        last = () if isinstance(failure.error, RuleBroken) else calls[-1:]
+        trace = Trace(header, (*failure.trace.lines, *(TraceLine(0, call) for call in last)))
+        test = "\n".join(regression_test(trace, factory)) if factory else ""
+        if len(test) <= MAX_SHOWN_TEST:
+            return [*notes, f"To keep it as a pytest test:\n{test}"] if test else notes
+        with suppress(OSError, UnusableInput, ValueError):  # `trace_notes` gives the reason
+            if path := self._save(f"{test}\n", ".txt"):
+                notes.append(f"A pytest test for it is in {escaped(str(path))}")
+        return notes
 
     def short_steps(self, steps: Sequence[str]) -> list[str]:
         """Return the steps if they fit on a screen. Otherwise save them, and return an excerpt."""

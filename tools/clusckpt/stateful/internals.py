@@ -9,6 +9,7 @@
 | `wrapped_test` | The same, and the runs of one machine in one test share a coverage report. |
 | `is_final`, `with_reporter` | A failure is not shortened, and its trace is not saved. |
 | `ConjectureRunner.test_function`, `exit_with`, `ExitReason` | Hypothesis shrinks first, slowly. |
+| `generate_mutations_from` | Mutations are drawn before they are skipped, which is slower. |
 | `Shrinker.explain` | With a subclass's own rules, shrinking always runs to its limit. |
 
 `tests/stateful/test_internals.py` checks that each name resolves.
@@ -107,6 +108,11 @@ class Engine:
     def is_explaining(self) -> bool:
         """Whether it has finished shrinking, and only varies arguments to comment on them."""
         return _caller("Shrinker", "explain") is not None
+
+    def skip_mutations(self) -> None:
+        """Make it draw new examples only; see `Examples.is_mutation`."""
+        if hasattr(self._runner, "generate_mutations_from"):
+            self._runner.generate_mutations_from = lambda *_: None
 
     def stop(self) -> None:
         """Make it report its best failure in place of running another example."""

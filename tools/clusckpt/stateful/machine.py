@@ -32,6 +32,7 @@ from clusckpt.stateful.coverage import (
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.internals import (
     NO_CALL,
+    Engine,
     PrintingMachine,
     has_one_rule,
     is_final_example,
@@ -45,13 +46,23 @@ from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.stateful.strategies import registry_values, roots_of
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
+from clusckpt.testkit.conformance.awkward_data import catalogue_programs, unwritable_kinds
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.conformance.execution import extend_run
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import Sandbox
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
 from clusckpt.testkit.conformance.walk import DEFAULT_ROOT, STEP_BYTES, SWARM_BYTES, Walk
-from clusckpt.testkit.exclusions import calls_without, excluding, input_kinds, start_without
+from clusckpt.testkit.exclusions import (
+    BY_PREDICATE,
+    Exclusion,
+    calls_without,
+    excluding,
+    input_kinds,
+    own_predicates,
+    predicates_in,
+    start_without,
+)
 from clusckpt.testkit.systems.objects import (
     OPERATIONS,
     CheckpointSystem,
@@ -73,8 +84,9 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
+_NO_VALUE: Final = st.none()
 _OWN_VALUES: Final = st.runner().flatmap(
-    lambda machine: st.none() if machine.values is registry_values() else machine.values
+    lambda machine: _NO_VALUE if machine.values is registry_values() else machine.values
 )
 _OWN_CLUSTERS: Final = st.runner().flatmap(lambda machine: machine._clusters)  # noqa: SLF001
 
@@ -92,7 +104,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         reading: the reading that the oracle applies.
         values: the strategy for values to write. The default also allows near-copies of them.
         large_trees: whether some examples start with a large tree.
-        excluded_inputs: the kinds of input to leave out, as for `clusckpt conform --exclude`.
+        excluded_inputs: what to leave out: kinds of input, and functions of `(key, name, value)`.
         command: an adapter command to test instead of an object.
         key_prefix: as `clusckpt conform --key-prefix`.
         timeout: seconds for each answer of the adapter.
@@ -111,7 +123,7 @@ class CheckpointMachine(Operations, PrintingMachine):
     reading: str | Reading = WINDOWS_OBSERVED
     values: st.SearchStrategy[WrittenValue] = registry_values()
     large_trees: bool = True
-    excluded_inputs: Sequence[str] = ()
+    excluded_inputs: Sequence[Exclusion] = ()
     command: Sequence[str] = ()
     key_prefix: str | None = None
     timeout: float = 60.0
@@ -131,7 +143,8 @@ class CheckpointMachine(Operations, PrintingMachine):
         self._release_initializers = postpone_initializers(self, "_begin_example")
         self._invariant_checks = self._own_steps = self._resets = 0
         self._calls: list[AnyEvent] = []
-        self._excluded = input_kinds(self.excluded_inputs, "excluded_inputs")
+        kinds = input_kinds(self.excluded_inputs, "excluded_inputs")
+        self._excluded: tuple[Exclusion, ...] = (*kinds, *predicates_in(self.excluded_inputs))
         self._signals = ExitStack()
         self._withholding, self._output = ExitStack(), list[str]()
         if self.max_shrinks is not None and not (
@@ -198,7 +211,10 @@ class CheckpointMachine(Operations, PrintingMachine):
             supported = operations_of(self._capabilities)
             self.left_out = tuple(name for name in OPERATIONS if name not in supported)
         self._capabilities = excluding(self._capabilities, self._excluded)
-        self._excluded = self._capabilities.excluded_inputs
+        predicates = predicates_in(self.excluded_inputs) + own_predicates(
+            adapter, self._capabilities
+        )
+        self._excluded = (*self._capabilities.excluded_inputs, *predicates)
         self.left_out = tuple(dict.fromkeys((*type(self).left_out, *self.left_out)))
         if not {"registry", "stored"} & set(self._capabilities.observes):
             message = (
@@ -207,7 +223,10 @@ class CheckpointMachine(Operations, PrintingMachine):
             raise TypeError(message)
         self._rules = tolerant_rulebook(named_reading("reading", self.reading))
         self._run = CheckedRun(
-            program, [self._rules], tries_open_choices=not self._names_a_reading()
+            program,
+            [self._rules],
+            tries_open_choices=not self._names_a_reading(),
+            predicates=predicates,
         )
         self._walk: Walk | None = None
         self._has_large_tree = False
@@ -304,6 +323,9 @@ class CheckpointMachine(Operations, PrintingMachine):
         default = MAX_SHRINKS if self.command else MAX_SHRINKS_OF_A_CLASS
         limit = default if self.max_shrinks is None else self.max_shrinks
         self._swarm, self._examples = swarm, current_examples(type(self), limit, self._artifacts())
+        self._excluded += self._examples.unwritable
+        if not self._examples.coverage.examples and has_one_rule(type(self)):
+            Engine().skip_mutations()
         self._own_steps += 1
         self._signals.enter_context(interruptible(SIGTERM))
         if is_final_example():
@@ -313,9 +335,14 @@ class CheckpointMachine(Operations, PrintingMachine):
         self._is_skipped = self._examples.is_mutation(swarm) and has_one_rule(type(self))
         # A reset would undo the work of an `@initialize` rule that could not be postponed.
         case = self._drawn_case(cluster, b"" if self._is_skipped else tree)
-        if self._invariant_checks <= 1 and case != self._case:
+        has_used_system = self._invariant_checks <= 1 and self._try_catalogue(self._examples)
+        if (
+            self._invariant_checks <= 1
+            and not self._failure
+            and (has_used_system or case != self._case)
+        ):
             self._start(case)
-        self._printed = self._start_lines()
+        self._printed = [*self._start_lines(), *map(event_text, self._calls)]
         missing = missing_for_capture(
             self.left_out,
             needs_wait=self._rules.delays_captures,
@@ -323,6 +350,26 @@ class CheckpointMachine(Operations, PrintingMachine):
         )
         if missing:
             self._examples.coverage.warn("capture", f"the system needs {missing}")
+
+    def _try_catalogue(self, examples: Examples) -> bool:
+        """Carry the awkward data through a move, if that is due, and return whether it was."""
+        if not (examples.is_catalogue_due and self._can_reset()):
+            return False
+        start = ResetParams(self._simplest, _first_registry(self._simplest))
+        excluded = self._excluded if self.large_trees else (*self._excluded, "large-trees")
+        programs = [*map(self._confined, catalogue_programs(start, excluded, self._own_value()))]
+        examples.unwritable = (*unwritable_kinds(self._adapter, self._capabilities, programs),)
+        self._excluded += examples.unwritable
+        for program in programs:
+            self._start(Case(self._simplest, {}, ()))
+            self._make_calls([[c for c in program.events if method_of(c) not in self.left_out]])
+            if self._failure:
+                break
+        examples.has_catalogue_passed = self._failure is None
+        return True
+
+    def _own_value(self) -> WrittenValue | None:
+        return None if self.values is registry_values() else _simplest(self.values)
 
     def _can_reset(self) -> bool:
         """A subclass may prepare the system in `__init__`, or choose the registry in `reset`."""
@@ -415,7 +462,8 @@ class CheckpointMachine(Operations, PrintingMachine):
         if raised is None and (self._run.has_ended or self._is_skipped):
             hypothesis.reject()  # undecided or skipped is not a pass: the example does not count
         coverage.add(self.cluster, self._run)
-        coverage.disabled, coverage.excluded = type(self).left_out, self._excluded
+        names = (kind if isinstance(kind, str) else BY_PREDICATE for kind in self._excluded)
+        coverage.disabled, coverage.excluded = type(self).left_out, [*dict.fromkeys(names)]
         coverage.lacking = [name for name in self.left_out if name not in coverage.disabled]
         coverage.lists_subkeys = LIST_SUBKEYS in self._capabilities.calls
         for tested in self._run.tested:
@@ -442,18 +490,23 @@ class CheckpointMachine(Operations, PrintingMachine):
         examples.coverage.has_failed |= known is not None
         # The steps of a subclass's own rules are unknown, so they cannot be made again.
         can_replay = self._can_reset() and self._invariant_checks == self._own_steps + 1
+        can_replay |= examples.has_catalogue_passed is False
         can_replay &= failure is not None
         if not is_final_example() or isinstance(raised, KeyboardInterrupt):
             examples.shrinking.add_example(self._resets, known, can_replay=can_replay)
             return failure
         steps = [line for line in self._output if line != NO_CALL]
         if failure is not None and can_replay:
-            own = None if self.values is registry_values() else _simplest(self.values)
+            own = self._own_value()
             shortest = examples.shrinking.reduced(failure, self._replay, self._simplest, own)
             if shortest is not failure:
                 known = failure = shortest
                 steps = steps and shortest.steps(type(self).__name__)[1:]
         _report(examples.shrinking, known, steps)
+        if failure is not None and can_replay:
+            factory = "" if self.command else self._capabilities.implementation.name
+            for note in examples.shrinking.artifacts.next_steps(failure, factory):
+                failure.error.add_note(note)
         return failure
 
     def _failed(self, error: BaseException | None) -> Failure | None:

@@ -1,6 +1,5 @@
 """What a machine prints: notices while it runs, and calls that can be pasted."""
 
-import re
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, redirect_stderr, redirect_stdout, suppress
@@ -8,6 +7,7 @@ from traceback import walk_stack
 
 import msgspec
 
+from clusckpt.testkit.next_steps import literal
 from clusckpt.testkit.systems.objects import OPERATIONS, method_of
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
@@ -59,19 +59,3 @@ def call_text(name: str, arguments: Mapping[str, object]) -> str:
     plain = msgspec.to_builtins(arguments)
     text = ", ".join(f"{parameter}={literal(value)}" for parameter, value in plain.items())
     return f"state.{name}({text})"
-
-
-def literal(value: object) -> str:
-    """Return `repr(value)`, with long runs of one character written as products.
-
-    >>> literal({"hex": "1" * 100 + "0"})
-    "{'hex': '1' * 100 + '0'}"
-    """
-    if isinstance(value, dict):
-        return f"{{{', '.join(f'{name!r}: {literal(item)}' for name, item in value.items())}}}"
-    if not isinstance(value, str) or not value:
-        return repr(value)
-    parts = re.findall(r"((.)\2{40,})|((?:(?!(.)\4{40}).)+)", value, re.DOTALL)
-    return " + ".join(
-        f"{char!r} * {len(run)}" if run else repr(rest) for run, char, rest, _ in parts
-    )

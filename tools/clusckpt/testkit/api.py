@@ -21,7 +21,12 @@ from clusckpt.testkit.conformance import Plan, run, search
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.report import report
 from clusckpt.testkit.conformance.sandbox import Sandbox
-from clusckpt.testkit.exclusions import input_kinds
+from clusckpt.testkit.exclusions import (
+    Exclusion,
+    as_list,
+    input_kinds,
+    predicates_in,
+)
 from clusckpt.testkit.systems.objects import Factory, ReportingSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemUnderTest
@@ -48,7 +53,7 @@ def conform(  # noqa: PLR0913 - the options of the command
     max_shrinks: int | None = None,
     cases: Iterable[str] = (),
     skip: Iterable[str] = (),
-    exclude: Iterable[str] = (),
+    exclude: Iterable[Exclusion] = (),
 ) -> ConformanceReport:
     """Test an implementation and return the report. The options are those of `clusckpt conform`.
 
@@ -85,6 +90,7 @@ def conform(  # noqa: PLR0913 - the options of the command
     options = QuickOptions(
         frozenset(allowed), None, bool(shrink), frozenset(cases), frozenset(skip)
     )
+    exclude = as_list(exclude)
     plan = Plan(
         tuple(named_reading("conform", reading) for reading in readings) or PRODUCT_READINGS,
         search.budget(str(budget)),
@@ -93,7 +99,7 @@ def conform(  # noqa: PLR0913 - the options of the command
         required=frozenset(rule(name).id for name in require),
         shrink=shrink is not False,
         max_shrinks=max_shrinks,
-        excluded_inputs=input_kinds(exclude, "conform"),
+        excluded_inputs=(*input_kinds(exclude, "conform"), *predicates_in(exclude)),
     )
     with interruptible(SIGTERM), failed_outputs(), closing(_open_system(system, timeout)) as opened:
         if suite == "quick":

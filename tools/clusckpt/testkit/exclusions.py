@@ -1,7 +1,8 @@
 """Leave kinds of input out of a program, so that a run can get past a known defect."""
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from functools import lru_cache
 from itertools import groupby, islice
 from typing import Final, get_args
 
@@ -10,11 +11,17 @@ from msgspec.structs import replace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt_model.names import SEPARATOR
-from clusckpt_model.registry import value_of
-from clusckpt_spec.formats.adapter import Capabilities, InputKind, ResetParams
+from clusckpt_model.registry import Value, value_of
+from clusckpt_spec.formats.adapter import EXCLUDES, Capabilities, InputKind, ResetParams
 from clusckpt_spec.formats.events import AnyEvent, RegCreateKeyEx, RegSetValueEx
-from clusckpt_spec.formats.values import RegistryType, WrittenTree, WrittenValue
+from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenTree, WrittenValue
 
+Predicate = Callable[[str, str, WrittenValue], object]
+"""Given a key, a value name and a value, returns true if tests must not write that value."""
+
+Exclusion = str | Predicate
+
+BY_PREDICATE: Final = "values that match a predicate"
 MAX_NAME_LENGTH: Final = 64
 MAX_VALUE_BYTES: Final = 1024
 MAX_ITEMS: Final = 24
@@ -30,13 +37,57 @@ _TEXT: Final = {*_STRINGS, RegistryType.REG_MULTI_SZ}
 _COMMON: Final = {*_TEXT, RegistryType.REG_BINARY, RegistryType.REG_DWORD, RegistryType.REG_QWORD}
 
 
-def input_kinds(names: Iterable[str], option: str) -> tuple[InputKind, ...]:
+_NUMBER_BYTES: Final[dict[int, int]] = {
+    RegistryType.REG_DWORD: 4,
+    RegistryType.REG_DWORD_BIG_ENDIAN: 4,
+    RegistryType.REG_QWORD: 8,
+}
+_ORDINARY: Final[dict[str, WrittenValue]] = {"v": 1, "Port": "x", "": RawValue("REG_BINARY", "07")}
+
+
+def as_list(given: Exclusion | Iterable[Exclusion]) -> list[Exclusion]:
+    """Return exclusions as a list. A single one need not be in a list."""
+    return [given] if isinstance(given, str) or callable(given) else [*given]
+
+
+def predicates_in(given: Iterable[Exclusion]) -> tuple[Predicate, ...]:
+    """Return the exclusions that are not named kinds."""
+    return tuple(entry for entry in as_list(given) if callable(entry))
+
+
+def own_predicates(system: object, capabilities: Capabilities) -> tuple[Predicate, ...]:
+    """Return the predicate that a system declares, if any."""
+    has_one = EXCLUDES in capabilities.calls
+    return (lru_cache(4096)(getattr(system, EXCLUDES)),) if has_one else ()
+
+
+def is_excluded(
+    exclusions: Collection[Exclusion],
+    key: str,
+    name: str | None = None,
+    value: WrittenValue | None = None,
+) -> bool:
+    """Return whether input is excluded.
+
+    A predicate excludes a key, or a name without a value, if it matches whatever the rest is.
+    """
+    cases = [
+        (key, other if name is None else name, data if value is None else value)
+        for other, data in _ORDINARY.items()
+    ]
+    return bool(exclusions) and (
+        not kinds_of(key, name, value).isdisjoint(exclusions)
+        or any(all(test(*case) for case in cases) for test in predicates_in(exclusions))
+    )
+
+
+def input_kinds(names: Iterable[Exclusion], option: str) -> tuple[InputKind, ...]:
     """Return the named kinds of input, each once.
 
     Raises:
         UnusableInput: if a name is unknown.
     """
-    known, wanted = get_args(InputKind), {names} if isinstance(names, str) else {*names}
+    known, wanted = get_args(InputKind), {name for name in as_list(names) if not callable(name)}
     for name in sorted(map(str, wanted.difference(known))):
         came, advice = (
             f"unknown kind of input {quoted(name)}",
@@ -46,7 +97,7 @@ def input_kinds(names: Iterable[str], option: str) -> tuple[InputKind, ...]:
     return tuple(name for name in known if name in wanted)
 
 
-def excluding(capabilities: Capabilities, names: Iterable[str]) -> Capabilities:
+def excluding(capabilities: Capabilities, names: Iterable[Exclusion]) -> Capabilities:
     """Add exclusions to those that a system declares."""
     kinds = input_kinds((*capabilities.excluded_inputs, *names), "excluded_inputs")
     return replace(capabilities, excluded_inputs=kinds)
@@ -80,18 +131,30 @@ def kinds_of(
         "empty-values": not (text.strip("\0") if data.type in _TEXT else data.content),
         "large-values": len(data.content) > MAX_VALUE_BYTES,
         "rare-types": data.type not in _COMMON,
+        "unknown-types": data.type > max(RegistryType),
+        "malformed-data": _is_malformed(data, text),
         "large-trees": key.count(SEPARATOR) >= MAX_DEPTH,
     }
     return {kind for kind, is_present in present.items() if is_present}
 
 
-def start_without(kinds: Collection[InputKind], start: ResetParams) -> ResetParams:
+def _is_malformed(data: Value, text: str) -> bool:
+    """Return whether data has the wrong size, encoding or terminator for its type."""
+    if data.type not in _TEXT:
+        return _NUMBER_BYTES.get(data.type, len(data.content)) != len(data.content)
+    body = text.removesuffix("\0" if data.type in _STRINGS or text == "\0" else "\0\0")
+    is_bad_list = data.type not in _STRINGS and text != "\0" and (not body or text[0] == "\0")
+    is_valid = text.encode("utf-16-le") == data.content
+    return not is_valid or body == text or body.endswith("\0") or is_bad_list
+
+
+def start_without(kinds: Collection[Exclusion], start: ResetParams) -> ResetParams:
     """Return an initial state without the roots, keys and values of some kinds."""
     if not kinds:
         return start
     resources = []
     for resource in start.cluster.resources:
-        roots = [r for r in resource.registry_checkpoints if kinds_of(r.key).isdisjoint(kinds)]
+        roots = [r for r in resource.registry_checkpoints if not is_excluded(kinds, r.key)]
         kept = roots[: MAX_ROOTS if "large-trees" in kinds else None]
         resources.append(replace(resource, registry_checkpoints=tuple(kept)))
     named = {root.key for resource in resources for root in resource.registry_checkpoints}
@@ -101,25 +164,27 @@ def start_without(kinds: Collection[InputKind], start: ResetParams) -> ResetPara
     )
 
 
-def _tree_without(kinds: Collection[InputKind], tree: WrittenTree, roots: set[str]) -> WrittenTree:
+def _tree_without(kinds: Collection[Exclusion], tree: WrittenTree, roots: set[str]) -> WrittenTree:
     limit, kept = MAX_ITEMS if "large-trees" in kinds else None, WrittenTree()
     for key, values in tree.items():
-        allowed = (item for item in values.items() if kinds_of(key, *item).isdisjoint(kinds))
+        allowed = (item for item in values.items() if not is_excluded(kinds, key, *item))
         has_room = limit is None or key in roots or len(kept.keys() - roots) < limit
-        if has_room and kinds_of(key).isdisjoint(kinds):
+        if has_room and not is_excluded(kinds, key):
             filler: dict[str, WrittenValue] = {"Port": 1} if "empty-keys" in kinds else {}
             kept[key] = dict(islice(allowed, limit)) or filler
     return kept
 
 
-def calls_without(kinds: Collection[InputKind], calls: Sequence[AnyEvent]) -> Iterator[AnyEvent]:
+def calls_without(kinds: Collection[Exclusion], calls: Sequence[AnyEvent]) -> Iterator[AnyEvent]:
     """Yield the calls that have none of some kinds of input."""
-    allowed = (call for call in calls if not kinds or _kinds_of_call(call).isdisjoint(kinds))
+    allowed = (call for call in calls if not kinds or not _is_call_excluded(kinds, call))
     for is_write, group in groupby(allowed, lambda call: isinstance(call, RegSetValueEx)):
         yield from islice(group, MAX_ITEMS if is_write and "large-trees" in kinds else None)
 
 
-def _kinds_of_call(call: AnyEvent) -> set[InputKind]:
+def _is_call_excluded(kinds: Collection[Exclusion], call: AnyEvent) -> bool:
     key = getattr(call, "key", None) or getattr(call, "input", None) or ""
-    kinds = kinds_of(key, getattr(call, "name", None), getattr(call, "value", None))
-    return kinds | {"empty-keys"} if isinstance(call, RegCreateKeyEx) else kinds
+    if isinstance(call, RegCreateKeyEx) and "empty-keys" in kinds:
+        return True
+    name, value = getattr(call, "name", None), getattr(call, "value", None)
+    return bool(key) and is_excluded(kinds, key, name, value)

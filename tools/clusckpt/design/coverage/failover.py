@@ -33,6 +33,7 @@ from clusckpt_model.registry import (
     in_32bit_view,
     put_key,
 )
+from clusckpt_model.registry.serialization import describe_name
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.steps import step
 from clusckpt_spec.formats.cluster import (
@@ -336,7 +337,7 @@ def changed_rows(
             old, new = describe_difference(value.live, value.saved)
         else:
             old, new = (_described(each, hidden=hidden) for each in (value.live, value.saved))
-        yield join_path((*path, *value.key)), value.name or "(Default)", old, new
+        yield join_path((*path, *value.key)), describe_name(value.name), old, new
 
 
 def _described(value: Value | None, *, hidden: bool) -> str:

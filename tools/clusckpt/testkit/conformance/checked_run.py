@@ -15,13 +15,16 @@ from clusckpt.oracle.rule_coverage import RuleCoverage
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.tolerances import is_unspecified
+from clusckpt.testkit.exclusions import (
+    Predicate,
+)
 from clusckpt.testkit.systems.system import Fault
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.state import ClusterState
 from clusckpt_model.steps import step
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import Trace, TraceLine
+from clusckpt_spec.formats.trace import ObservedKey, Trace, TraceLine
 from clusckpt_spec.register import RuleID
 
 
@@ -62,6 +65,7 @@ def is_undecided(execution: Execution) -> bool:
     return VerdictKind.UNDECIDED in kinds and VerdictKind.CONFORMS not in kinds
 
 
+_MAX_PROGRAMS_FOR_ACTIONS = 50
 _MAX_CHECKPOINTS_FOR_ACTIONS = 8
 """Actions are recorded for clusters with at most this many checkpoints; more add no new ones."""
 
@@ -84,11 +88,18 @@ class CheckedRun(LiveCheck):
         *,
         reconsider: Reconsider | None = None,
         tries_open_choices: bool = False,
+        predicates: Sequence[Predicate] = (),
+        noted_calls: Counter[object] | None = None,
     ) -> None:
-        """Start from the initial state of a program, with one rulebook per reading."""
+        """Start from the initial state of a program, with one rulebook per reading.
+
+        `predicates` exclude values. `noted_calls` counts the programs that have recorded the
+        actions of each kind of call; without it, no action is recorded.
+        """
         policy = Policy(tuple(rulebooks), calls_finish=True, tries_open_choices=tries_open_choices)
         super().__init__(program.header, policy, reconsider)
-        self.program = program
+        self.program, self.predicates, self._noted_calls = program, predicates, noted_calls
+        self.valid_keys: dict[bytes, tuple[str, ObservedKey]] = {}
         self.sent: list[AnyEvent] = []
         self.show_progress: Callable[[str], None] = lambda _: None
         self.actions: set[str] = set()
@@ -154,10 +165,13 @@ class CheckedRun(LiveCheck):
         kind = type(line.event), getattr(line.event, "code", None), line.returned
         if (
             kind in self._kinds
+            or self._noted_calls is None
+            or self._noted_calls[kind] >= _MAX_PROGRAMS_FOR_ACTIONS
             or count_checkpoints(self.program.header) > _MAX_CHECKPOINTS_FOR_ACTIONS
         ):
             return
         self._kinds.add(kind)
+        self._noted_calls[kind] += 1
         with suppress(*UNDECIDED_ERRORS):
             for outcome in step(follower.sample(line), line.event, rules):
                 if line.returned is None or outcome.status.satisfied_by(

@@ -1,6 +1,7 @@
 """Run one program on a system under test, and check the result of each call."""
 
 import dataclasses
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
@@ -16,7 +17,11 @@ from clusckpt.testkit.conformance.observations import decisive_parts, observatio
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.conformance.subkeys import observe_trees
-from clusckpt.testkit.exclusions import calls_without, start_without
+from clusckpt.testkit.exclusions import (
+    Predicate,
+    calls_without,
+    start_without,
+)
 from clusckpt.testkit.progress import progress_lines
 from clusckpt.testkit.systems.system import (
     Fault,
@@ -48,6 +53,8 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     reset: bool = True,
     reconsider: Reconsider | None = None,
     more: MoreCalls = lambda _: (),
+    predicates: Sequence[Predicate] = (),
+    noted_calls: Counter[object] | None = None,
 ) -> Execution:
     """Run a program until it ends, the system faults, or every reading is violated.
 
@@ -61,12 +68,20 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
         reset: whether to set the cluster up first; if not, `set_up` must have done so.
         reconsider: called to get a replacement when a rulebook rejects a line.
         more: generates calls after those of the program, from the results so far.
+        predicates: exclude values, beside the kinds in `capabilities`.
+        noted_calls: as for `CheckedRun`.
 
     Raises:
         UnusableInput: if the initial state is outside the sandbox; nothing is sent.
     """
-    judged = partial(CheckedRun, rulebooks=rulebooks, reconsider=reconsider)
-    excluded = capabilities.excluded_inputs if reset else ()
+    judged = partial(
+        CheckedRun,
+        rulebooks=rulebooks,
+        reconsider=reconsider,
+        predicates=predicates,
+        noted_calls=Counter() if noted_calls is None else noted_calls,
+    )
+    excluded = (*capabilities.excluded_inputs, *predicates) if reset else ()
     program = Program(start_without(excluded, program.start), program.events)
     confined, fault, refused = sandbox.confine(program), None, list[Fault]()
     run = None
@@ -108,7 +123,7 @@ def extend_run(
 
     With `in_burst`, more writes follow, so nothing is observed yet.
     """
-    calls = [*calls_without(capabilities.excluded_inputs, calls)]
+    calls = [*calls_without((*capabilities.excluded_inputs, *run.predicates), calls)]
     run.program = Program(run.program.start, (*run.program.events, *calls))
     asked = ObserveParams() if in_burst else observation_request(run.program, capabilities.observes)
     for line in _make_calls(system, capabilities, run, calls, asked, names, sparing=sparing):
@@ -197,7 +212,9 @@ def _make_calls(
         if sparing:
             beside = decisive_parts(run, TraceLine(number, last, answer.returned), beside)
         seen = observe_trees(system, capabilities, run.program, beside)
-        yield _validated_line(number, last, answer, seen, names)
+        yield _with_valid_keys(
+            partial(_validated_line, number, last, answer, names=names), seen, run
+        )
 
 
 def call_name(event: AnyEvent) -> str:
@@ -218,6 +235,29 @@ def _observation_after(event: AnyEvent, asked: ObserveParams) -> ObserveParams:
         return asked
     others = tuple(name for name in asked.checkpoints if fold(name) != fold(event.resource))
     return msgspec.structs.replace(asked, checkpoints=others)
+
+
+def _with_valid_keys(
+    validated: Callable[[Observation], TraceLine], seen: Observation, run: CheckedRun
+) -> TraceLine:
+    """Validate an observation, except for the keys that the run has already seen like this."""
+    replace, known = msgspec.structs.replace, run.valid_keys
+    texts = {
+        node: {key: msgspec.json.encode((key, values)) for key, values in tree.items()}
+        for node, tree in seen.registry.items()
+    }
+    new = {
+        node: {key: seen.registry[node][key] for key, text in tree.items() if text not in known}
+        for node, tree in texts.items()
+    }
+    line = validated(replace(seen, registry=new))
+    observed = line.observed or Observation()
+    for node, tree in new.items():
+        known.update(
+            zip(map(texts[node].__getitem__, tree), observed.registry[node].items(), strict=True)
+        )
+    registry = {node: dict(known[text] for text in tree.values()) for node, tree in texts.items()}
+    return replace(line, observed=replace(observed, registry=registry))
 
 
 def _validated_line(

@@ -43,7 +43,10 @@ from clusckpt.testkit.conformance.saved_progress import (
 from clusckpt.testkit.conformance.saved_traces import session_header
 from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule
 from clusckpt.testkit.conformance.shrinking import Shrinker
-from clusckpt.testkit.exclusions import start_without
+from clusckpt.testkit.exclusions import (
+    Predicate,
+    start_without,
+)
 from clusckpt.testkit.systems.system import Fault, SystemUnderTest
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
@@ -90,13 +93,18 @@ class QuickOptions:
         return ""
 
 
-def start_of(cases: Sequence[Case], capabilities: Capabilities) -> ResetParams:
+def start_of(
+    cases: Sequence[Case], capabilities: Capabilities, predicates: Sequence[Predicate] = ()
+) -> ResetParams:
     """Return one initial state for all these cases. Only the nodes N1 and N2 host resources."""
     nodes = node_names(capabilities.nodes or 2)
     owners = nodes[:2] if nodes[2:] else None
     registry: dict[str, WrittenTree] = {}
     # Each case is filtered alone, so that the limits on size do not depend on the other cases.
-    starts = [start_without(capabilities.excluded_inputs, _own_start(case)) for case in cases]
+    starts = [
+        start_without((*capabilities.excluded_inputs, *predicates), _own_start(case))
+        for case in cases
+    ]
     for start in starts:
         for node, tree in start.registry.items():
             if tree:
@@ -330,7 +338,9 @@ class _QuickRun:
         names = tuple(case.name for case in cases)
         if cases and names not in self._refused_resets:
             self._log("setting up the cluster")
-            if fault := self._session.reset(start_of(cases, self._session.capabilities)):
+            if fault := self._session.reset(
+                start_of(cases, self._session.capabilities, self._session.predicates)
+            ):
                 self._refused_resets[names] = f"the adapter cannot set up this case: {fault.detail}"
             else:
                 self._run_cases(cases)
@@ -338,11 +348,13 @@ class _QuickRun:
 
     def _run_cases(self, cases: list[Case]) -> None:
         session, capabilities = self._session, self._session.capabilities
-        whole, lines = start_of(cases, capabilities), list[TraceLine]()
+        whole, lines = start_of(cases, capabilities, session.predicates), list[TraceLine]()
         for case in cases:
             self._log(f"[{CASES.index(case) + 1}/{len(CASES)}] {case.name}")
             start = (
-                whole if "BackupClusterDatabase" in case.needs else start_of([case], capabilities)
+                whole
+                if "BackupClusterDatabase" in case.needs
+                else start_of([case], capabilities, session.predicates)
             )
             calls = tuple(
                 event for event in case.events if type(event).__name__ in capabilities.calls

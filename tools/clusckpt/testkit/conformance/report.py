@@ -24,9 +24,15 @@ from clusckpt.testkit.conformance.result import Finding, Result
 from clusckpt.testkit.conformance.saved_traces import check_command, saved_trace
 from clusckpt.testkit.conformance.session import RecordedFault
 from clusckpt.testkit.conformance.swarm import Feature, pairs_of, supported
+from clusckpt.testkit.exclusions import (
+    BY_PREDICATE,
+)
+from clusckpt.testkit.next_steps import exclusion_advice, regression_test
+from clusckpt.testkit.systems.objects import OPERATIONS
 from clusckpt.testkit.systems.system import FaultKind, output_lines
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import LIST_SUBKEYS
 from clusckpt_spec.formats.conformance import (
     CONFORMANCE_FORMAT,
@@ -165,7 +171,11 @@ def report(
             record(finding) for finding in result.refuted.values() if finding not in against
         ),
         faults=tuple(map(_fault_record, result.faults)),
-        excluded_inputs=result.capabilities.excluded_inputs,
+        excluded_inputs=(
+            *result.capabilities.excluded_inputs,
+            *[BY_PREDICATE] * result.has_predicates,
+        ),
+        additions=_additions(result),
         without_subkeys=LIST_SUBKEYS not in result.capabilities.calls,
         undecided=result.undecided,
         calls=dict(sorted(result.calls.items())),
@@ -207,12 +217,42 @@ def report(
     )
 
 
+_MOST_USEFUL = (
+    *(events.CaptureDelayPasses, events.NodeCrash, events.RegDeleteValue, events.RegDeleteTree),
+    *(events.ClusterResourceControl, events.DeleteClusterResource, events.BackupClusterDatabase),
+    *(events.FailClusterResource, events.NodeJoin, events.CryptGenKey),
+)
+"""Optional calls: those for rule 1, then deletions, which many tools miss, then other rules."""
+
+
+def _class_name(result: Result) -> str:
+    """Return the name of the class under test, which may be behind `Copier.serve`."""
+    tested = result.capabilities.implementation
+    is_class = tested.name.isidentifier() and not (tested.version or result.has_statuses)
+    return tested.name if is_class else ""
+
+
+def _additions(result: Result) -> tuple[str, ...]:
+    calls = result.capabilities.calls
+    missing = [kind for kind in _MOST_USEFUL if kind.__name__ not in calls]
+    if not _class_name(result):
+        return tuple(kind.__name__ for kind in missing)
+    return tuple(
+        f"{name}()" for kind in missing for name in OPERATIONS if OPERATIONS[name][0] is kind
+    )
+
+
 def _fault_record(recorded: RecordedFault) -> FaultRecord:
     fault, calls = recorded.fault, recorded.sent
     steps = [] if calls is None else program_lines(recorded.program.start, calls)
     output = output_lines("raised" if fault.kind is FaultKind.RAISES else "stderr", fault.output)
     return FaultRecord(
-        str(fault.kind), fault.method, fault.detail, fault.advice, recorded.times, (*steps, *output)
+        str(fault.kind),
+        fault.method,
+        fault.detail,
+        fault.advice,
+        recorded.times,
+        (*steps, *output, *exclusion_advice(recorded.program.start, calls or ())),
     )
 
 
@@ -297,7 +337,11 @@ def _finding_record(finding: Finding, result: Result, check: str) -> FindingReco
             *counterexample_lines(trace, violation),
             *output_lines("note", note.splitlines()),
             *output_lines("stderr", finding.execution.errors),
+            *exclusion_advice(trace.header, (line.event for line in trace.lines)),
         ),
+        regression_test=(*regression_test(trace, name),)
+        if (name := _class_name(result)) and finding in result.violations
+        else (),
         trace=tuple(dump_trace(saved_trace(finding, result)).splitlines()),
         instead_of=tuple(sorted(instead_of - {finding.rule})),
         steady=finding.steady,

@@ -18,7 +18,11 @@ from clusckpt.testkit.conformance.session import (
     Session,
 )
 from clusckpt.testkit.conformance.swarm import Pair
-from clusckpt.testkit.exclusions import excluding
+from clusckpt.testkit.exclusions import (
+    Exclusion,
+    excluding,
+    predicates_in,
+)
 from clusckpt.testkit.systems.system import SystemUnderTest
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities
@@ -56,7 +60,7 @@ class Plan:
     shrink: bool = True
     """Whether the random suite shrinks its failures."""
     max_shrinks: int = MAX_SHRINKS
-    excluded_inputs: tuple[str, ...] = ()
+    excluded_inputs: tuple[Exclusion, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -148,6 +152,7 @@ class Result:
     resumed: bool = False
     traces: tuple[Path, ...] = ()
     omits_cases: bool = False
+    has_predicates: bool = False
     with_untried_choices: frozenset[str] = frozenset()
 
     @property
@@ -207,6 +212,7 @@ def session_for(system: SystemUnderTest, capabilities: Capabilities, plan: Plan)
         sparing=plan.by_hand,
         own_choices=plan.readings == PRODUCT_READINGS,
         sandbox=plan.sandbox,
+        predicates=predicates_in(plan.excluded_inputs),
     )
 
 
@@ -227,6 +233,7 @@ def result_of(
     return Result(
         plan=plan,
         capabilities=session.capabilities,
+        has_predicates=bool(session.predicates),
         programs=programs,
         executions=session.executions,
         seconds=seconds,

@@ -5,14 +5,17 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from itertools import takewhile
 from random import Random
 from typing import Final
 
 import msgspec
 
+from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.blame import blame_substitutes, reportable_rules
+from clusckpt.testkit.conformance.awkward_data import catalogue_programs, unwritable_kinds
 from clusckpt.testkit.conformance.checked_run import Execution
-from clusckpt.testkit.conformance.clusters import walk_start
+from clusckpt.testkit.conformance.clusters import node_names, walk_cluster, walk_start
 from clusckpt.testkit.conformance.execution import MoreCalls
 from clusckpt.testkit.conformance.manual_programs import select_manual_programs
 from clusckpt.testkit.conformance.program import Program
@@ -28,10 +31,13 @@ from clusckpt.testkit.conformance.session import (
 )
 from clusckpt.testkit.conformance.shrinking import Shrinker
 from clusckpt.testkit.conformance.swarm import Swarm
-from clusckpt.testkit.conformance.walk import WALK_RULES, random_walk
+from clusckpt.testkit.conformance.walk import DEFAULT_ROOT, WALK_RULES, random_walk
+from clusckpt.testkit.exclusions import (
+    excluding,
+)
 from clusckpt.testkit.systems.objects import operations_of
 from clusckpt.testkit.systems.system import FaultKind, ShowsProgress, SystemUnderTest
-from clusckpt_spec.formats.adapter import Capabilities
+from clusckpt_spec.formats.adapter import Capabilities, ResetParams
 from clusckpt_spec.register import RuleID
 
 _BATCHES_PER_SWARM: Final = 100
@@ -39,6 +45,12 @@ _BATCHES_PER_SWARM: Final = 100
 
 MAX_CONSECUTIVE_NOT_RUN: Final = 100
 """Refused programs do not count against the budget, so the run ends after this many in a row."""
+
+MIN_BUDGET_FOR_CATALOGUE: Final = 10
+"""A run of fewer programs is a smoke test, and leaves the catalogue of awkward data out."""
+
+_BATCHES_BEFORE_CATALOGUE: Final = 3
+"""A bug that affects all data should show first, because a short program shrinks faster."""
 
 Progress = Callable[[int], None]
 """A callback that receives the number of programs run so far."""
@@ -143,6 +155,31 @@ class _SearchLoop:
             self.findings += self._findings_of_batch()
             batch += 1
             idle_batches = 0 if self.programs > made else idle_batches + 1
+            if batch == min(_BATCHES_BEFORE_CATALOGUE, len(self.scenarios)) and self._can_walk:
+                self._search_catalogue()
+
+    def _search_catalogue(self) -> None:
+        """Run the programs of awkward data. They come on top of the budget."""
+        session, plan, limit = self.session, self.plan, self.plan.budget.programs
+        if (limit and limit < MIN_BUDGET_FOR_CATALOGUE) or self._must_stop:
+            return
+        own = session.capabilities
+        nodes = node_names(own.nodes or 2)
+        layout = (("R1", "G1", (DEFAULT_ROOT,)),)
+        cluster = walk_cluster(layout, nodes, nodes[0], own.platform or "x64")
+        start = ResetParams(cluster, {nodes[0]: {DEFAULT_ROOT: {"v": 1}}})
+        excluded = (*own.excluded_inputs, *session.predicates)
+        programs = [*map(plan.sandbox.confine, catalogue_programs(start, excluded))]
+        session.capabilities = excluding(own, [*unwritable_kinds(session.system, own, programs)])
+        counts = self.programs, self.not_run
+        for program in takewhile(lambda _: not self._must_stop, programs[:limit]):
+            calls = tuple(call for call in program.events if type(call).__name__ in own.calls)
+            self.findings += self._findings_of(Program(program.start, calls))
+            self.programs, self.not_run = counts
+
+    @property
+    def _must_stop(self) -> bool:
+        return self._is_over() or bool(self.findings and not self.plan.keep_going)
 
     def _search_walk(self) -> None:
         self._walks += 1
@@ -199,7 +236,7 @@ class _SearchLoop:
             if isinstance(session.system, ShowsProgress):
                 session.system.start_program(number, len(programs), len(program.events))
             self.findings += self._findings_of(program)
-            if self._is_over() or (self.findings and not plan.keep_going):
+            if self._must_stop:
                 return
 
     def _batch(self, batch: int) -> Batch:
@@ -300,6 +337,9 @@ class _SearchLoop:
         return self._shrink(rule, names, execution, self.session.run_program)
 
     def _refutation(self, name: str, rule: RuleID, execution: Execution) -> Finding:
+        is_decisive = len(self.session.refuted) == len(self.plan.readings) and not self.findings
+        if self.plan.readings == PRODUCT_READINGS and not is_decisive:
+            return Finding(rule, (name,), execution, steady=True)  # Nobody asked about this one.
         again = partial(self.session.run_under_reading, name=name)
         return self._shrink(rule, (name,), execution, again)
 

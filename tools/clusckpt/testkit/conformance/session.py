@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Final, Protocol, runtime_checkable
+from typing import Final
 
 import msgspec
 
@@ -29,8 +29,18 @@ from clusckpt.testkit.conformance.own_choices import OwnChoices, has_many_roots
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
-from clusckpt.testkit.exclusions import start_without
-from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
+from clusckpt.testkit.exclusions import (
+    Predicate,
+    own_predicates,
+    start_without,
+)
+from clusckpt.testkit.systems.system import (
+    Fault,
+    FaultKind,
+    Restartable,
+    SystemFault,
+    SystemUnderTest,
+)
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities, Observable, ResetParams
@@ -44,19 +54,6 @@ MAX_REFUSALS: Final = 10
 
 MAX_CONSECUTIVE_FAULTS: Final = 5
 """The run ends after this many consecutive faults."""
-
-
-@runtime_checkable
-class Restartable(Protocol):
-    """A system under test that can be restarted after a fault."""
-
-    def restart(self) -> object:
-        """Restart the system.
-
-        Raises:
-            SystemFault: if it does not start.
-        """
-        ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,6 +85,7 @@ class Session:
         sparing: bool = False,
         own_choices: bool = False,
         sandbox: Sandbox = DEFAULT_SANDBOX,
+        predicates: Sequence[Predicate] = (),
     ) -> None:
         """Start a session on a system that has been initialized and has these capabilities.
 
@@ -102,6 +100,7 @@ class Session:
         self.answered: set[str] = set()
         self.with_status: set[str] = set()
         self.system, self.capabilities = system, capabilities
+        self.predicates = (*predicates, *own_predicates(system, capabilities))
         self.readings = tuple(readings)
         self.rulebooks: dict[str, Rulebook] = {
             reading.name: tolerant_rulebook(reading) for reading in readings
@@ -114,6 +113,7 @@ class Session:
         self.unsupported: Counter[str] = Counter()
         self.refusals: dict[str, str] = {}
         self.actions: set[str] = set()
+        self._noted_calls: Counter[object] = Counter()
         self.undecided = 0
         self.executions = 0
         self._was_observed: dict[Observable, bool] = {}
@@ -169,6 +169,7 @@ class Session:
             program,
             list(self.rulebooks.values()),
             reconsider=self._reconsider,
+            noted_calls=self._noted_calls,
         )
         run.unsupported.update(refused)
         run.refusals.update(refusals or {})
@@ -281,6 +282,8 @@ class Session:
             sandbox=self._sandbox,
             reset=reset,
             more=more,
+            predicates=self.predicates,
+            noted_calls=self._noted_calls,
             reconsider=self._reconsider,
         )
 

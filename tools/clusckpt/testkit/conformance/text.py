@@ -1,14 +1,18 @@
 """Format a conformance report as text."""
 
 import textwrap
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import groupby
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import groupby, islice
+
+from msgspec.structs import replace
 
 from clusckpt.files.messages import counted, escaped
+from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.pages.console import PLAIN_WIDTH, wrapped
 from clusckpt.pages.counterexample import fitted
 from clusckpt.pages.descriptions import describe_mismatch
 from clusckpt.testkit.conformance.subkeys import NOT_CHECKED
+from clusckpt.testkit.next_steps import MAX_SHOWN_TEST
 from clusckpt_spec.formats.conformance import (
     NOT_SELECTED,
     ConformanceReport,
@@ -16,6 +20,7 @@ from clusckpt_spec.formats.conformance import (
     FindingRecord,
 )
 from clusckpt_spec.register import RuleID
+from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 
 _RARELY_TRIED = 5
 """Coverage items with fewer programs than this are listed as rarely tried."""
@@ -33,6 +38,8 @@ def text(
     document: ConformanceReport, *, coverage: bool = False, width: int = PLAIN_WIDTH
 ) -> tuple[str, ...]:
     """Return the lines of the report. `coverage` adds what was tested."""
+    if document.verdict == "conforms" and not (coverage or document.suite):
+        return tuple(map(escaped, _short_pass(document)))
     lines = (
         _headline(document),
         *_findings(document, width),
@@ -41,7 +48,7 @@ def text(
         *_details(document),
         *_extent(document),
         *_cases(document),
-        *_other_readings(document),
+        *(_other_readings(document) if coverage or not _has_default_readings(document) else ()),
         *((*_coverage(document), *_pairs(document), *_rules(document)) if coverage else ()),
         "",
         *_not_tested_lines(document),
@@ -51,6 +58,43 @@ def text(
         _summary(document),
     )
     return tuple(map(escaped, lines))  # Names and messages come from the implementation.
+
+
+def _has_default_readings(document: ConformanceReport) -> bool:
+    return [entry.reading for entry in document.readings] == [r.name for r in PRODUCT_READINGS]
+
+
+def _short_pass(document: ConformanceReport) -> Iterator[str]:
+    yield _headline(document)
+    tested = {rule.rule for rule in document.rules if rule.verdict != "not exercised"}
+    yield from (f"  {line}" for line in seven_rules_tested(tested))
+    yield from _details(replace(document, without_status=()))
+    yield from islice(_extent(document), 1 if document.undecided else 0)
+    yield from () if _has_default_readings(document) else _other_readings(document)
+    if document.excluded_inputs:
+        yield from _wrapped_list("  excluded input", document.excluded_inputs)
+    if document.without_subkeys:
+        yield f"  {NOT_CHECKED}"
+    if additions := document.additions[: 2 - document.without_subkeys]:
+        yield f"  to test more, add {' and '.join(additions)}"
+    yield f"  seed {document.seed}; --coverage lists what was tested, and what was refused"
+    yield from _warning_lines(document)
+    yield _summary(document)
+
+
+_SEVEN_RULES = (
+    *("capture", "offline change", "restore", "deletion", "backup", "shared key"),
+    "control codes",
+)
+
+
+def seven_rules_tested(tested: Collection[str]) -> list[str]:
+    """Return a line with those of Microsoft's seven rules that were tested, and one of the rest."""
+    names = {rule.id: f"{n + 1} {_SEVEN_RULES[n]}" for n, rule in enumerate(PAGE_RULES)}
+    done, rest = (
+        ", ".join(names[r] for r in names if (r in tested) is is_in) for is_in in (True, False)
+    )
+    return [f"Microsoft's rules tested: {done or 'none'}", *[f"not tested: {rest}"] * bool(rest)]
 
 
 def caveats(document: ConformanceReport) -> tuple[str, ...]:
@@ -170,8 +214,9 @@ def _scope(document: ConformanceReport) -> str:
     if document.without_status:
         parts.append(f"no status checked for {counted(len(document.without_status), 'call')}")
     if document.always_refused:
+        refused = [name.split()[-1] for name in document.always_refused]
         parts.append(
-            f"always refused: {', '.join(name.split()[-1] for name in document.always_refused)}"
+            f"always refused: {counted(len(refused), 'call') if refused[1:] else refused[0]}"
         )
     return "; ".join(parts)
 
@@ -252,6 +297,8 @@ def _findings(document: ConformanceReport, width: int) -> Iterator[str]:
             yield f"   check    {finding.check}"
         else:
             yield "   trace    --artifacts FOLDER saves the full trace; the JSON report has it too"
+        if 0 < sum(map(len, finding.regression_test)) <= MAX_SHOWN_TEST:
+            yield from ("", "To keep it as a pytest test:", *finding.regression_test)
     if more := len(findings) - len(shown):
         yield ""
         yield f"{counted(more, 'more case')} failed; to see one, run it alone with --case NAME"

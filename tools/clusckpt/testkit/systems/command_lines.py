@@ -16,6 +16,7 @@ import msgspec
 from clusckpt.files.messages import escaped
 from clusckpt.pages.powershell import quoted_for_powershell
 from clusckpt_model.containers import InvalidContainer, parse_container
+from clusckpt_model.registry import value_of
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl, RegSetValueEx
@@ -197,7 +198,7 @@ def _set_value_template(event: RegSetValueEx) -> str:
 def _reg_file_data(value: RawValue) -> str:
     """Format a value in .reg file syntax, as its type number and bytes."""
     pairs = [value.hex[index : index + 2] for index in range(0, len(value.hex), 2)]
-    return f"hex({RegistryType[value.type].value:x}):{','.join(pairs)}"
+    return f"hex({value_of('', value).type:x}):{','.join(pairs)}"
 
 
 def _control_code_template(event: ClusterResourceControl) -> str:

@@ -11,6 +11,7 @@ from clusckpt.testkit.systems.console_view import ask_observation, status_fault
 from clusckpt.testkit.systems.prompts import BACK, AnswerUndone, Check, Dialogue, SessionEnded
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_model.names import fold
+from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import (
     ADAPTER_PROTOCOL,
@@ -191,7 +192,7 @@ def _setup_instructions(start: ResetParams) -> Iterator[str]:
     for node, tree in start.registry.items():
         for key, values in tree.items():
             shown = ", ".join(
-                f"{name or '(Default)'} = {value!r}" for name, value in values.items()
+                f"{describe_name(name)} = {value!r}" for name, value in values.items()
             )
             yield f"on {node} the key HKLM\\{key}: {shown or 'no values'}"
     for node, containers in start.containers.items():

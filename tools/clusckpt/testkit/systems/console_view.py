@@ -19,6 +19,7 @@ from clusckpt.testkit.systems.reg_query import (
     printed_keys,
 )
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.adapter import NamedValues, ObserveParams
@@ -152,7 +153,7 @@ def _ask_key(
     values: dict[str, WrittenValue | None] = {}
     for name in names:
         if fold(key) not in printed or not printed[fold(key)].covers(name):
-            question = f"{query}: what is the value {name or '(Default)'}? Enter {_VALUE}"
+            question = f"{query}: what is the value {describe_name(name)}? Enter {_VALUE}"
             answer = ask(question, partial(_value_fault, key=key, name=name))
             if answer == _UNSEEN:
                 return _UNSEEN

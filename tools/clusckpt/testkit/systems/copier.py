@@ -6,6 +6,10 @@ from collections.abc import Collection, Iterable, Mapping
 from contextlib import redirect_stdout
 from typing import Any
 
+from clusckpt.testkit.exclusions import (
+    Exclusion,
+    as_list,
+)
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.rpc import serve
 from clusckpt_model.names import SEPARATOR, Folded, fold
@@ -23,13 +27,14 @@ class Copier(ABC):
     If you define `__init__`, create your empty registries first, and then call this one.
 
     Attributes:
-        excluded_inputs: the kinds of input that the tests must leave out, such as "nuls".
+        excluded_inputs: what the tests must leave out: kinds of input such as "nuls", and
+            functions of `(key, name, value)`.
 
     >>> Copier.from_bytes(*Copier.to_bytes("text"))
     'text'
     """
 
-    excluded_inputs: Collection[str] = ()
+    excluded_inputs: Collection[Exclusion] = ()
 
     def __init__(self, cluster: Cluster, registry: dict[str, WrittenTree]) -> None:
         """Write the initial registries, and capture each root on the owner of its group."""
@@ -42,8 +47,7 @@ class Copier(ABC):
         self.__running: list[str] = []  # providers first
         self.__stranded: list[str] = []
         if type(self).create_key is Copier.create_key and not hasattr(self, "delete_value"):
-            own = self.excluded_inputs
-            self.excluded_inputs = (*([own] if isinstance(own, str) else own), "empty-keys")
+            self.excluded_inputs = (*as_list(self.excluded_inputs), "empty-keys")
         for node, tree in registry.items():
             self.__load(node, tree)
         for resource in cluster.resources:

@@ -8,7 +8,11 @@ from traceback import format_exception
 from typing import Any, Final, NoReturn, Protocol
 
 from clusckpt.files.messages import MAX_ADAPTER_CHARACTERS, cut
-from clusckpt.testkit.exclusions import input_kinds
+from clusckpt.testkit.exclusions import (
+    Predicate,
+    input_kinds,
+    predicates_in,
+)
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_model.registry.serialization import tree_from_written, written_tree
@@ -16,6 +20,7 @@ from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import (
     ADAPTER_PROTOCOL,
+    EXCLUDES,
     LIST_SUBKEYS,
     Answer,
     Capabilities,
@@ -126,6 +131,7 @@ class ObjectSystem:
         self._factory, self._plain_clusters = factory, plain_clusters
         self.target: Any = None
         self._nodes: tuple[str, ...] = ()
+        self._predicates: tuple[Predicate, ...] = ()
         self._down: set[str] = set()
         self._failed: set[str] = set()
         self._groups: dict[str, str] = {}
@@ -144,6 +150,8 @@ class ObjectSystem:
         with suppress(AttributeError, TypeError, ValueError):
             signature(self.target.list_subkeys).bind("node", "key")
             calls.add(LIST_SUBKEYS)
+        self._predicates = predicates_in(getattr(self.target, "excluded_inputs", ()))
+        calls |= {EXCLUDES} if self._predicates else set()
         observes = tuple(part for part, name in _OBSERVERS.items() if self.has(name))
         return Capabilities(
             ADAPTER_PROTOCOL,
@@ -275,6 +283,10 @@ class ObjectSystem:
         message = f"list_subkeys returned {cut(repr(names))}; expected a list of names"
         raise TypeError(message)
 
+    def excludes(self, key: str, name: str, value: WrittenValue) -> bool:
+        """Return whether a predicate of the object excludes a value."""
+        return any(test(key, name, value) for test in self._predicates)
+
     def _read(self, node: str, key: str, names: tuple[str, ...]) -> ObservedKey:
         values = self.target.read_key(node, key)
         if values is None:
@@ -282,6 +294,8 @@ class ObjectSystem:
         if not isinstance(values, Mapping):
             message = f"read_key returned {values!r}; expected a dict of values or None"
             raise TypeError(message)
+        if values.keys() <= {*names}:
+            return dict.fromkeys(name for name in names if name not in values) | {**values}
         # Spell a name as it was written, unless the object wrongly has it in two spellings.
         present = Counter(map(fold, values))
         spelling = {fold(name): name for name in names if present[fold(name)] == 1}

@@ -34,9 +34,11 @@ from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.adapter import (
     ADAPTER_PROTOCOL,
+    EXCLUDES,
     LIST_SUBKEYS,
     Answer,
     Capabilities,
+    ExcludesParams,
     Implementation,
     InitializeParams,
     ListSubkeysParams,
@@ -46,6 +48,7 @@ from clusckpt_spec.formats.adapter import (
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import LEAST_STATUS, MOST_STATUS, Observation
+from clusckpt_spec.formats.values import WrittenValue
 
 T = TypeVar("T")
 
@@ -331,6 +334,10 @@ class ProcessSystem:
     def list_subkeys(self, node: str, key: str) -> list[str]:
         """Request the names of the direct subkeys of a key."""
         return self._ask(LIST_SUBKEYS, ListSubkeysParams(node, key), list[str])
+
+    def excludes(self, key: str, name: str, value: WrittenValue) -> bool:
+        """Ask whether tests must leave a value out."""
+        return self._ask(EXCLUDES, ExcludesParams(key, name, value), bool)
 
     def error_lines(self) -> tuple[str, ...]:
         """Return the last lines that the adapter has written to standard error since its reset."""

@@ -13,7 +13,9 @@ from clusckpt.files.messages import cut
 from clusckpt.files.trace_line import CALLS
 from clusckpt.testkit.systems.system import FaultKind, ListsSubkeys, SystemFault, SystemUnderTest
 from clusckpt_spec.formats.adapter import (
+    EXCLUDES,
     LIST_SUBKEYS,
+    ExcludesParams,
     InitializeParams,
     ListSubkeysParams,
     ObserveParams,
@@ -235,6 +237,10 @@ def _methods(system: SystemUnderTest) -> dict[str, Method]:
     if isinstance(system, ListsSubkeys):
         methods[LIST_SUBKEYS] = lambda given: system.list_subkeys(
             *msgspec.structs.astuple(_parameters(given, ListSubkeysParams))
+        )
+    if excludes := getattr(system, EXCLUDES, None):
+        methods[EXCLUDES] = lambda given: excludes(
+            *msgspec.structs.astuple(_parameters(given, ExcludesParams))
         )
     return methods | {call: _call_handler(system, call) for call in CALLS}
 

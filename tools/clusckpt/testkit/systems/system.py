@@ -43,6 +43,19 @@ class SystemUnderTest(Protocol):
 
 
 @runtime_checkable
+class Restartable(Protocol):
+    """A system under test that can be restarted after a fault."""
+
+    def restart(self) -> object:
+        """Restart the system.
+
+        Raises:
+            SystemFault: if it does not start.
+        """
+        ...
+
+
+@runtime_checkable
 class ListsSubkeys(Protocol):
     """A system under test that can show subkeys which no test has named."""
 
