@@ -247,7 +247,8 @@ def test_rules_table_json_has_a_cell_for_each_reading() -> None:
     by_reading = {cell["reading"]: cell for cell in cells}
 
     assert list(by_reading) == list(READINGS)
-    assert by_reading["kb174070"]["incidents"] == ["rc01-service-root-key"]
+    assert by_reading["kb174070"]["properties"]
+    assert by_reading["kb174070"]["incidents"] == []  # In each, the change was captured already.
     assert by_reading["mscs-page"]["empty"]["properties"] == (
         "the reading has no save at offline (A2)"
     )

@@ -57,7 +57,7 @@ class WinregCopier(MemoryCopier):
         for path in paths:
             key = winreg.OpenKey(HKLM, path)
             subkeys, values, _ = winreg.QueryInfoKey(key)
-            paths += [f"{path}\\{winreg.EnumKey(key, index)}" for index in range(subkeys)]  # noqa: B909
+            paths += [f"{path}\\{winreg.EnumKey(key, index)}" for index in range(subkeys)]
             rows = (winreg.EnumValue(key, index) for index in range(values))
             self.write_tree(node, {path: {n: self.from_bytes(*encoded(d, k)) for n, d, k in rows}})
 

@@ -29,13 +29,13 @@ class MemoryCopier(Copier):
 
     def __find(self, node: str, key: str) -> _Key | None:
         found: _Key | None = self.__hives[node]
-        for name in key.split(SEPARATOR) if key else ():
+        for name in filter(None, key.split(SEPARATOR)):
             found = found and found.subkeys.get(fold(name))
         return found
 
     def __create(self, node: str, key: str) -> _Key:
         found = self.__hives[node]
-        for name in key.split(SEPARATOR):
+        for name in filter(None, key.split(SEPARATOR)):
             found = found.subkeys.setdefault(fold(name), _Key(name))
         return found
 
