@@ -92,12 +92,13 @@ class NewName(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class NewOwners(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A resource whose possible owners the repair restricts."""
+    """A resource whose possible owners the repair restricts. Its group moves to any `owner`."""
 
     resource: str
     group: str
     before: tuple[str, ...]
     after: tuple[str, ...]
+    owner: str = ""
 
 
 class Command(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
@@ -119,7 +120,7 @@ class Repair(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
 
     `commands` applies the changes in an order that loses no data. `fewest` is true if the number of
     changes is proved minimal. `costs` describes the downtime and manual work. `choices` lists
-    alternatives for keys that cannot be renamed.
+    the alternatives.
     """
 
     names: tuple[NewName, ...] = ()
@@ -207,11 +208,17 @@ class Meeting(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class Failure(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """The effect of a simultaneous failure of one or more nodes."""
+    """The effect of a simultaneous failure of one or more nodes.
+
+    `avoided` has the collisions that only preferred owners prevent. `is_partial` is true if there
+    may be others than those in `live`, because the input is incomplete or has too many.
+    """
 
     failed: tuple[str, ...]
     moves: tuple[Move, ...] = ()
     live: tuple[Meeting, ...] = ()
+    avoided: tuple[Meeting, ...] = ()
+    is_partial: bool = False
 
 
 class Seen(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -1,5 +1,9 @@
 """Simulated node failures move groups and make the expected conflicts live."""
 
+from itertools import combinations, permutations, product
+from random import Random
+
+import pytest
 from hypothesis import given, settings
 
 from clusckpt.design.collisions import Conflict, find_conflicts
@@ -68,6 +72,41 @@ def test_failure_count_is_sufficient_and_minimal(cluster: Cluster) -> None:
         assert now == (needed == 0)
         if needed > 1:
             assert not any(one in [live.conflict for live in after.live] for after in singles[one])
+
+
+def _targets(group, hosts, down, by_id):
+    """Apply each source literally, for one order of node IDs."""
+    available = [node for node in by_id if node in hosts and node not in down]
+    if group.owner not in down or not group.preferred_owners:
+        return {*available} if group.owner in down else {group.owner}
+    ring = [*dict.fromkeys((*group.preferred_owners, *by_id))]
+    orders = ring, (ring * 2)[ring.index(group.owner) :]
+    return {node for order in orders for node in [n for n in order if n in available][:1]}
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_table_equals_brute_force_with_preferred_owners(seed) -> None:
+    rng, nodes = Random(seed), (*NODES, "N4", "N5")  # noqa: S311 - seeded test data
+    for _ in range(15):
+        hosts = tuple(rng.sample(nodes, rng.randint(2, 5)))
+        groups = [
+            Group(name, rng.choice(hosts), tuple(rng.sample(nodes, rng.randint(0, 5))))
+            for name in ("GA", "GB")
+        ]
+        plain = design(*groups, owners=hosts)
+        simulator = failures(Cluster(plain.format, nodes, plain.groups, plain.resources))
+        for down in (*combinations(nodes, 1), *combinations(nodes, 2)):
+            places = {
+                g.name: {n for ids in permutations(nodes) for n in _targets(g, hosts, down, ids)}
+                for g in groups
+            }
+            meets = [first == second for first, second in product(*places.values())]
+            found = simulator.after(down)
+
+            assert {move.group: {*move.nodes} for move in found.moved} == {
+                g.name: places[g.name] for g in groups if g.owner in down
+            }
+            assert [live.certain for live in found.live] == [all(meets)] * any(meets)
 
 
 def _is_live(conflict: Conflict, found: FailureSimulator, failed: tuple[str, ...]) -> bool:

@@ -19,7 +19,7 @@ from clusckpt.cli.options import (
     resolve_reading,
     save_pseudonyms,
 )
-from clusckpt.cli.output import open_report, write_json, write_rendered
+from clusckpt.cli.output import open_report, stderr_console, write_json, write_rendered
 from clusckpt.design.fleet.discovery import EVERY_ENTRY
 from clusckpt.design.repairs import RepairStrategy
 from clusckpt.design.review import (
@@ -314,7 +314,7 @@ def validate_options(context: typer.Context) -> None:
 def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> str:
     """Return the review in a format other than text and JSON."""
     # Imported here because most runs need none of them.
-    from clusckpt.design.review.formats.diff import diff
+    from clusckpt.design.review.formats.diff import diff, left_out
     from clusckpt.design.review.formats.graphs import dot, graphml
     from clusckpt.design.review.formats.markdown import markdown
     from clusckpt.design.review.formats.page import page
@@ -325,8 +325,10 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
 
     given = reviewed.given
     renderers: Mapping[ReviewFormat, Callable[[], str]] = {
-        ReviewFormat.HTML: lambda: page(document, given.cluster, reviewed.options.rules),
-        ReviewFormat.MARKDOWN: lambda: markdown(document, given.cluster),
+        ReviewFormat.HTML: lambda: page(
+            document, given.cluster, reviewed.options.rules, given.hashes
+        ),
+        ReviewFormat.MARKDOWN: lambda: markdown(document, given.cluster, given.hashes),
         ReviewFormat.SARIF: lambda: sarif(document, find_origins(given)),
         ReviewFormat.SVG: lambda: svg(document, given.cluster),
         ReviewFormat.DOT: lambda: dot(document, given.cluster),
@@ -334,6 +336,8 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
         ReviewFormat.DIFF: lambda: diff(document, given.files),
         ReviewFormat.POWERSHELL: lambda: powershell(document, given.cluster),
     }
+    for line in left_out(document) if form is ReviewFormat.DIFF else ():
+        stderr_console().print(line)
     return _with_errors(form, renderers[form](), document.errors)
 
 

@@ -82,11 +82,12 @@ def review_html(
     from clusckpt.design.review.formats.page import page  # noqa: PLC0415 - slow to import
 
     place, advice = "review_html", "use review_html(review(design, witness=True), design)"
-    cluster = _read(place, design, more).cluster
-    if not _is_review_of(document, cluster):
+    given = _read(place, design, more)
+    if not _is_review_of(document, given.cluster):
         came = "a first argument that is not a review of this design"
         raise UnusableInput(place, None, came, "the result of review for the same design", advice)
-    return page(document, cluster, rulebook(named_reading(place, reading or document.reading)))
+    rules = rulebook(named_reading(place, reading or document.reading))
+    return page(document, given.cluster, rules, given.hashes)
 
 
 def _is_review_of(document: object, cluster: Cluster) -> bool:

@@ -19,6 +19,7 @@ from dataclasses import replace
 
 from clusckpt.files.key_checks import CONTROL_CHARACTER
 from clusckpt.files.messages import quoted
+from clusckpt.importers.aliases import ALIASES
 from clusckpt.importers.backstop import excerpt
 from clusckpt.importers.checkpoint_list import parse_checkpoint, resources_after
 from clusckpt.importers.cluster_call import ClusterCall, Switch, parse_call, unquoted
@@ -33,6 +34,7 @@ from clusckpt.importers.effects import (
     names_database,
 )
 from clusckpt.importers.facts import UNKNOWN_REMOVAL, Action, Change, Facts, Unread
+from clusckpt.importers.indirect_effects import runs_code_later
 from clusckpt.importers.pasted_text import PROMPT, normalize_command
 from clusckpt.importers.powershell.commands import unapplied_commands
 from clusckpt.importers.powershell.console_text import PRINTED
@@ -69,6 +71,10 @@ _CONTROL = re.compile(
 )
 """What can precede a command in a batch file."""
 _COMMENT = re.compile(r"[\s@]*+(?:rem\b|:|#)", re.IGNORECASE)
+_ASSIGNMENT = re.compile(r'\bset ++"?(\w++)=([^\n&]*+)')
+_VARIABLE = re.compile(r"([%!])(\w++)\1")
+_MAX_EXPANSION = 8_191
+"""The longest command line of cmd.exe."""
 _EXPORT_ADVICE = r"export the cluster database instead: reg.exe export HKLM\Cluster cluster.reg"
 
 
@@ -132,6 +138,9 @@ class _LineReader:
         self._has_checkpoints = printed is not None and any(
             entry.registry_checkpoints or entry.crypto_checkpoints for entry in printed.resources
         )
+        self._values: dict[str, list[str]] = {}
+        for name, value in _ASSIGNMENT.findall(contents.text.lower()):
+            self._values.setdefault(name, []).append(value.strip().removesuffix('"'))
         self.cluster = ""
         self.changes: list[Change] = []
         self.unread: list[Unread] = []
@@ -147,7 +156,7 @@ class _LineReader:
             switches = _checkpoint_switches(name, arguments)
             if not switches and not is_code:
                 continue
-            effect = effect_of(name, arguments, near_database=self._near_database)
+            effect = self._effect(name, arguments)
             try:
                 if switches:
                     self._check_checkpoint_call(numbers, line, parse_call(arguments), switches)
@@ -165,6 +174,20 @@ class _LineReader:
             if effect_or_none := max(others.values(), default=None):
                 reason = NOT_KNOWN[effect_or_none]
                 self.unread.append(Unread(number, excerpt(line), reason, effect=effect_or_none))
+
+    def _effect(self, name: str, arguments: str) -> Effect:
+        """Classify a command, also with every value that the file gives to its variables."""
+        text = arguments.lower().strip()
+        for _ in range(3):
+            text = _VARIABLE.sub(
+                lambda found: " ".join(self._values.get(found[2], [found[0]])[:10])[
+                    :_MAX_EXPANSION
+                ],
+                text[:_MAX_EXPANSION],
+            )
+        if runs_code_later(ALIASES.get(name, name), text):
+            return Effect.LATER_CODE
+        return effect_of(name, arguments, near_database=self._near_database)
 
     def _check_checkpoint_call(
         self, numbers: range, line: str, call: ClusterCall, switches: list[re.Match[str]]

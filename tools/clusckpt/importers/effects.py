@@ -176,7 +176,11 @@ _BLOCK = re.compile(r"(?:(?!\s-f)[^{])*?[\s:]\{")
 """Arguments with a block, and without -FilePath before it."""
 _BLOCK_IN_VARIABLE = re.compile(r"-(?:scriptblock|process)[ :]++[$(]")
 _RUNS_BLOCK = frozenset({"invoke-command", "start-job", "foreach", "foreach-object"})
-_PROPERTIES = frozenset({"name", "id", "state", "ownernode", "ownergroup", "resourcetype"})
+_PROPERTIES = frozenset(
+    "name id state ownernode ownernodes ownergroup resourcetype grouptype clusterobject cluster "  # noqa: SIM905
+    "description displayname fullname nodename status value count length path priority "
+    "dependencyexpression resource quorumresource sharedvolumeinfo address".split()
+)
 """What `ForEach-Object` may read by name. Any other name may be that of a method."""
 _IMPORTS = frozenset({"import-module", "using", "add-type"})
 _IMPORT = re.compile(
@@ -234,7 +238,9 @@ _COMMAND = re.compile(
 _CLEARLY_CODE = re.compile(r"iex|wmic|call|[^ ]*\.(?:ps1|bat|cmd|vbs|exe)")
 _CMDLET = re.compile(r"(?<![\w$-])[a-z]++-cluster\w*+(?![.-]\w)")
 _CLUSTER_EXE = re.compile(
-    r"""(?: (?P<in_path>\\cluster) | (?<![\w$-])cluster(?:\.exe)? ) ["']?\s
+    r"""(?: (?P<in_path>\\cluster)
+      | (?P<as_value>-(?:\w*name|value|property|label|description)[ :]++["']?cluster)
+      | (?<![\w$-])cluster(?:\.exe)? ) ["']?\s
     (?P<arguments>[^|&;`)}\n]*+)""",
     re.VERBOSE,
 )
@@ -302,7 +308,10 @@ def _is_harmless(name: str, arguments: str, *, near_database: bool) -> bool:
     if name in _RUNS_BLOCK:  # the code in the block is classified on its own
         is_loop = name == "foreach" and re.match(r"\(\$\w++ in ", arguments)
         has_block = _BLOCK.match(f" {arguments}") and not _BLOCK_IN_VARIABLE.search(arguments)
-        return bool(is_loop or has_block) or arguments in _PROPERTIES
+        return (
+            bool(is_loop or has_block)
+            or arguments.removeprefix("-membername ").strip("'\"") in _PROPERTIES
+        )
     if name in _IMPORTS:
         named = _IMPORT.fullmatch(arguments)
         return named is not None and {*re.findall(r"[\w.-]++", named["modules"] or "")} <= modules
@@ -362,11 +371,12 @@ def named_effects(text: str) -> dict[str, Effect]:
     """Return the cluster commands that are named anywhere in a text and need a report."""
     text = text.lower().replace("`\n", " ")
     found = {name: CMDLETS[name] for name in _CMDLET.findall(text) if name in CMDLETS}
-    for in_path, arguments in _CLUSTER_EXE.findall(text):
+    for in_path, as_value, arguments in _CLUSTER_EXE.findall(text):
         call = parse_call(arguments)
         # A key or a folder can have the same name, as in `reg query HKLM\Cluster /s`.
         is_program = call.kind or any(("", switch.name) in SWITCHES for switch in call.switches)
-        if call.switches and (is_program or not in_path):
+        # So can the value of a parameter, as in `-Name "Cluster" -Value 1`.
+        if call.switches and (is_program or not (in_path or as_value)):
             found[f"cluster {arguments}"] = effect_of("cluster", arguments)
     return {command: effect for command, effect in found.items() if effect in NOT_KNOWN}
 

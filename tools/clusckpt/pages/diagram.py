@@ -72,6 +72,9 @@ def detect_moves(
             node = Folded(owner)
             detected += _captures(before, after, root, node)
             detected += _restores(before, after, root, node, (event, possible))
+    # A capture can follow from a restore on its node. A save before a move is on another node.
+    restored = {move.node for move in detected if move.kind is MoveKind.RESTORE}
+    detected.sort(key=lambda move: move.kind is MoveKind.CAPTURE and move.node in restored)
     return (*detected, *_losses(before, after, event))
 
 

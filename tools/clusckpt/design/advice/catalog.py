@@ -235,7 +235,7 @@ SERVICE_ROOT_KEY = Advice(
     ),
     source="KB290651; Microsoft directory services blog (AskDS), clustered certification authority",
     example=example_design(r"SYSTEM\CurrentControlSet\Services\MSExchangeSA"),
-    roots=r"SYSTEM\\CURRENTCONTROLSET\\SERVICES\\[^\\]++",
+    roots=r"SYSTEM\\CURRENTCONTROLSET\\SERVICES\\(?!CERTSVC\Z)[^\\]++",
 )
 
 

@@ -1,16 +1,18 @@
 """Simulate node failures: where groups move, and which conflicts become live.
 
 A conflict is live when both of its resources are on the same node or, if copies are replicated,
-when one is on a node that receives those of the other. A group moves to its first
-preferred owner that is up and can host the whole group; the service selects "based on preferences
-and limitations on where the resources in the group can be owned" ([MS-CMRP] 3.1.4.1.52). Without
-such an owner, it may move to any node that can host it.
+when one is on a node that receives those of the other.
+
+The sources disagree on where a group goes, so every node that one of them allows is a target.
+Console help says that the most preferred owner wins. KB299631 says that it is the next available
+node in a circular list: the preferred owners, then the other nodes by ID. A design does not show
+the IDs. Without preferred owners, the target is random.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
-from clusckpt.design.collisions.hosts import hosts_of_groups
+from clusckpt.design.collisions.hosts import ANYWHERE, hosts_of_groups
 from clusckpt.design.collisions.pairs import Conflict
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, Group
@@ -51,11 +53,12 @@ class LiveConflict:
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """The result of a simultaneous failure of some nodes."""
+    """The result of a simultaneous failure. Only preferred owners prevent `avoided` conflicts."""
 
     failed: tuple[str, ...]
     moved: tuple[Failover, ...]
     live: tuple[LiveConflict, ...]
+    avoided: tuple[LiveConflict, ...] = ()
 
 
 class FailureSimulator:
@@ -70,42 +73,47 @@ class FailureSimulator:
             for entry in (conflict.first, conflict.second)
         }
         self._nodes = {fold(node): node for node in cluster.nodes}
-        self._hosts = hosts_of_groups(cluster)
-        self._groups = [
-            group
-            for group in cluster.groups
-            if group.owner is not None and fold(group.name) in involved
-        ]
+        self._hosts, self._groups = hosts_of_groups(cluster), cluster.groups
+        self._involved = [group for group in cluster.groups if fold(group.name) in involved]
 
-    def after(self, failed: Iterable[str]) -> Failure:
-        """Return the result of a failure of these nodes. Names are case-insensitive."""
+    def after(self, failed: Iterable[str], *, every_group: bool = True) -> Failure:
+        """Return the result of a failure. Without `every_group`, only groups in conflict move."""
         down = {fold(node) for node in failed}
-        locations = {fold(group.name): self._nodes_after(group, down) for group in self._groups}
+        live = self._live(self._involved, down)
+        avoided: Iterable[LiveConflict] = ()
+        if any(group.preferred_owners for group in self._involved):
+            plain = (Group(group.name, group.owner) for group in self._involved)
+            known = {entry.conflict for entry in live}
+            avoided = (entry for entry in self._live(plain, down) if entry.conflict not in known)
         return Failure(
             failed=tuple(node for folded, node in self._nodes.items() if folded in down),
             moved=tuple(
-                Failover(group.name, group.owner or "", locations[fold(group.name)])
-                for group in self._groups
-                if fold(group.owner or "") in down
+                Failover(group.name, group.owner, self._nodes_after(group, down))
+                for group in (self._groups if every_group else self._involved)
+                if group.owner and fold(group.owner) in down
             ),
-            live=tuple(
-                live
-                for conflict in self._conflicts
-                for live in _live_conflicts(conflict, locations)
-            ),
+            live=live,
+            avoided=tuple(avoided),
         )
+
+    def _live(self, groups: Iterable[Group], down: set[Folded]) -> tuple[LiveConflict, ...]:
+        places = {fold(group.name): self._nodes_after(group, down) for group in groups}
+        return tuple(live for pair in self._conflicts for live in _live_conflicts(pair, places))
 
     def _nodes_after(self, group: Group, down: set[Folded]) -> tuple[str, ...]:
         """Return the current owner of a group if it is up, otherwise the possible targets."""
         owner = fold(group.owner or "")
-        if owner not in down:
+        if owner and owner not in down:
             return (self._nodes[owner],)
-        hosts = self._hosts[fold(group.name)].at_least
-        available = {folded: node for folded, node in self._nodes.items() if folded in hosts - down}
-        preferred = [
-            available[fold(node)] for node in group.preferred_owners if fold(node) in available
-        ]
-        return tuple(preferred[:1] or available.values())
+        hosts = self._hosts.get(fold(group.name), ANYWHERE.hosts)
+        targets = [node for node in self._nodes if node not in down and hosts.may_include(node)]
+        if owner and hosts.known:
+            listed = [*map(fold, group.preferred_owners)]
+            later = listed[listed.index(owner) :] if owner in listed else []
+            best, following = ([n for n in part if n in targets][:1] for part in (listed, later))
+            allowed = {*best, *(following or (node for node in targets if node not in listed))}
+            targets = [node for node in targets if node in allowed]
+        return tuple(self._nodes[node] for node in targets)
 
 
 def _live_conflicts(

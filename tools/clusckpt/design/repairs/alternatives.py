@@ -41,17 +41,25 @@ def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
             "cluster prefers different nodes for them. This is not a guarantee: two of them can "
             "still share a node after a manual move, or when no other node is available."
         )
-    if not any(conflict.cross_node for conflict in cause.conflicts):
-        yield (
-            f"One checkpoint: the resources in {names} always run on the same node, so one of "
-            "them can checkpoint the key for all. Choose the resource that the others depend on."
-        )
+    yield from one_checkpoint(cause)
     yield (
         "Identical contents: if all copies are the same, it does not matter which is restored. "
         "Apply every change to each resource while it is online; a resource that misses a change "
         "restores the old contents."
     )
     yield ACCEPTANCE
+
+
+def one_checkpoint(cause: Cause) -> Iterator[str]:
+    """Yield the option for resources of one group, which may share a key on purpose."""
+    if not any(conflict.cross_node for conflict in cause.conflicts):
+        names = names_or_count(
+            dict.fromkeys(pair.first.group for pair in cause.conflicts), "groups"
+        )
+        yield (
+            f"One checkpoint: the resources in {names} always run on the same node, so one of "
+            "them can checkpoint the key for all. Choose the resource that the others depend on."
+        )
 
 
 def names_or_count(names: Iterable[str], kind: str) -> str:

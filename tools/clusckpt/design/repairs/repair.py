@@ -15,7 +15,7 @@ from clusckpt.design.collisions.hosts import (
     owners_of_groups,
 )
 from clusckpt.design.plans import Plan
-from clusckpt.design.repairs.alternatives import choices, names_or_count
+from clusckpt.design.repairs.alternatives import choices, names_or_count, one_checkpoint
 from clusckpt.design.repairs.changes import (
     MIN_NODES,
     NarrowedOwners,
@@ -64,8 +64,8 @@ class RepairStrategy(StrEnum):
 class Repair:
     """The changes that remove all conflicts of one cause, or the `refusal` that says why none do.
 
-    `fewest` is true if the changes are proved minimal for their kind. `choices` lists alternatives
-    when a key cannot be renamed. `plan` carries out the changes and is verified by replay.
+    `fewest` is true if the changes are proved minimal for their kind. `choices` lists alternatives.
+    `plan` carries out the changes and is verified by replay.
     Beside new names, `by_owners` is the result of the other strategy, if that was tried.
     """
 
@@ -109,8 +109,10 @@ def repair_design(
         repairs[index] = replace(other, refusal=refusal, choices=tuple(instead))
     _check_repaired(cluster, analysis, repairs)
     return tuple(
-        replace(repair, by_owners=other) if repair.renamed else repair
-        for repair, other in zip(repairs, by_owners, strict=True)
+        replace(repair, by_owners=other, choices=(*one_checkpoint(cause),))
+        if repair.renamed
+        else repair
+        for repair, other, cause in zip(repairs, by_owners, analysis.causes, strict=True)
     )
 
 

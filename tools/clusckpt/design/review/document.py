@@ -24,12 +24,14 @@ from clusckpt.design.review.findings import Finding, FoundAdvice
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
 from clusckpt.design.review.missing_input import deciding_command
+from clusckpt.design.review.report import MAX_CONFLICTS as MAX_SIMULATED
 from clusckpt.design.review.report import Review
 from clusckpt.files.secondary_output import errors_so_far
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.importers.logs.findings import log_findings
 from clusckpt_model.names import fold
 from clusckpt_spec.formats import review as written
+from clusckpt_spec.formats.events import MoveClusterGroup
 from clusckpt_spec.formats.review import Seen
 from clusckpt_spec.register import RuleID, rule
 
@@ -73,7 +75,7 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         nodes=review.given.cluster.nodes,
         findings=tuple(_findings(review, MAX_WITNESSES if with_witnesses else 0)),
         advice=tuple(map(_advice, review.advice)),
-        failures=tuple(_failure(failure, fingerprints) for failure in review.failures),
+        failures=tuple(_failure(failure, fingerprints, review) for failure in review.failures),
         seen=tuple(seen_in_logs(review.given)),
         restores=review.given.restores,
         undecided=tuple(_undecided(pair, review) for pair in review.undecided),
@@ -201,9 +203,16 @@ def _change(effect: Effect) -> written.Change:
 
 def _repair(repair: Repair, finding: Finding, review: Review) -> written.Repair:
     renamed = sorted(repair.renamed, key=lambda change: natural_key(change.resource))
+    calls = (step.action for step in repair.plan)
+    moves = {fold(call.group): call.node for call in calls if isinstance(call, MoveClusterGroup)}
     return written.Repair(
         tuple(map(_new_name, renamed)),
-        tuple(written.NewOwners(n.resource, n.group, n.before, n.after) for n in repair.narrowed),
+        tuple(
+            written.NewOwners(
+                n.resource, n.group, n.before, n.after, moves.get(fold(n.group)) or ""
+            )
+            for n in repair.narrowed
+        ),
         tuple(_command(step) for step in repair.plan),
         repair.refusal,
         repair.fewest and not repair.refusal,
@@ -224,17 +233,21 @@ def _advice(match: FoundAdvice) -> written.Advice:
     return written.Advice(match.fingerprint, *fields, match.accepted, advice.level)
 
 
-def _failure(failure: Failure, fingerprints: dict[Conflict, str]) -> written.Failure:
-    return written.Failure(
-        failure.failed,
-        tuple(written.Move(move.group, move.owner, move.nodes) for move in failure.moved),
+def _failure(
+    failure: Failure, fingerprints: dict[Conflict, str], review: Review
+) -> written.Failure:
+    live, avoided = (
         tuple(
             written.Meeting(
-                fingerprints[live.conflict], live.conflict.resources, live.nodes, live.certain
+                fingerprints[one.conflict], one.conflict.resources, one.nodes, one.certain
             )
-            for live in failure.live
-        ),
+            for one in part
+        )
+        for part in (failure.live, failure.avoided)
     )
+    moves = tuple(written.Move(move.group, move.owner, move.nodes) for move in failure.moved)
+    is_open = review.undecided or review.not_known or len(fingerprints) > MAX_SIMULATED
+    return written.Failure(failure.failed, moves, live, avoided, bool(is_open))
 
 
 def _undecided(pair: Undecided, review: Review) -> written.UndecidedPair:

@@ -6,6 +6,7 @@ File formats are detected from the contents. Unreadable parts are reported, neve
 import dataclasses
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from hashlib import file_digest
 from pathlib import Path, PurePath
 from typing import Final
 
@@ -20,6 +21,7 @@ from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed, quoted
+from clusckpt.files.source_text import opened
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.code_pages import with_misread_names
 from clusckpt.importers.detection import read_facts
@@ -52,7 +54,7 @@ class ReviewInput:
     `movable` names the resources for which it matters where they run, if an unreadable part may
     change that. `uncounted` holds the removals of scripts that were not counted. `script_notes`
     count the lines of scripts that need no report. `temporary` has the groups of each collision
-    that exists only in the middle of a script.
+    that exists only in the middle of a script. `hashes` has the SHA-256 of each file that was read.
     """
 
     cluster: Cluster
@@ -70,6 +72,7 @@ class ReviewInput:
     movable: frozenset[str] = frozenset()
     uncounted: tuple[Uncounted, ...] = ()
     script_notes: tuple[str, ...] = ()
+    hashes: Mapping[str, str] = field(default_factory=dict, compare=False, kw_only=True)
     temporary: tuple[tuple[str, ...], ...] = ()
 
     def exported(self) -> Cluster:
@@ -117,7 +120,15 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
                 files[str(file)] = read_facts(file)
             except UnusableInput as error:
                 refused.append(error)
-    return design_of(files, refused)
+    hashes = {path: _sha256(path) for path in files}
+    return dataclasses.replace(design_of(files, refused), hashes=hashes)
+
+
+def _sha256(path: str) -> str:
+    if not Path(path).is_file():
+        return "not available: a pipe can be read only once"
+    with opened(path) as stream:
+        return file_digest(stream, "sha256").hexdigest()
 
 
 def empty_folder(path: str, advice: str) -> UnusableInput:

@@ -71,12 +71,11 @@ def find_failures(
     if not conflicts:
         return ()
     now = _live_conflicts(failures.after(()))
-    single = {node: failures.after([node]) for node in cluster.nodes}
-    live = {node: _live_conflicts(failure) | now for node, failure in single.items()}
-    reported = [failure for node, failure in single.items() if failure.moved or live[node] - now]
+    single = {node: failures.after([node], every_group=False) for node in cluster.nodes}
+    reported = [one for one in single.values() if one.moved or _live_conflicts(one) - now]
     if len(cluster.nodes) ** 2 // 2 * len(conflicts) <= MAX_DOUBLE_FAILURE_CHECKS:
-        reported += _double_failures(failures, live)
-    return tuple(reported)
+        reported += _double_failures(failures, single, now)
+    return tuple(failures.after(failure.failed) for failure in reported)
 
 
 def groups_with_unknown_hosts(cluster: Cluster, analysis: Analysis) -> tuple[str, ...]:
@@ -90,12 +89,15 @@ def groups_with_unknown_hosts(cluster: Cluster, analysis: Analysis) -> tuple[str
 
 
 def _double_failures(
-    failures: FailureSimulator, live: dict[str, set[Conflict]]
+    failures: FailureSimulator, single: Mapping[str, Failure], now: set[Conflict]
 ) -> Iterator[Failure]:
-    """Yield the two-node failures that make a conflict live that neither single failure does."""
+    """Yield the two-node failures that show a conflict that neither single failure does."""
+    live = {node: _live_conflicts(failure) | now for node, failure in single.items()}
+    shown = {node: live[node] | {one.conflict for one in single[node].avoided} for node in single}
     for first, second in combinations(live, 2):
-        failure = failures.after([first, second])
-        if _live_conflicts(failure) - live[first] - live[second]:
+        failure = failures.after([first, second], every_group=False)
+        avoided = {one.conflict for one in failure.avoided} - shown[first] - shown[second]
+        if avoided or _live_conflicts(failure) - live[first] - live[second]:
             yield failure
 
 

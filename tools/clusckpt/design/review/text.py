@@ -335,10 +335,30 @@ def _failures(review: ReviewDocument) -> Iterator[RenderableType]:
     grid = table("failed nodes", "group moves", "collisions")
     limit = MAX_SMALL_REVIEW if is_small(review.findings) else MAX_SENTENCE_NAMES
     for failure in visible_items(review.failures):
-        moves, live = "; ".join(_moves(failure, limit)), "; ".join(_collisions(failure, limit))
-        grid.add_row(*map(plain, (", ".join(failure.failed), moves or "none", live or "none")))
+        grid.add_row(
+            *map(plain, failure_row(failure, limit if review.failures[1:] else MAX_ROW_NAMES))
+        )
     yield indented(grid)
     yield from map(indented, overflow_note(review.failures))
+    if any(failure.avoided for failure in review.failures):
+        yield indented(plain(PREFERENCE_NOTE))
+
+
+MAX_ROW_NAMES = 50
+PREFERENCE_NOTE = (
+    "A finding ignores preferred owners, because anti-affinity or a manual move can override them. "
+    "The table has the most preferred node, and the next one in the group's list (KB299631)."
+)
+
+
+def failure_row(failure: Failure, limit: int = MAX_ROW_NAMES) -> tuple[str, str, str]:
+    """Return the failed nodes, the moves and the collisions, as every format words them."""
+    live = [*_collisions(failure, limit)] or ["none known" if failure.is_partial else "none"]
+    if apart := [*dict.fromkeys(name for pair in failure.avoided for name in pair.resources)]:
+        pairs = [*dict.fromkeys(" and ".join(pair.resources) for pair in failure.avoided)]
+        names = pairs[0] if len(pairs) == 1 else f"{len(pairs)} pairs of {len(apart)} resources"
+        live.append(f"only preferred owners keep {names} apart")
+    return ", ".join(failure.failed), "; ".join(_moves(failure, limit)) or "none", "; ".join(live)
 
 
 def _moves(failure: Failure, limit: int) -> Iterator[str]:

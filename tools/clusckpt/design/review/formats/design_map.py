@@ -10,7 +10,8 @@ from itertools import islice, zip_longest
 from typing import Final
 
 from clusckpt.design.review.descriptions import natural_key
-from clusckpt.files.messages import counted, shortened
+from clusckpt.design.review.text import failure_row
+from clusckpt.files.messages import counted, escaped, shortened
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Failure, Finding, ReviewDocument, Severity
@@ -53,12 +54,13 @@ class MappedFailure:
     """A node failure on the map.
 
     `moves` maps each resource to its possible targets, and `live` maps each finding to the
-    resources that can then lose data.
+    resources that can then lose data. `text` is its row of the failure table.
     """
 
     failed: tuple[int, ...]
     moves: Mapping[int, tuple[int, ...]]
     live: Mapping[str, tuple[int, ...]]
+    text: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,7 +162,9 @@ class _MapBuilder:
             for name, index in self.resources.items()
             if fold(self.designed[name].group) in targets
         }
-        return MappedFailure(self._node_indexes(failure.failed), moves, live)
+        _, moved, collisions = map(escaped, failure_row(failure, MAX_RESOURCES))
+        text = f"Group moves: {moved}. Collisions: {collisions}."
+        return MappedFailure(self._node_indexes(failure.failed), moves, live, text)
 
     def _resource_indexes(self, names: Iterable[str]) -> tuple[int, ...]:
         """Return the indexes of the named resources that are on the map."""

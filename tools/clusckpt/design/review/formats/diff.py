@@ -16,7 +16,7 @@ from clusckpt.design.review.formats.summary import open_findings
 from clusckpt.files.documents import is_json
 from clusckpt.files.json_text import json_tokens
 from clusckpt.files.locations import scalars
-from clusckpt.files.messages import escaped
+from clusckpt.files.messages import escaped, listed
 from clusckpt.files.source_text import read_source
 from clusckpt.files.syntax import Token
 from clusckpt.files.written_keys import read_key
@@ -28,7 +28,9 @@ from clusckpt_spec.formats.review import Repair, ReviewDocument
 
 BYTE_ORDER_MARK: Final = "\ufeff"
 
-NEEDS_QUOTES: Final = re.compile(r"[\[\]{},#:'\"]|^[\s&*!|>%@`?-]|\s$")
+NEEDS_QUOTES: Final = re.compile(
+    r"[\[\]{},#:'\"]|^[\s&*!|>%@`?-]|\s$|^[\d+.~][^\\]*$|^(?i:true|false|null)$"
+)
 """Matches text that may be unsafe as an unquoted YAML scalar."""
 
 NO_END_OF_LINE: Final = "\n\\ No newline at end of file\n"
@@ -67,6 +69,16 @@ def diff(review: ReviewDocument, files: Sequence[str]) -> str:
         return _conversion_help(files)
     # `patch` and `git apply` ignore text before the first header.
     return f"# {BACKUP_FIRST}\n" * any(BACKUP_FIRST in repair.costs for repair in repairs) + patch
+
+
+def left_out(review: ReviewDocument) -> Iterator[str]:
+    """Yield a line for each finding that can lose data, and that the diff does not repair."""
+    for finding in open_findings(review):
+        if finding.repair and finding.repair.refusal:
+            shared = f"{listed(finding.resources)} share {listed(finding.roots)}"
+            yield escaped(
+                f"not repaired: {shared} ({finding.fingerprint}): {finding.repair.refusal}"
+            )
 
 
 def _conversion_help(files: Iterable[str]) -> str:
@@ -109,7 +121,9 @@ def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
     }
     renamed: dict[tuple[str, str], str] = {}
     kept: dict[str, set[str]] = {}
+    targets: dict[str, str] = {}
     for repair in repairs:
+        targets |= {fold(change.group): change.owner for change in repair.owners if change.owner}
         renamed |= {(fold(change.resource), change.before): change.after for change in repair.names}
         kept |= {fold(change.resource): set(map(fold, change.after)) for change in repair.owners}
     owners: dict[str, list[Token]] = {}
@@ -124,8 +138,11 @@ def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
                 yield _replace_value(text, step, new)
             case "resources", place, "possible_owners", _ if names[place] in kept:
                 owners.setdefault(names[place], []).append(step)
-    for name, listed in owners.items():
-        yield from _remove_items(text, listed, kept[name])
+            case "groups", place, "owner" if step.value is not None:
+                if target := targets.get(fold(str(values["groups", place, "name"].value))):
+                    yield _replace_value(text, step, target)
+    for name, items in owners.items():
+        yield from _remove_items(text, items, kept[name])
 
 
 def _replace_value(text: str, step: Token, new: str) -> Edit:

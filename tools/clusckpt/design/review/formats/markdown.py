@@ -5,7 +5,7 @@ markup.
 """
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 from clusckpt.design.review.comparison import comparison_sections
@@ -22,7 +22,9 @@ from clusckpt.design.review.descriptions import (
     group_notes,
     missing_text,
 )
+from clusckpt.design.review.formats.record import Record
 from clusckpt.design.review.formats.summary import SYMBOLS, open_findings, summary_of
+from clusckpt.design.review.text import PREFERENCE_NOTE, failure_row
 from clusckpt.design.review.text_layout import (
     detailed_findings,
     is_long,
@@ -34,13 +36,16 @@ from clusckpt.files.messages import escaped, shortened
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, ReviewDocument
 
+MAX_CHARACTERS: Final = 60_000
 MAX_CHANGES: Final = 5
 MAX_FINDINGS: Final = 25
 MAX_LISTED: Final = 20
 """Limit on the items in a list, because a GitHub comment holds at most 65,536 characters."""
 
 
-def markdown(review: ReviewDocument, cluster: Cluster | None = None) -> str:
+def markdown(
+    review: ReviewDocument, cluster: Cluster | None = None, hashes: Mapping[str, str] | None = None
+) -> str:
     """Render a review as Markdown.
 
     >>> print(markdown(ReviewDocument("clusckpt-review/1", "C", ("c.yaml",), "mscs-page", 0)))
@@ -49,7 +54,26 @@ def markdown(review: ReviewDocument, cluster: Cluster | None = None) -> str:
     **✔ No key collision**
     <BLANKLINE>
     """
-    return "\n".join(_lines(review, cluster)).rstrip("\n") + "\n"
+    lines = [*_lines(review, cluster)]
+    if cluster is not None:
+        lines += [""] * bool(lines[-1])
+        room = MAX_CHARACTERS - len("\n".join(lines))
+        for line in _record(review, cluster, hashes or {}):
+            if (room := room - len(line) - 1) < 0:
+                lines.append("- The rest does not fit in a comment; use `--format html`.")
+                break
+            lines.append(line)
+    return "\n".join(lines).rstrip("\n") + "\n"
+
+
+def _record(review: ReviewDocument, cluster: Cluster, hashes: Mapping[str, str]) -> Iterator[str]:
+    yield from ("## What was reviewed", "")
+    yield from (f"- Input {code(file)}, SHA-256 `{digest}`" for file, digest in hashes.items())
+    for row in Record(review).rows(cluster):
+        yield (
+            f"- {SYMBOLS[row.results[0].verdict]} {code(row.resource)}: {code(row.checkpoint)}, "
+            f"possible owners {code(row.owners)}: {'; '.join(text for _, text in row.results)}"
+        )
 
 
 def code(text: str) -> str:
@@ -92,6 +116,11 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
     advice = (advice for advice in review.advice if advice.accepted is None)
     yield from _section("Warnings and notes", map(_advice, advice))
     yield from _section(NEXT_FAILOVER, map(_failover, failovers_by_urgency(review)))
+    rows = (map(code, failure_row(failure, MAX_LISTED)) for failure in review.failures)
+    yield from _section(
+        "If nodes fail", ("{}: moves {}; collisions {}".format(*row) for row in rows)
+    )
+    yield from (PREFERENCE_NOTE, "") if any(failure.avoided for failure in review.failures) else ()
     yield from _section("Problems in logs", (code(seen.sentence) for seen in review.seen))
     overwrites = (
         f"{code(change.key)} {code(change.value)}: {code(change.now)} becomes {code(change.then)}"
@@ -119,7 +148,9 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
         ),
         checkpoint_lines(review.unreadable),
     )
-    notes = group_notes(review, cluster)
+    notes, record = group_notes(review, cluster), Record(review)
+    for name in filter(record.warnings, review.free):
+        notes[name] = f"(warning: {'; '.join(record.warnings(name))}) {notes.get(name, '')}".strip()
     free = (f"{code(name)} {notes[name]}" if name in notes else code(name) for name in review.free)
     yield from _section(NO_COLLISION, free)
     if is_long(review):
@@ -176,7 +207,9 @@ def _repair(repair: Repair) -> Iterator[str]:
     ]
     yield from ("", *block("diff", changed))
     yield from (f"\n  {line}" for line in overflow_note(repair.names or repair.owners, MAX_NAMES))
-    yield from (f"  - {code(cost)}" for cost in repair.costs)
+    yield from (
+        f"  - {code(cost)}" for cost in (*repair.costs, *repair.choices[: bool(repair.names)])
+    )
 
 
 def _advice(advice: Advice) -> str:

@@ -7,8 +7,9 @@ A witness includes everything in the two groups, so its diagram is reduced to th
 """
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from importlib import metadata
+from itertools import islice
 from typing import Final
 
 import msgspec
@@ -26,9 +27,12 @@ from clusckpt.design.review.descriptions import (
 )
 from clusckpt.design.review.evidence import ALERTS
 from clusckpt.design.review.formats.design_map import design_map
+from clusckpt.design.review.formats.record import Record
 from clusckpt.design.review.formats.summary import SYMBOLS, summary_of, without_finding
 from clusckpt.design.review.formats.svg import STYLE as MAP_STYLE
 from clusckpt.design.review.formats.svg import picture_of
+from clusckpt.design.review.text import PREFERENCE_NOTE, failure_row
+from clusckpt.files.messages import escaped
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.pages.diagram_builder import build_diagram
 from clusckpt.pages.figure import SCRIPT, STYLE, Figure, figure
@@ -100,18 +104,27 @@ def _with_one_root(resource: Resource, given: Folded) -> Resource:
 MAX_FINDINGS: Final = 500
 """Limit on the findings in the report. It counts the others and names a format that lists them."""
 
+MAX_ROWS: Final = 2_000
+"""Limit on the checkpoints in the list of what was reviewed."""
+
 LIBRARY: Final = "cytoscape-3.35.1.min.js"
 
 
-def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
+def page(
+    review: ReviewDocument,
+    cluster: Cluster,
+    rules: Rulebook,
+    hashes: Mapping[str, str] | None = None,
+) -> str:
     """Render a review as HTML.
 
     Args:
         review: the review.
         cluster: its design.
         rules: the rules under which its witnesses ran.
+        hashes: the SHA-256 of each input.
     """
-    shown = review.findings[:MAX_FINDINGS]
+    shown, record = review.findings[:MAX_FINDINGS], Record(review)
     return render_template(
         "review.html.j2",
         folder="design/review/formats",
@@ -135,6 +148,12 @@ def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
         deciding=collection_commands(review),
         not_captured=NOT_CAPTURED,
         rule=rule,
+        hashes=hashes,
+        record=record,
+        rows=[*islice(record.rows(cluster), MAX_ROWS + 1)],
+        max_rows=MAX_ROWS,
+        failure_row=lambda failure: map(escaped, failure_row(failure)),
+        preference_note=PREFERENCE_NOTE,
         alerts=ALERTS,
         failovers=[(move, failover_text(move)) for move in failovers_by_urgency(review)],
         no_collision_means=NO_COLLISION_MEANS,
@@ -155,3 +174,4 @@ def _contents(review: ReviewDocument) -> Iterator[tuple[str, str, int | None]]:
         ("free", NO_COLLISION, len(without_finding(review))),
     )
     yield from (section for section in sections if section[2])
+    yield "record", "What was reviewed", None

@@ -51,14 +51,7 @@
   const tellFailure = () => {
     const outcomeElement = section.querySelector(".outcome");
     if (!failure) return outcomeElement.replaceChildren();
-    const moved = Object.entries(failure.moves).map(([at, nodes]) =>
-      `${map.resources[at].group} ${nodes.length ? `to ${nodes.map((node) => map.nodes[node]).join(" or ")}` : "stays offline"}`);
-    const groups = [...new Set(moved)];
-    const more = groups.length > 3 ? ` and ${groups.length - 3} more` : "";
-    const live = map.shared.filter((one) => one.id in failure.live && !one.accepted).length;
-    const moves = groups.length ? `Group moves: ${groups.slice(0, 3).join(", ")}${more}.` : "No group has to move.";
-    const all = map.shared.length === 1 ? "" : ` in ${live} of ${map.shared.length} keys or containers`;
-    outcomeElement.textContent = `${moves} Afterwards, ${live ? `data can be lost${all}` : "no resources with a shared key are on the same node"}.`;
+    outcomeElement.textContent = failure.text;
   };
   const drawing = clusterMap(section.querySelector(".drawing"), map, choose);
 

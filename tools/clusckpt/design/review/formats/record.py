@@ -1,0 +1,95 @@
+"""What a review covered: each checkpoint and each resource, with its worst result."""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from clusckpt.design.collisions.roots import entries_of
+from clusckpt.design.review.descriptions import SEVERITY_TEXT
+from clusckpt.design.review.document import MAX_CONFLICTS
+from clusckpt.design.review.formats.summary import SYMBOLS, Verdict
+from clusckpt_spec.formats.cluster import Cluster, Resource
+from clusckpt_spec.formats.review import ReviewDocument
+
+
+class Result(NamedTuple):
+    """A verdict, and its reason in a few words."""
+
+    verdict: Verdict
+    text: str
+
+
+class Row(NamedTuple):
+    """A checkpoint with its results, worst first."""
+
+    resource: str
+    checkpoint: str
+    owners: str
+    results: list[Result]
+
+
+_FREE = Result("holds", "no key collision")
+
+
+class Record:
+    """The results of a review, by resource and checkpoint."""
+
+    def __init__(self, review: ReviewDocument) -> None:
+        """Index the findings, the open pairs and the warnings."""
+        self._free = frozenset(review.free)
+        self._is_complete = not (review.not_known or review.unreadable)
+        self._results: dict[tuple[str, str | None], list[Result]] = defaultdict(list)
+        """By resource and checkpoint. None stands for all checkpoints of the resource."""
+        self._warnings: dict[str, list[tuple[str, Result]]] = defaultdict(list)
+        for finding in review.findings:
+            text = f"{SEVERITY_TEXT[finding.severity]} ({finding.fingerprint})"
+            result = (
+                Result("accepted", f"accepted: {text}")
+                if finding.accepted
+                else Result(finding.severity, text)
+            )
+            pairs = finding.conflicts or finding.apart
+            for root in (root for pair in pairs for root in pair.roots):
+                self._results[root.resource, root.given].append(result)
+            # The document lists only the first pairs of a large finding.
+            for name in finding.resources if len(pairs) >= MAX_CONFLICTS else ():
+                self._results[name, None].append(result)
+        for root in (root for pair in review.undecided for root in pair.roots):
+            self._results[root.resource, root.given].append(Result("undecided", "undecided"))
+        for advice in review.advice:
+            for place in advice.places if advice.level == "warning" and not advice.accepted else ():
+                for colon in re.finditer(": ", place):  # A name can have one too.
+                    warning = place[colon.end() :], Result("warning", advice.title)
+                    self._warnings[place[: colon.start()]].append(warning)
+
+    def warnings(self, resource: str) -> list[str]:
+        """Return the titles of the warnings about a resource."""
+        return [*dict.fromkeys(result.text for _, result in self._warnings.get(resource, ()))]
+
+    def rows(self, cluster: Cluster) -> Iterator[Row]:
+        """Yield each checkpoint, and after those of a resource its other warnings."""
+        for resource in cluster.resources:
+            name, owners = resource.name, _owners(resource)
+            others = warnings = self._warnings.get(name, [])
+            for entry in entries_of(resource):
+                key = entry if isinstance(entry, str) else entry.key
+                view = "container" if isinstance(entry, str) else f"{entry.view}-bit view"
+                own = [item for item in warnings if f"{item[0]} ".startswith(f"{key} ")]
+                others = [item for item in others if item not in own]
+                results = {*self._collisions(name, key), *(result for _, result in own)}
+                ranked = sorted(results, key=lambda r: ([*SYMBOLS].index(r.verdict), r.text))
+                yield Row(name, key if "native" in view else f"{key} ({view})", owners, ranked)
+            yield from (Row(name, place, owners, [result]) for place, result in others)
+
+    def _collisions(self, resource: str, key: str) -> list[Result]:
+        found = self._results.get((resource, key)) or self._results.get((resource, None))
+        is_free = resource in self._free or self._is_complete
+        return found or [_FREE if is_free else Result("undecided", "not proved")]
+
+
+def _owners(resource: Resource) -> str:
+    if resource.possible_owners is None:
+        return "not known"
+    more = ["perhaps others"] * ("possible_owners" in resource.not_known)
+    return ", ".join((*resource.possible_owners, *more)) or "none"
