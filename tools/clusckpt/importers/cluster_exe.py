@@ -71,6 +71,7 @@ _CONTROL = re.compile(
 )
 """What can precede a command in a batch file."""
 _COMMENT = re.compile(r"[\s@]*+(?:rem\b|:|#)", re.IGNORECASE)
+_REMARK = re.compile(r"[\s@]*+(?:rem\s|::)", re.IGNORECASE)
 _ASSIGNMENT = re.compile(r'\bset ++"?(\w++)=([^\n&]*+)')
 _VARIABLE = re.compile(r"([%!])(\w++)\1")
 _MAX_EXPANSION = 8_191
@@ -215,6 +216,9 @@ def _read(contents: FileContents) -> Facts:
     reader, printed = _LineReader(contents, tables), tables or Facts()
     for numbers, line in _lines(contents.text):
         reader.read(numbers, line)
+    if reader.is_batch and not contents.may_have_prose:
+        lines = enumerate(contents.text.split("\n"), 1)
+        contents.understood.update(number for number, line in lines if _REMARK.match(line))
     changes, unread = reader.changes, reader.unread
     edits = changes or any(switch["change"] for switch in _switches_in(contents.text))
     if not edits and not printed.resources:

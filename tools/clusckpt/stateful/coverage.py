@@ -186,20 +186,20 @@ class Examples:
     coverage: Coverage
     shrinking: Shrinking
     failures: dict[object, Failure] = field(default_factory=dict)
-    has_catalogue_passed: bool | None = None
+    has_run_catalogue: bool = False
+    failed_catalogue: Sequence[events.AnyEvent] | None = None
     unwritable: tuple[str, ...] = ()
     _latest_swarm: bytes = b""
     _repeats: int = 0
 
     @property
     def is_catalogue_due(self) -> bool:
-        """Whether to try the awkward data: once, and in every replay if it has failed.
+        """Whether to try the awkward data now.
 
         A bug that affects all data should show first, because a short example shrinks faster.
         """
-        if self.has_catalogue_passed is not None:
-            return not self.has_catalogue_passed
-        return self.coverage.examples >= _EXAMPLES_BEFORE_CATALOGUE and not self.coverage.has_failed
+        is_late = self.has_run_catalogue or self.coverage.has_failed
+        return self.coverage.examples >= _EXAMPLES_BEFORE_CATALOGUE and not is_late
 
     def is_mutation(self, swarm: bytes) -> bool:
         """Return whether an example is a mutation of the previous one, before any has failed.

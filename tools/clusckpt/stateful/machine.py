@@ -353,6 +353,9 @@ class CheckpointMachine(Operations, PrintingMachine):
 
     def _try_catalogue(self, examples: Examples) -> bool:
         """Carry the awkward data through a move, if that is due, and return whether it was."""
+        if examples.failed_catalogue is not None:
+            self._make_calls([examples.failed_catalogue])  # Hypothesis is replaying the failure.
+            return True
         if not (examples.is_catalogue_due and self._can_reset()):
             return False
         start = ResetParams(self._simplest, _first_registry(self._simplest))
@@ -364,8 +367,9 @@ class CheckpointMachine(Operations, PrintingMachine):
             self._start(Case(self._simplest, {}, ()))
             self._make_calls([[c for c in program.events if method_of(c) not in self.left_out]])
             if self._failure:
+                examples.failed_catalogue = tuple(self._calls)
                 break
-        examples.has_catalogue_passed = self._failure is None
+        examples.has_run_catalogue = True
         return True
 
     def _own_value(self) -> WrittenValue | None:
@@ -490,7 +494,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         examples.coverage.has_failed |= known is not None
         # The steps of a subclass's own rules are unknown, so they cannot be made again.
         can_replay = self._can_reset() and self._invariant_checks == self._own_steps + 1
-        can_replay |= examples.has_catalogue_passed is False
+        can_replay |= examples.failed_catalogue is not None
         can_replay &= failure is not None
         if not is_final_example() or isinstance(raised, KeyboardInterrupt):
             examples.shrinking.add_example(self._resets, known, can_replay=can_replay)

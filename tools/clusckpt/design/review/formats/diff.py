@@ -8,6 +8,7 @@ import json
 import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 from difflib import unified_diff
+from itertools import islice
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -22,7 +23,7 @@ from clusckpt.files.syntax import Token
 from clusckpt.files.written_keys import read_key
 from clusckpt.files.yaml_text import yaml_tokens
 from clusckpt.importers.code_pages import is_utf8
-from clusckpt_model.names import fold
+from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 from clusckpt_spec.formats.review import Repair, ReviewDocument
 
@@ -138,6 +139,15 @@ def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
                 yield _replace_value(text, step, new)
             case "resources", place, "possible_owners", _ if names[place] in kept:
                 owners.setdefault(names[place], []).append(step)
+            case "resources", place, "required_keys", _, "key":
+                # The application is configured to use the new name.
+                key = read_key(str(step.value)).key
+                moved = (
+                    after + key[len(before) :]
+                    for (name, before), after in renamed.items()
+                    if name == names[place] and is_under(before, key)
+                )
+                yield from (_replace_value(text, step, new) for new in islice(moved, 1))
             case "groups", place, "owner" if step.value is not None:
                 if target := targets.get(fold(str(values["groups", place, "name"].value))):
                     yield _replace_value(text, step, target)
