@@ -14,7 +14,7 @@ from clusckpt.checking.html import draw_trace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import TraceFile, load_trace, parse_trace
 from clusckpt.oracle.evidence import _verdict
-from clusckpt.oracle.factored.follower import ProductFollower
+from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES

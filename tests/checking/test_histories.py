@@ -10,7 +10,7 @@ import pytest
 import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import dump_trace, parse_trace
-from clusckpt.oracle.histories.expansion import history_of
+from clusckpt.oracle.preparation.history import history_of
 from clusckpt.pages.diagram_builder import build_diagram
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt_spec.formats import events

@@ -12,7 +12,7 @@ import pytest
 
 import clusckpt
 from clusckpt.files.trace_file import parse_trace
-from clusckpt.oracle.histories import whole_keys
+from clusckpt.oracle.preparation import whole_keys
 from tests.support.programs import program
 
 DATA = Path(__file__).parents[1] / "data" / "instances" / "loggers"

@@ -12,7 +12,7 @@ from clusckpt.checking.options import CheckOptions
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import RAISE_VARIABLE
 from clusckpt.files.trace_file import trace_file as read_trace
-from clusckpt.oracle.ordinary import causes
+from clusckpt.oracle.decision import causes
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Trace, TraceLine

@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 from clusckpt import check, rulebook
-from clusckpt.oracle.replay import Follower
+from clusckpt.oracle.following.follower import Follower
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS
 from tests.support.oracle.factored.traces import random_trace

@@ -12,7 +12,7 @@ from jsonschema import Draft202012Validator
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
-from clusckpt.oracle import basis
+from clusckpt.oracle.explanation import basis
 from clusckpt_spec.formats.check import CheckReport
 from tests.support.commands import run, unwrapped
 from tests.support.releases.released import RELEASED, has_all

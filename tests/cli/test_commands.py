@@ -200,7 +200,7 @@ def test_check_json_has_a_report_for_each_reading() -> None:
 
 def test_check_exits_3_for_an_undecided_trace(monkeypatch: pytest.MonkeyPatch) -> None:
     """The trace exceeds the state limit."""
-    monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 0)
+    monkeypatch.setattr("clusckpt.oracle.following.factored.component.MAX_PRODUCTS", 0)
     result = _run("check", "--reading", "live-pair", NOT_A_PAIR)
 
     assert result.exit_code == 3

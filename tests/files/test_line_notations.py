@@ -10,7 +10,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import Pseudonyms
 from clusckpt.files.trace_file import dump_trace, parse_trace
 from clusckpt.oracle import VerdictKind, replay
-from clusckpt.oracle.initial_values import header_hint
+from clusckpt.oracle.explanation.initial_values import header_hint
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.formats.values import RawValue

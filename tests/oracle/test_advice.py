@@ -9,8 +9,9 @@ import pytest
 
 from clusckpt import check, load_trace
 from clusckpt.oracle import Report, VerdictKind
-from clusckpt.oracle.ordinary import OrdinaryRun, causes
-from clusckpt.oracle.ordinary.advice import NOTHING, Gaps
+from clusckpt.oracle.decision import causes
+from clusckpt.oracle.decision.advice import NOTHING, Gaps
+from clusckpt.oracle.following.ordinary.follower import TraceUnderRules
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import TraceLine
@@ -170,7 +171,7 @@ def test_advice_names_only_the_lines_that_lack_a_state(tmp_path):
     report_of(tmp_path, header, lines)
     trace = load_trace(path)
 
-    gaps = Gaps(OrdinaryRun(trace.header, trace.lines, WINDOWS_OBSERVED_RULES))
+    gaps = Gaps(TraceUnderRules(trace.header, trace.lines, WINDOWS_OBSERVED_RULES))
 
     assert str(gaps) == "the state of R after lines 3-4"
 
@@ -178,7 +179,9 @@ def test_advice_names_only_the_lines_that_lack_a_state(tmp_path):
 def test_undecided_ordinary_run_is_placed_by_line_number():
     """Blank lines and comments leave gaps in the numbers. This trace lacks nothing."""
     lines = [TraceLine(number, CaptureDelayPasses()) for number in (4, 9, 20)]
-    run = OrdinaryRun(load_trace(DATA / "lost-at-stop.jsonl").header, lines, WINDOWS_OBSERVED_RULES)
+    run = TraceUnderRules(
+        load_trace(DATA / "lost-at-stop.jsonl").header, lines, WINDOWS_OBSERVED_RULES
+    )
 
     record = causes.unnamed(run, Report("windows-observed", VerdictKind.UNDECIDED, 1))
 

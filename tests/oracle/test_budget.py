@@ -12,7 +12,7 @@ import pytest
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
 from clusckpt.explain.traces import incident_in_trace
 from clusckpt.oracle import JudgementKind, judge, with_open_choices
-from clusckpt.oracle.budget import (
+from clusckpt.oracle.common.budget import (
     BASE_LINES,
     BASE_UNITS,
     UNITS_PER_LINE,
@@ -25,9 +25,9 @@ from clusckpt.oracle.budget import (
     work_budget,
 )
 from clusckpt.oracle.evidence import evidence
-from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.minimization import minimize_trace
-from clusckpt.oracle.replay import Follower
+from clusckpt.oracle.explanation.minimization.minimize import minimize_trace
+from clusckpt.oracle.following.bounds.follower import FactoredFollower
+from clusckpt.oracle.following.follower import Follower
 from clusckpt.pytest_plugin import SmallCluster
 from clusckpt_spec.formats.events import BackupClusterDatabase, MoveClusterGroup
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine

@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle import VerdictKind, replay
-from clusckpt.oracle.candidates import sorted_outcomes
-from clusckpt.oracle.missing import backtracking, exhaustive
-from clusckpt.oracle.missing.impossible import TraceFacts
-from clusckpt.oracle.replay import Follower
+from clusckpt.oracle.common.candidates import sorted_outcomes
+from clusckpt.oracle.following.follower import Follower
+from clusckpt.oracle.following.missing import backtracking, exhaustive
+from clusckpt.oracle.following.missing.impossible import TraceFacts
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt_model.initial import initial_state
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, rulebook

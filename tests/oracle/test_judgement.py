@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.oracle import JudgementKind, Report, VerdictKind, judge
-from clusckpt.oracle.judgement import WINDOWS_READINGS, Judgement
+from clusckpt.oracle.decision.judgement import WINDOWS_READINGS, Judgement
 from clusckpt.testkit.predictions import bundled_trace
 from clusckpt_spec.readings import LIVE_PAIR, MS_CMRP, MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 
@@ -34,7 +34,7 @@ def test_judge_stops_once_every_reading_rejects_the_trace() -> None:
 
 def test_undecided_reading_gives_an_undecided_judgement(monkeypatch: pytest.MonkeyPatch) -> None:
     """No reading allows the trace, but it is not reported as a violation."""
-    monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 0)
+    monkeypatch.setattr("clusckpt.oracle.following.factored.component.MAX_PRODUCTS", 0)
     trace = bundled_trace("rc01-service-root-key")
     judgement = judge(trace.header, trace.lines, [LIVE_PAIR], [LIVE_PAIR])
 

@@ -6,12 +6,12 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, check
-from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.factored.pace import Unfinished
-from clusckpt.oracle.missing.exhaustive import shortest_run
-from clusckpt.oracle.ordinary import OrdinaryFollower
-from clusckpt.oracle.ordinary.unfinished import unfinished_work
-from clusckpt.oracle.replay import Follower
+from clusckpt.oracle.following.bounds.follower import FactoredFollower
+from clusckpt.oracle.following.factored.pace import Unfinished
+from clusckpt.oracle.following.follower import Follower
+from clusckpt.oracle.following.missing.exhaustive import shortest_run
+from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
+from clusckpt.oracle.following.ordinary.unfinished import unfinished_work
 from clusckpt_model.names import fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import (

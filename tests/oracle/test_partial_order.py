@@ -8,7 +8,13 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from clusckpt.oracle import Report, VerdictKind, replay
-from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, apply_event, candidate_key, closure
+from clusckpt.oracle.common.candidates import (
+    NO_PROVENANCE,
+    Candidate,
+    apply_event,
+    candidate_key,
+    closure,
+)
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import fold
 from clusckpt_model.rules import MSCS_PAGE_RULES, rulebook
@@ -67,7 +73,7 @@ def _moved(states: dict[str, str]) -> Report:
 @pytest.mark.parametrize("states", [{}, dict.fromkeys(NAMES, "Online")])
 def test_an_unwritten_value_violates_past_the_state_limit(monkeypatch, states) -> None:
     """It does not matter whether the states were observed."""
-    monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 12)
+    monkeypatch.setattr("clusckpt.oracle.following.factored.component.MAX_PRODUCTS", 12)
 
     assert _moved(states).kind is VerdictKind.VIOLATES
 

@@ -2,9 +2,10 @@
 
 import pytest
 
-from clusckpt.oracle import Report, VerdictKind, candidates, replay
-from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, closure
-from clusckpt.oracle.replay import Follower
+from clusckpt.oracle import Report, VerdictKind, replay
+from clusckpt.oracle.common import candidates
+from clusckpt.oracle.common.candidates import NO_PROVENANCE, Candidate, closure
+from clusckpt.oracle.following.follower import Follower
 from clusckpt.oracle.verdict import status_name
 from clusckpt_model.initial import initial_state
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook

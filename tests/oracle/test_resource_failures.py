@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.oracle.resource_failures import WithImpliedFailures
+from clusckpt.oracle.preparation.resource_failures import WithImpliedFailures
 from clusckpt_spec.formats.events import (
     AnyEvent,
     FailClusterResource,

@@ -2,8 +2,9 @@
 
 import pytest
 
-from clusckpt.oracle import JudgementKind, VerdictKind, candidates, judge
-from clusckpt.oracle.replay import Follower
+from clusckpt.oracle import JudgementKind, VerdictKind, judge
+from clusckpt.oracle.common import candidates
+from clusckpt.oracle.following.follower import Follower
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -42,7 +43,7 @@ ONLINE = [(OnlineClusterResource(name), None) for name in NAMES]
 
 def test_one_matching_run_shows_conformance_past_the_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(candidates, "MAX_CANDIDATES", 10)
-    monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 1)
+    monkeypatch.setattr("clusckpt.oracle.following.factored.component.MAX_PRODUCTS", 1)
     last = Observation(states=dict.fromkeys(NAMES, "Online"), owners={"G": "N2"})
     header, lines = _header(), _lines(*ONLINE, (MoveClusterGroup("G", "N2"), last))
 
@@ -53,7 +54,7 @@ def test_one_matching_run_shows_conformance_past_the_limit(monkeypatch: pytest.M
 def test_trace_is_undecided_if_no_sampled_run_matches(monkeypatch: pytest.MonkeyPatch) -> None:
     """A sample of the states cannot show a violation."""
     monkeypatch.setattr(candidates, "MAX_CANDIDATES", 10)
-    monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 1)
+    monkeypatch.setattr("clusckpt.oracle.following.factored.component.MAX_PRODUCTS", 1)
     last = Observation(states={"A": "Failed"})
     header, lines = _header(), _lines(*ONLINE, (MoveClusterGroup("G", "N2"), last))
 

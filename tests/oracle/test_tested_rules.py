@@ -7,9 +7,9 @@ import pytest
 from msgspec.structs import replace
 
 import clusckpt
-from clusckpt.oracle.basis import verdict_basis
-from clusckpt.oracle.policy import system_header
-from clusckpt.oracle.rule_coverage import rules_tested
+from clusckpt.oracle.common.policy import system_header
+from clusckpt.oracle.explanation.basis import verdict_basis
+from clusckpt.oracle.explanation.rule_coverage import rules_tested
 from clusckpt.testkit.conformance import sandbox
 from clusckpt.testkit.conformance.clusters import walk_cluster
 from clusckpt.testkit.conformance.execution import execute

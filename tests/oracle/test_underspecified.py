@@ -5,8 +5,9 @@ from collections.abc import Container
 import pytest
 from msgspec.structs import replace
 
-from clusckpt.oracle import Judgement, JudgementKind, judge, underspecified, with_open_choices
-from clusckpt.oracle.judgement import WINDOWS_READINGS
+from clusckpt.oracle import Judgement, JudgementKind, judge, with_open_choices
+from clusckpt.oracle.decision import open_choices as underspecified
+from clusckpt.oracle.decision.judgement import WINDOWS_READINGS
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import ClusterResourceControl, OnlineClusterResource

@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cache
 from graphlib import TopologicalSorter
+from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -275,6 +276,31 @@ def test_no_modules_import_each_other() -> None:
     }
 
     assert len(tuple(TopologicalSorter(uses).static_order())) >= len(uses)
+
+
+ORACLE_STAGES = (
+    *("common", "verdict", "preparation", "ordering", "blame", "following", "decision"),
+    *("explanation", "evidence", "api"),
+)
+
+
+def test_oracle_stages_import_one_way_and_hide_their_modules() -> None:
+    faults = []
+    for module in (*modules_of("clusckpt"), *modules_of("clusckpt_proofs")):
+        own = module.name.split(".")[2:3] if module.name.startswith("clusckpt.oracle") else None
+        for found in imports_of(module):
+            if not found.name.startswith("clusckpt.oracle.") or own == []:
+                continue
+            stage, *rest = found.name.split(".")[2:]
+            if own is None:
+                package = import_module(f"clusckpt.oracle.{stage}") if rest else None
+                is_allowed = not rest or ".".join(rest) in getattr(package, "__all__", rest)
+            else:
+                is_allowed = stage in ORACLE_STAGES[: ORACLE_STAGES.index(*own) + 1]
+                is_allowed &= (own, stage) != (["following"], "blame") or rest[0] == "violations"
+            faults += [] if is_allowed else [f"{module.name} imports {found.name}"]
+
+    assert faults == []
 
 
 def test_only_the_command_line_imports_itself() -> None:

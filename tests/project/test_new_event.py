@@ -8,16 +8,17 @@ from msgspec import structs
 
 from clusckpt import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, initial_state
 from clusckpt.files.trace_line import LINE_CALLS
-from clusckpt.oracle.blame import is_online_trigger, rule_of_impossible_event
+from clusckpt.oracle.blame.rules import rule_of_impossible_event
+from clusckpt.oracle.common.calls import is_online_trigger
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.oracle.factored import cell
-from clusckpt.oracle.factored.layout import initial_layout
-from clusckpt.oracle.factored.outline import Outline
-from clusckpt.oracle.factored.reach import affected_cells
-from clusckpt.oracle.factored.routing import Router
-from clusckpt.oracle.missing.alphabet import control_events
-from clusckpt.oracle.missing.impossible import TraceFacts
-from clusckpt.oracle.rule_coverage import has_service_status
+from clusckpt.oracle.explanation.rule_coverage import has_service_status
+from clusckpt.oracle.following.factored import cell
+from clusckpt.oracle.following.factored.layout import initial_layout
+from clusckpt.oracle.following.factored.outline import Outline
+from clusckpt.oracle.following.factored.reach import affected_cells
+from clusckpt.oracle.following.factored.routing import Router
+from clusckpt.oracle.following.missing.alphabet import control_events
+from clusckpt.oracle.following.missing.impossible import TraceFacts
 from clusckpt.pages.descriptions import describe_event
 from clusckpt.pages.diagram import is_write
 from clusckpt.testkit.conformance.tolerances import is_unspecified

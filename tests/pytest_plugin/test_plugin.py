@@ -204,7 +204,7 @@ def test_undecided_trace_passes_with_a_warning(
     pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The trace has too many possible states."""
-    monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 0)
+    monkeypatch.setattr("clusckpt.oracle.following.factored.component.MAX_PRODUCTS", 0)
     pytester.makepyfile(
         """
         def test_much(checkpoint_cluster, checkpoint_oracle):

@@ -32,7 +32,7 @@ MAIN: Final = (
     # The oracle.
     "tests/checking/test_check.py",
     "tests/checking/test_histories.py",
-    "tests/oracle/histories/test_linearizability.py",
+    "tests/oracle/ordering/test_linearizability.py",
     "tests/oracle/test_api.py",
     "tests/oracle/test_blame.py",
     "tests/oracle/test_judgement.py",

@@ -8,8 +8,8 @@ from itertools import accumulate, product
 
 import msgspec
 
-from clusckpt.oracle.decide import BudgetedLines, decide
-from clusckpt.oracle.policy import Policy
+from clusckpt.oracle.common import Policy
+from clusckpt.oracle.decision import BudgetedLines, decide
 from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import fold, join_path, parse_path
 from clusckpt_model.rules import rulebook

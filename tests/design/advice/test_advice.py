@@ -89,7 +89,6 @@ def test_advice_has_title_sentences_and_source(advice: Advice) -> None:
             id="RC17",
         ),
         pytest.param(example_design(DTC), "cluster-database-key", id="RC19"),
-        pytest.param(example_design(rf"{SERVICES}\CertSvc"), "service-root-key", id="RC21"),
     ],
 )
 def test_published_incidents_trigger_advice(cluster: Cluster, expected: str) -> None:
@@ -139,7 +138,7 @@ def test_key_with_trailing_backslash_is_rejected() -> None:
             id="Exchange 5.5, corrected",
         ),
         pytest.param(example_design(r"SOFTWARE\MICROSOFT\MSMQ", type="MSMQ"), set(), id="MSMQ"),
-        pytest.param(example_design(rf"{SERVICES}\CertSvc"), {"service-root-key"}, id="AD CS"),
+        pytest.param(example_design(rf"{SERVICES}\CertSvc"), set(), id="AD CS"),
         pytest.param(
             example_design(
                 rf"{VMM}\DRAdapter\Registration",

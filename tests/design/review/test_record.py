@@ -51,7 +51,7 @@ def test_script_gets_its_status(path):
 
 def test_named_instances_are_literal_and_variables_are_not():
     services = "SYSTEM\\CurrentControlSet\\Services"
-    literal = [rf"{services}\Relay$Sales", rf"{services}\relay$sales", r"Software\Acme$Prod1\A"]
+    literal = [rf"{services}\Relay$Sales", rf"{services}\MSMQ$sales", r"Software\Acme$Prod1\A"]
     variables = ["$Name", "App_$Sales", "App$env:X", "App$InstanceName", "App$($x)", "App$i"]
 
     assert clusckpt.review(DATA / "two-queues.yaml").status == 0

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.oracle.policy import varied, with_choice
+from clusckpt.oracle.common.policy import varied, with_choice
 from clusckpt_model.initial import initial_state
 from clusckpt_model.registry import find
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES

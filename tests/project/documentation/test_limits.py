@@ -15,9 +15,9 @@ from clusckpt.importers.hives import reg_text
 from clusckpt.importers.logs import collector
 from clusckpt.importers.powershell import clixml, values, variables
 from clusckpt.importers.powershell.syntax import MAX_DEPTH
-from clusckpt.oracle import candidates
-from clusckpt.oracle.missing import backtracking, exhaustive
-from clusckpt.oracle.replay import MAX_VIOLATIONS
+from clusckpt.oracle.common import candidates
+from clusckpt.oracle.following.follower import MAX_VIOLATIONS
+from clusckpt.oracle.following.missing import backtracking, exhaustive
 from clusckpt.testkit.systems import rpc
 from clusckpt_model import names
 from clusckpt_model.registry import tree

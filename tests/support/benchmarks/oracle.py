@@ -29,7 +29,7 @@ from rich.table import Table
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
 from clusckpt.cli.app import app
 from clusckpt.oracle import replay
-from clusckpt.oracle.factored.transitions import shared_transitions
+from clusckpt.oracle.following.factored.transitions import shared_transitions
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from tests.support.benchmarks.hard_traces import SHAPES, hard_trace
 from tests.support.benchmarks.width import SIZES, save, width_table

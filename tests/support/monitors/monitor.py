@@ -8,7 +8,7 @@ model's implementation. `run` applies them to a sequence of events.
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from clusckpt.oracle.capture_delay import is_query
+from clusckpt.oracle.preparation.capture_delay import is_query
 from clusckpt_model.state import ClusterState, Quorum
 from clusckpt_model.steps import Outcome
 from clusckpt_spec.api.status import Status

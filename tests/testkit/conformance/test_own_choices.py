@@ -13,7 +13,8 @@ import msgspec
 import pytest
 
 import clusckpt
-from clusckpt.oracle import PRODUCT_READINGS, underspecified
+from clusckpt.oracle import PRODUCT_READINGS
+from clusckpt.oracle.decision import open_choices as underspecified
 from clusckpt.testkit.conformance import Plan, Program
 from clusckpt.testkit.conformance.result import session_for
 from clusckpt.testkit.conformance.sandbox import BACKUP

@@ -13,8 +13,8 @@ import msgspec
 import pytest
 
 from clusckpt.files.trace_file import dump_trace, load_trace
+from clusckpt.oracle.decision.open_choices import OPEN_CHOICES
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.oracle.underspecified import OPEN_CHOICES
 from clusckpt.testkit.conformance import Plan, quick
 from clusckpt.testkit.conformance.artifacts import write_artifacts
 from clusckpt.testkit.conformance.junit import junit

@@ -11,18 +11,11 @@ from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.messages import quoted
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, Violation, evidence, judge
-from clusckpt.oracle.accepted_run import exact_header
-from clusckpt.oracle.capture_delay import WithCaptureDelay
-from clusckpt.oracle.histories.expansion import History
-from clusckpt.oracle.histories.plan import solutions_at
-from clusckpt.oracle.histories.stays import Semantics
-from clusckpt.oracle.histories.steps import Step
-from clusckpt.oracle.ordinary import OrdinaryRun
-from clusckpt.oracle.ordinary.run import longest_delay
-from clusckpt.oracle.partial_order import resource_of
-from clusckpt.oracle.passes import ordinary_report
-from clusckpt.oracle.policy import rulebook_for, with_choice
-from clusckpt.oracle.underspecified import count_checkpoints
+from clusckpt.oracle.common import Step, resource_of, rulebook_for, with_choice
+from clusckpt.oracle.decision import count_checkpoints, ordinary_report
+from clusckpt.oracle.following import TraceUnderRules, longest_delay
+from clusckpt.oracle.ordering import Semantics, solutions_at
+from clusckpt.oracle.preparation import History, WithCaptureDelay, exact_header
 from clusckpt_model.names import fold_path, parse_path
 from clusckpt_model.rules import Part
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -54,8 +47,11 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
     violation = checked.judgement.deciding_report.violation
     if checked.judgement.kind not in SLICEABLE or violation is None:
         return checked
-    from clusckpt.oracle.minimization import NotViolated, minimize_trace  # noqa: PLC0415 - for violations only
-    from clusckpt.oracle.minimization.trials import MAX_WORK  # noqa: PLC0415 - as above
+    from clusckpt.oracle.explanation import (  # noqa: PLC0415 - for violations only
+        MAX_WORK,
+        NotViolated,
+        minimize_trace,
+    )
 
     header, lines, report = checked.header, checked.lines, checked.judgement.deciding_report
     steps: Sequence[TraceLine] = ()
@@ -84,7 +80,10 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
     if checked.is_strict:
         # The trials do not look ahead, so a slice may show a resource as pending and be ordinary.
         short = minimized.trace
-        if ordinary_report(OrdinaryRun(short.header, short.lines, checked.rules)).violation is None:
+        if (
+            ordinary_report(TraceUnderRules(short.header, short.lines, checked.rules)).violation
+            is None
+        ):
             return checked
     if steps:
         steps = tuple(steps[number - FIRST_LINE] for number in minimized.lines)
@@ -96,7 +95,7 @@ def _steps_to_slice(
     checked: CheckedTrace, run: Sequence[TraceLine], violation: Violation
 ) -> tuple[Sequence[TraceLine], Violation] | None:
     """Return the steps of a history to minimize, and their violation as a plain trace."""
-    from clusckpt.oracle.minimization.relevant_steps import relevant_steps  # noqa: PLC0415 - for violations only
+    from clusckpt.oracle.explanation import relevant_steps  # noqa: PLC0415 - for violations only
 
     header, steps = checked.header, run[: checked.judgement.deciding_report.accepted + 1]
     if isinstance(steps[-1], Step) and steps[-1].overlap:

@@ -26,8 +26,8 @@ from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import CutLine, TraceFile
 from clusckpt.files.trace_line import LINE_CALLS, line_of
 from clusckpt.oracle import JudgementKind, VerdictKind, Violation
-from clusckpt.oracle.decide import BudgetedLines, Decision
-from clusckpt.oracle.refused_writes import without_refused_writes
+from clusckpt.oracle.decision import BudgetedLines, Decision
+from clusckpt.oracle.preparation import without_refused_writes
 from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import LogWarning

@@ -7,9 +7,8 @@ from msgspec import structs
 
 from clusckpt.checking.options import CheckOptions
 from clusckpt.oracle import VerdictKind, with_open_choices
-from clusckpt.oracle.decide import BudgetedLines, Decision, decide
-from clusckpt.oracle.ordinary import causes
-from clusckpt.oracle.policy import incomplete_settings
+from clusckpt.oracle.common import incomplete_settings
+from clusckpt.oracle.decision import BudgetedLines, Decision, causes, decide
 from clusckpt.pages.descriptions import log_assumptions
 from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.trace import Header, OwnChoice

@@ -15,7 +15,7 @@ from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.traces import incident_in_run
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.oracle import JudgementKind
-from clusckpt.oracle.budget import OutOfWork, default_budget, work_budget
+from clusckpt.oracle.common import OutOfWork, default_budget, work_budget
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
 MAX_SEARCHED_LINES: Final = 100

@@ -10,7 +10,7 @@ from clusckpt.checking.additions import SLICEABLE
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import JudgementKind, Report, VerdictKind, Violation
-from clusckpt.oracle.basis import VerdictBasis
+from clusckpt.oracle.explanation import VerdictBasis
 from clusckpt.oracle.verdict import Slice
 from clusckpt.pages.descriptions import describe_slice
 from clusckpt_spec.ambiguities import AMBIGUITIES

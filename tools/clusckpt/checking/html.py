@@ -7,11 +7,10 @@ from typing import Final
 
 from clusckpt.checking import descriptions
 from clusckpt.checking.results import CheckedTrace
-from clusckpt.oracle.accepted_run import accepted_lines
-from clusckpt.oracle.budget import default_budget, work_budget
-from clusckpt.oracle.followers import follower_for
-from clusckpt.oracle.histories.steps import Step, is_planned
-from clusckpt.oracle.underspecified import count_checkpoints
+from clusckpt.oracle.common import Step, default_budget, is_planned, work_budget
+from clusckpt.oracle.decision import count_checkpoints
+from clusckpt.oracle.following import follower_for
+from clusckpt.oracle.preparation import accepted_lines
 from clusckpt.pages.descriptions import describe_mismatch, describe_other_rule, or_other_rule
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.diagram_builder import MAX_ROOTS, MAX_STEPS, build_diagram

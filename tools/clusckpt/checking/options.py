@@ -7,7 +7,7 @@ from typing import Final
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import invalid, shell_command
 from clusckpt.oracle import WINDOWS_READINGS
-from clusckpt.oracle.policy import Policy
+from clusckpt.oracle.common import Policy
 from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 

@@ -6,8 +6,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from clusckpt.files.messages import counted, escaped, format_value
-from clusckpt.oracle.factored.follower import ProductFollower
-from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched
+from clusckpt.oracle.following import FollowerFactory, Position, ProductFollower, follow_watched
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.registry import RegistryKey

@@ -7,11 +7,10 @@ from msgspec.structs import replace
 
 from clusckpt.checking.options import CheckOptions
 from clusckpt.oracle import Evidence, Judgement
-from clusckpt.oracle.basis import VerdictBasis
-from clusckpt.oracle.followers import FollowerFactory, follower_for
-from clusckpt.oracle.ordinary import OrdinaryFollower
-from clusckpt.oracle.passes import Findings
-from clusckpt.oracle.policy import rulebook_for
+from clusckpt.oracle.common import rulebook_for
+from clusckpt.oracle.decision import Findings
+from clusckpt.oracle.explanation import VerdictBasis
+from clusckpt.oracle.following import FollowerFactory, OrdinaryFollower, follower_for
 from clusckpt.oracle.verdict import Slice
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.check import AssumptionRecord, LogFile, LogWarning

@@ -9,7 +9,7 @@ from clusckpt.checking.descriptions import locate
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import secondary_output
-from clusckpt.oracle.followers import follower_for
+from clusckpt.oracle.following import follower_for
 from clusckpt.oracle.verdict import Slice
 from clusckpt.testkit.regression_files import slice_file_names, write_slice
 

@@ -17,15 +17,10 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import JudgementKind
-from clusckpt.oracle.basis import verdict_basis
-from clusckpt.oracle.budget import OutOfWork, Progress
-from clusckpt.oracle.decide import BudgetedLines, Decision
-from clusckpt.oracle.histories.expansion import History
-from clusckpt.oracle.initial_values import header_hint
-from clusckpt.oracle.ordinary import causes
-from clusckpt.oracle.policy import is_from_system, tolerance_notes
-from clusckpt.oracle.refused_writes import without_refused_writes
-from clusckpt.oracle.resource_failures import is_failure
+from clusckpt.oracle.common import OutOfWork, Progress, is_from_system, tolerance_notes
+from clusckpt.oracle.decision import BudgetedLines, Decision, causes
+from clusckpt.oracle.explanation import header_hint, verdict_basis
+from clusckpt.oracle.preparation import History, is_failure, without_refused_writes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 from clusckpt_spec.formats.trace import TraceLine
 

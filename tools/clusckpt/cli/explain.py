@@ -40,7 +40,7 @@ from clusckpt.files.source_text import contains_text
 from clusckpt.files.source_text import opened as opened_source
 from clusckpt.files.trace_file import trace_file
 from clusckpt.importers.reader import describe_fault
-from clusckpt.oracle.resource_failures import WithImpliedFailures
+from clusckpt.oracle.preparation import WithImpliedFailures
 from clusckpt_model.names import fold, lies_under
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 

@@ -17,13 +17,20 @@ from clusckpt.explain.facts import Facts, Names, Then
 from clusckpt.explain.scenarios import setting_of
 from clusckpt.explain.topology import locate
 from clusckpt.oracle import Report, VerdictKind
-from clusckpt.oracle.accepted_run import accepted_lines, exact_header
-from clusckpt.oracle.factored.follower import ProductFollower
-from clusckpt.oracle.followers import FollowerFactory, Position, follow_watched, follower_for
-from clusckpt.oracle.histories.expansion import history_of
-from clusckpt.oracle.histories.steps import Run
-from clusckpt.oracle.policy import rulebook_for
-from clusckpt.oracle.refused_writes import without_refused_writes
+from clusckpt.oracle.common import Run, rulebook_for
+from clusckpt.oracle.following import (
+    FollowerFactory,
+    Position,
+    ProductFollower,
+    follow_watched,
+    follower_for,
+)
+from clusckpt.oracle.preparation import (
+    accepted_lines,
+    exact_header,
+    history_of,
+    without_refused_writes,
+)
 from clusckpt_model.names import (
     Folded,
     FoldedPath,

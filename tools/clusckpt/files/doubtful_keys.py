@@ -47,6 +47,7 @@ _OPEN: Final = re.compile(
 )
 _DOLLAR: Final = re.compile(
     r"""(?<![^\W_])\$\w                  # not after the name of a product, as in App_$x
+      | (?<!(?i:MSMQ))\$[a-z]            # in lower case
       | \$(?:_|\w+:)                     # $_ and $env:Name
       | \$(?i:\w*(?:name|instance|suffix)|key|path|root|id|var|env|role|group|node|app)\b
     """,
@@ -54,8 +55,6 @@ _DOLLAR: Final = re.compile(
 )
 """Matches a variable. Any other `Product$Name` is a named instance, such as `MSMQ$Orders`."""
 
-_LOWER_CASE_DOLLAR: Final = re.compile(r"\$[a-z]")
-_HAS_INSTANCES: Final = re.compile(r"(?i)\\SERVICES\\|\\MSMQ\$")
 _INSTANCE_NAME: Final = re.compile(
     r"(?i:SQL\w*|MSOLAP|REPORTSERVER)\$|\A(?i:SYSTEM)\\.*\w\$[A-Z]{2}"
 )
@@ -165,7 +164,6 @@ def _open_part(key: str) -> int | None:
     matches = [_OPEN.search(key, literal.end() if literal else 0)]
     if not _INSTANCE_NAME.search(key):
         matches.append(_DOLLAR.search(key))
-        matches.append(None if _HAS_INSTANCES.search(key) else _LOWER_CASE_DOLLAR.search(key))
     return min((match.start() for match in matches if match), default=None)
 
 

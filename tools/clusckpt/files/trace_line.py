@@ -139,7 +139,7 @@ def orders_by_time(line: TraceLine) -> bool:
 
 
 def is_extended(line: TraceLine) -> bool:
-    """Return whether a line uses a notation of histories; see `oracle.histories`."""
+    """Return whether a line uses a notation of histories; see `oracle.preparation`."""
     return (
         orders_by_time(line)
         or line.returned == UNKNOWN

@@ -1,18 +1,25 @@
 """The oracle: decides whether the checkpoint rules allow a trace.
 
-The oracle tracks every model state that is consistent with the lines so far. A line that leaves no
-state is a violation. `replay` checks a trace under one reading, and `judge` under several.
+A *run* is a sequence of steps of the model. A trace conforms if some run explains every line.
+The packages are the stages, and each imports only earlier ones:
 
-Every entry point builds a `policy`. `decide` gives the verdict on a whole trace under it, and
-`live` follows a running system and hands its rejections to `decide`.
+1. `preparation` rewrites the lines as plain events.
+2. `ordering` proposes an order for calls that overlap.
+3. `following` applies each line to every possible state. For a line that leaves none, it has
+   `blame` describe the violation.
+4. `decision` runs those stages under a policy, and gives the verdict.
+5. `explanation` shortens a violating trace, and finds what a pass has tested.
 
-Start with the module `replay`, which defines the follower (the object that consumes a trace line by
-line), and `line`, which applies one line to a list of states. `factored` is the faster
-implementation that the commands use. `observation` compares states with what was observed, `blame`
-chooses the rule to report, and `minimization` shrinks a violating trace.
+`common` and `verdict` have the types that they share. `evidence` compares the choices of an
+ambiguity with a trace, and `api` has the wrappers that `clusckpt` exports.
 
-Other packages use the names in `__all__`, which do not validate their arguments. `api` has the
-validating wrappers that `clusckpt` exports.
+To see how `check --strict` rejects docs/examples/lost-change.jsonl, read these in turn:
+`decision.whole_trace.decide`, `decision.passes.ordinary_report`, `BaseFollower.follow_all` in
+`following.follower`, `LineApplier.result` in `following.factored.states`, and
+`blame.violations.wrong_observation`.
+
+Other packages import only from this package and its direct members, never from their modules.
+`replay` checks a trace under one reading, and `judge` under several:
 
 >>> from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
@@ -30,9 +37,8 @@ validating wrappers that `clusckpt` exports.
 'conforms'
 """
 
-from clusckpt.oracle.evidence import Evidence, evidence
-from clusckpt.oracle.factored import replay
-from clusckpt.oracle.judgement import (
+from clusckpt.oracle.common.policy import for_products
+from clusckpt.oracle.decision.judgement import (
     PRODUCT_READINGS,
     WINDOWS_READINGS,
     Judgement,
@@ -40,8 +46,9 @@ from clusckpt.oracle.judgement import (
     OpenChoice,
     judge,
 )
-from clusckpt.oracle.policy import for_products
-from clusckpt.oracle.underspecified import with_open_choices
+from clusckpt.oracle.decision.open_choices import with_open_choices
+from clusckpt.oracle.evidence import Evidence, evidence
+from clusckpt.oracle.following.bounds.follower import replay
 from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
 
 __all__ = [

@@ -20,14 +20,14 @@ from clusckpt.files.messages import closest, invalid
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import header_of
 from clusckpt.files.trace_line import LINE_CALLS, event_of, is_extended, line_of, orders_by_time
-from clusckpt.oracle.capture_delay import with_stated_delay
-from clusckpt.oracle.factored import replay as unchecked_replay
-from clusckpt.oracle.factored.bounded import is_standard
-from clusckpt.oracle.histories.expansion import history_of
-from clusckpt.oracle.live import LiveCheck
-from clusckpt.oracle.passes import counted_report
-from clusckpt.oracle.policy import Policy, is_settled, rulebook_for
-from clusckpt.oracle.refused_writes import without_refused_writes
+from clusckpt.oracle.common.policy import Policy, is_settled, rulebook_for
+from clusckpt.oracle.decision.live import LiveCheck
+from clusckpt.oracle.decision.passes import counted_report
+from clusckpt.oracle.following.bounds.follower import is_standard
+from clusckpt.oracle.following.bounds.follower import replay as unchecked_replay
+from clusckpt.oracle.preparation.capture_delay import with_stated_delay
+from clusckpt.oracle.preparation.history import history_of
+from clusckpt.oracle.preparation.refused_writes import without_refused_writes
 from clusckpt.oracle.verdict import Report
 from clusckpt_model.initial import initial_state as unchecked_state
 from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook

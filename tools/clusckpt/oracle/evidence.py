@@ -8,8 +8,8 @@ reading that makes it explains the trace, or if a trial is undecided.
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from clusckpt.oracle.followers import follower_for
-from clusckpt.oracle.policy import is_from_system, with_choice
+from clusckpt.oracle.common.policy import is_from_system, with_choice
+from clusckpt.oracle.following.factory import follower_for
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.rules import Rulebook, rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID

@@ -8,11 +8,10 @@ import msgspec
 from clusckpt.files.messages import KEEP_KEY_ADVICE, counted
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Report, Violation
-from clusckpt.oracle.alternative_blame import OtherRule
-from clusckpt.oracle.histories.steps import Step
-from clusckpt.oracle.observation_text import describe_observation
-from clusckpt.oracle.ordinary.advice import LOG_MISSING_EVENTS
-from clusckpt.oracle.verdict import Slice, status_name
+from clusckpt.oracle.common import Step
+from clusckpt.oracle.decision import LOG_MISSING_EVENTS
+from clusckpt.oracle.explanation import describe_observation
+from clusckpt.oracle.verdict import OtherRule, Slice, status_name
 from clusckpt.pages.abbreviation import around_difference, without_middle
 from clusckpt_model.registry import describe_value
 from clusckpt_model.registry.serialization import describe_name

@@ -10,7 +10,7 @@ from enum import StrEnum
 from typing import TypeGuard
 
 from clusckpt.oracle import Violation
-from clusckpt.oracle.candidates import Candidate
+from clusckpt.oracle.common import Candidate
 from clusckpt.pages.snapshots import (
     NOTHING,
     NOWHERE,

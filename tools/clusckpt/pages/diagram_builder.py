@@ -7,14 +7,24 @@ from typing import Final
 
 from clusckpt.files.messages import shortened
 from clusckpt.oracle import Violation
-from clusckpt.oracle.budget import OutOfWork
-from clusckpt.oracle.candidates import Candidate, TooManyCandidates, apply_event, closure
-from clusckpt.oracle.factored.follower import ProductFollower
-from clusckpt.oracle.followers import FollowerFactory, follower_for
-from clusckpt.oracle.histories.steps import Step, precedes
-from clusckpt.oracle.line import is_pending_move, status_matches
-from clusckpt.oracle.observation import mismatches
-from clusckpt.oracle.observation_text import describe_observation
+from clusckpt.oracle.common import (
+    Candidate,
+    OutOfWork,
+    Step,
+    TooManyCandidates,
+    apply_event,
+    closure,
+    precedes,
+)
+from clusckpt.oracle.explanation import describe_observation
+from clusckpt.oracle.following import (
+    FollowerFactory,
+    ProductFollower,
+    follower_for,
+    is_pending_move,
+    mismatches,
+    status_matches,
+)
 from clusckpt.pages.descriptions import describe_duration, describe_status, describe_step
 from clusckpt.pages.diagram import Diagram, DiagramStep, DrawnMove, carry_forward, detect_moves
 from clusckpt.pages.snapshots import (

@@ -9,14 +9,14 @@ from itertools import groupby, islice
 from typing import Final
 
 from clusckpt.oracle import Violation
-from clusckpt.oracle.blame import Mismatch
-from clusckpt.oracle.minimization.dependencies import (
+from clusckpt.oracle.explanation import (
     Entity,
     dependency_edges,
     event_entities,
     key_entities,
     observed_entities,
 )
+from clusckpt.oracle.verdict import Mismatch
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import Value, value_of

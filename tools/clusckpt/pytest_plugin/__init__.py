@@ -29,7 +29,7 @@ from weakref import WeakKeyDictionary
 import pytest
 
 if TYPE_CHECKING:
-    from clusckpt.oracle.underspecified import Unspecified
+    from clusckpt.oracle.decision import Unspecified
     from clusckpt.oracle.verdict import RuleBroken
     from clusckpt.pytest_plugin.oracle import CheckpointOracle, UndecidedWarning
     from clusckpt.testkit.systems.small_cluster import SmallCluster

@@ -16,12 +16,10 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.files.trace_line import line_of
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.api import checked_header, require_iterable, rulebook
-from clusckpt.oracle.basis import verdict_basis
-from clusckpt.oracle.budget import OutOfWork, default_budget, work_budget
-from clusckpt.oracle.live import LiveCheck
-from clusckpt.oracle.policy import Policy, system_header
-from clusckpt.oracle.refused_writes import without_refused_write
-from clusckpt.oracle.underspecified import failure_of
+from clusckpt.oracle.common import OutOfWork, Policy, default_budget, system_header, work_budget
+from clusckpt.oracle.decision import LiveCheck, failure_of
+from clusckpt.oracle.explanation import verdict_basis
+from clusckpt.oracle.preparation import without_refused_write
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import failure_message
 from clusckpt.pytest_plugin.arguments import line_fields

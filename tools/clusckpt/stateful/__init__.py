@@ -4,7 +4,7 @@ Start with `CheckpointMachine` in `machine`. `strategies` has generators for use
 names in `__all__` are public; docs/how-to/test-with-hypothesis.md shows how to use them.
 """
 
-from clusckpt.oracle.underspecified import Unspecified
+from clusckpt.oracle.decision import Unspecified
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.coverage import CoverageWarning
 from clusckpt.stateful.machine import CheckpointMachine

@@ -20,7 +20,7 @@ from clusckpt.files.interrupts import interruptible
 from clusckpt.files.messages import cut
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
-from clusckpt.oracle.underspecified import failure_of
+from clusckpt.oracle.decision import failure_of
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import failure_message
 from clusckpt.stateful.coverage import (

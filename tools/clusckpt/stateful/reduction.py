@@ -12,7 +12,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from clusckpt.oracle.minimization.shrinking import simpler_starts
+from clusckpt.oracle.explanation import simpler_starts
 from clusckpt.testkit.conformance.program import Program, shrink_calls
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Cluster

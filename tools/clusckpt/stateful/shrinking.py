@@ -13,7 +13,7 @@ from hypothesis import Phase, Verbosity, settings
 from hypothesis.database import InMemoryExampleDatabase
 
 from clusckpt.files.messages import counted, printable
-from clusckpt.oracle.underspecified import Unspecified
+from clusckpt.oracle.decision import Unspecified
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.internals import Engine

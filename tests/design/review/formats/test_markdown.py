@@ -96,7 +96,7 @@ def test_hostile_names_make_no_markup() -> None:
     inline = {child.type for one in tokens for child in one.children or []}
 
     assert {one.tag for one in tokens} == {"h1", "h2", "p", "ul", "li", "", "code"}
-    assert [one.tag for one in tokens].count("h2") == 2  # the warning about the doubtful key
+    assert [one.tag for one in tokens].count("h2") == 4  # the warnings and the node failures
     assert inline == {"text", "code_inline", "softbreak", "strong_open", "strong_close"}
 
 

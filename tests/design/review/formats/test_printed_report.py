@@ -43,11 +43,12 @@ def test_the_printout_has_every_witness_and_no_empty_page(tmp_path, report, docu
         pdf.write_bytes(base64.b64decode(browser.print_page()))
     command = [program("pdftotext"), pdf, "-"]
     text = subprocess.run(command, capture_output=True, encoding="utf-8", check=True).stdout  # noqa: S603
-    findings = document["findings"]
+    findings, body = document["findings"], text.partition("What was reviewed")[0]
 
+    assert "Map of shared keys" in body
     assert min(len(page.split()) for page in text.split("\f")[:-1]) > 15
     assert text.count("A run that loses data") == sum("witness" in each for each in findings) >= 6
-    assert [text.count(finding["fingerprint"]) for finding in findings] == [2] * len(findings)
+    assert [body.count(finding["fingerprint"]) for finding in findings] == [2] * len(findings)
     assert f"Reviewed on 2023-11-14 with clusckpt {metadata.version('clusckpt')}." in text
 
 

@@ -18,7 +18,7 @@ from unittest.mock import patch
 from rich.console import Console
 
 from clusckpt import VerdictKind
-from clusckpt.oracle import candidates
+from clusckpt.oracle.common import candidates
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS
 from tests.support.oracle.factored.comparison import compare, random_rules

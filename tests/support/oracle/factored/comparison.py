@@ -7,11 +7,11 @@ from unittest.mock import patch
 from rpds import HashTrieMap
 
 from clusckpt import VerdictKind
-from clusckpt.oracle import candidates
+from clusckpt.oracle.common import candidates
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.factored.regrouping import merged, with_data
-from clusckpt.oracle.replay import Follower
+from clusckpt.oracle.following.bounds.follower import FactoredFollower
+from clusckpt.oracle.following.factored.regrouping import merged, with_data
+from clusckpt.oracle.following.follower import Follower
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
 from clusckpt_model.rules import rulebook
 from clusckpt_model.steps.elementary import enter_state

@@ -4,7 +4,7 @@ from itertools import count
 
 from msgspec.structs import replace
 
-from clusckpt.oracle.candidates import sorted_outcomes
+from clusckpt.oracle.common.candidates import sorted_outcomes
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt_model.initial import initial_state
 from clusckpt_model.steps import internal_events

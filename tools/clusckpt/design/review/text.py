@@ -47,7 +47,7 @@ from clusckpt.design.review.text_layout import (
     table,
     visible_items,
 )
-from clusckpt.files.messages import counted
+from clusckpt.files.messages import counted, shortened
 from clusckpt.pages.console import printed
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import (
@@ -191,7 +191,11 @@ def _names_or_count(
     names: Sequence[str], what: str, word: str = "and", limit: int = MAX_SENTENCE_NAMES
 ) -> str:
     """Join names for a sentence, or return their count if there are too many."""
-    return join_names(names, word) if len(names) <= limit else counted(len(names), what)
+    return (
+        join_names([*map(shortened, names)], word)
+        if len(names) <= limit
+        else counted(len(names), what)
+    )
 
 
 def _finding_line(finding: Finding) -> str:
@@ -355,10 +359,16 @@ def failure_row(failure: Failure, limit: int = MAX_ROW_NAMES) -> tuple[str, str,
     """Return the failed nodes, the moves and the collisions, as every format words them."""
     live = [*_collisions(failure, limit)] or ["none known" if failure.is_partial else "none"]
     if apart := [*dict.fromkeys(name for pair in failure.avoided for name in pair.resources)]:
-        pairs = [*dict.fromkeys(" and ".join(pair.resources) for pair in failure.avoided)]
+        pairs = [
+            *dict.fromkeys(" and ".join(map(shortened, pair.resources)) for pair in failure.avoided)
+        ]
         names = pairs[0] if len(pairs) == 1 else f"{len(pairs)} pairs of {len(apart)} resources"
         live.append(f"only preferred owners keep {names} apart")
-    return ", ".join(failure.failed), "; ".join(_moves(failure, limit)) or "none", "; ".join(live)
+    return (
+        ", ".join(map(shortened, failure.failed)),
+        "; ".join(_moves(failure, limit)) or "none",
+        "; ".join(live),
+    )
 
 
 def _moves(failure: Failure, limit: int) -> Iterator[str]:

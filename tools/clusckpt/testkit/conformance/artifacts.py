@@ -11,9 +11,8 @@ from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import replay
-from clusckpt.oracle.budget import BASE_UNITS, work_budget
-from clusckpt.oracle.minimization import minimize_trace
-from clusckpt.oracle.policy import rulebook_for
+from clusckpt.oracle.common import BASE_UNITS, rulebook_for, work_budget
+from clusckpt.oracle.explanation import minimize_trace
 from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.result import Finding, Result, shortest_by_rule

@@ -7,12 +7,10 @@ from dataclasses import dataclass, field
 
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
-from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.live import LiveCheck, Reconsider
-from clusckpt.oracle.policy import Policy
-from clusckpt.oracle.replay import UNDECIDED_ERRORS
-from clusckpt.oracle.rule_coverage import RuleCoverage
-from clusckpt.oracle.underspecified import count_checkpoints
+from clusckpt.oracle.common import Policy
+from clusckpt.oracle.decision import LiveCheck, Reconsider, count_checkpoints
+from clusckpt.oracle.explanation import RuleCoverage
+from clusckpt.oracle.following import UNDECIDED_ERRORS, FactoredFollower
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.tolerances import is_unspecified
 from clusckpt.testkit.exclusions import (

@@ -11,7 +11,7 @@ import msgspec
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.files.trace_line import parse_line
-from clusckpt.oracle.live import Reconsider
+from clusckpt.oracle.decision import Reconsider
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution
 from clusckpt.testkit.conformance.observations import decisive_parts, observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst

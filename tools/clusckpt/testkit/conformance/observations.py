@@ -5,8 +5,8 @@ from typing import Any
 
 import msgspec
 
-from clusckpt.oracle.candidates import TooManyCandidates
-from clusckpt.oracle.line import apply_line
+from clusckpt.oracle.common import TooManyCandidates
+from clusckpt.oracle.following import apply_line
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.systems.model_view import StateView, observation_of

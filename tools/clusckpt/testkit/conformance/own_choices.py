@@ -6,9 +6,8 @@ from dataclasses import replace
 from typing import Final
 
 from clusckpt.oracle import Report, VerdictKind
-from clusckpt.oracle.budget import default_budget, work_budget
-from clusckpt.oracle.policy import tolerant_rulebook
-from clusckpt.oracle.underspecified import (
+from clusckpt.oracle.common import default_budget, tolerant_rulebook, work_budget
+from clusckpt.oracle.decision import (
     OPEN_CHOICES,
     ChoiceSearch,
     Conflict,

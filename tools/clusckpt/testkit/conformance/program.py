@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from clusckpt.files.trace_checks import header_faults
-from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
+from clusckpt.oracle.explanation import minimal_subsequence, simpler_starts
 from clusckpt.testkit.conformance.alphabets import is_value_name
 from clusckpt_model.names import SEPARATOR, is_under
 from clusckpt_spec.formats.adapter import ResetParams

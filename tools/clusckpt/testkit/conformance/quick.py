@@ -18,7 +18,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace, parse_trace
-from clusckpt.oracle.policy import with_choice
+from clusckpt.oracle.common import with_choice
 from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.pages.descriptions import or_other_rule
 from clusckpt.testkit.conformance.checked_run import Execution

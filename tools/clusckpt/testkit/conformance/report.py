@@ -14,7 +14,7 @@ from clusckpt.files.source_text import encoding_of, read_source
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import blame_substitutes
-from clusckpt.oracle.rule_coverage import REFUTABLE_BY, STATE_RULES, STATUS
+from clusckpt.oracle.explanation import REFUTABLE_BY, STATE_RULES, STATUS
 from clusckpt.pages.counterexample import counterexample_lines, program_lines
 from clusckpt.testkit.conformance.artifacts import named_findings
 from clusckpt.testkit.conformance.catalogue import CATALOGUE

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from clusckpt.files.messages import shell_command
 from clusckpt.oracle import judge
-from clusckpt.oracle.policy import system_header
+from clusckpt.oracle.common import system_header
 from clusckpt.testkit.conformance.result import Finding, Result
 from clusckpt.testkit.conformance.session import Session
 from clusckpt_spec.ambiguities import AmbiguityID

@@ -15,7 +15,7 @@ from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
-from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.following import FactoredFollower
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution, is_undecided
 from clusckpt.testkit.conformance.execution import (
     MoreCalls,

@@ -7,7 +7,7 @@ from itertools import count, islice
 from typing import Final
 
 from clusckpt.files.secondary_output import secondary_output
-from clusckpt.oracle.minimization.minimize import coarse_subtraces
+from clusckpt.oracle.explanation import coarse_subtraces
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.program import Program, shrink_program
 from clusckpt.testkit.conformance.result import Finding

@@ -1,6 +1,6 @@
 """Behavior that a conformance run must tolerate or not test, because no document specifies it."""
 
-from clusckpt.oracle.policy import tolerant_rulebook
+from clusckpt.oracle.common import tolerant_rulebook
 from clusckpt_model.names import fold
 from clusckpt_model.state import ClusterState, Quorum
 from clusckpt_model.steps.elementary import RUNNING

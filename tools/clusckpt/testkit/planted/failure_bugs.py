@@ -1,6 +1,6 @@
 """Planted bugs in delayed captures, failed restores, dependencies and quorum handling."""
 
-from clusckpt.oracle.policy import with_choice
+from clusckpt.oracle.common import with_choice
 from clusckpt.testkit.planted import delays, service_faults
 from clusckpt.testkit.planted.definitions import PlantedBug
 from clusckpt_model.rules import KB174070_RULES, WINDOWS_OBSERVED_RULES, rulebook

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from clusckpt.oracle.policy import with_choice
+from clusckpt.oracle.common import with_choice
 from clusckpt.testkit.planted.clauses import captured
 from clusckpt.testkit.planted.definitions import ValidVariant
 from clusckpt_model.names import Folded, fold

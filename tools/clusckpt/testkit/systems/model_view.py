@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import TypeVar
 
-from clusckpt.oracle.observation import copy_of
+from clusckpt.oracle.following import copy_of
 from clusckpt_model.backups import manifest
 from clusckpt_model.buffers import Listing
 from clusckpt_model.containers import container_id

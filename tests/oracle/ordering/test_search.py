@@ -1,0 +1,276 @@
+"""The search for an order gives the verdict of trying every order, on seeded random histories."""
+
+import json
+from dataclasses import replace
+from itertools import combinations, permutations
+from random import Random
+
+import pytest
+from msgspec import structs
+
+from clusckpt.checking.decision import decision_for
+from clusckpt.checking.options import CheckOptions
+from clusckpt.files.trace_file import parse_trace
+from clusckpt.oracle import VerdictKind
+from clusckpt.oracle.common.budget import work_budget
+from clusckpt.oracle.common.steps import Ordering, precedes
+from clusckpt.oracle.decision.whole_trace import BudgetedLines
+from clusckpt.oracle.following.factory import follower_for
+from clusckpt.oracle.following.follower import Follower
+from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
+from clusckpt.oracle.ordering import search
+from clusckpt.oracle.preparation.history import history_of
+from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
+from tests.support.benchmarks.survives import survives
+from tests.support.oracle.histories.recorder import BUGS, Shape, key_of, record
+
+RULEBOOKS = (WINDOWS_OBSERVED_RULES, MSCS_PAGE_RULES, KB174070_RULES)
+KEYS = ("Software\\A", "Software\\B")
+CLUSTER = {
+    "format": "clusckpt-cluster/1",
+    "nodes": ["N1", "N2"],
+    "groups": [{"name": "G", "owner": "N1"}],
+    "resources": [
+        {"name": "R", "group": "G", "registry_checkpoints": [{"key": key} for key in KEYS]}
+    ],
+}
+
+
+def trace_of(header, lines):
+    return parse_trace("\n".join(map(json.dumps, (header, *lines))), "generated")
+
+
+def verdict(text, *, strict=False):
+    """Return the verdict word of `check`, with a question mark if it needs an assumption."""
+    trace = parse_trace(text, "generated")
+    options = CheckOptions(other_readings=False, strict=strict)
+    done = decision_for(trace.header, BudgetedLines(trace.lines), options)
+    return done.judgement.kind.value + "?" * bool(done.assumptions)
+
+
+def small_history(seed, *, lasting_requests):
+    """Return a few overlapping writes, a move or a crash, and observations of likely values."""
+    rng = Random(seed)  # noqa: S311 - repeatable
+    header = {
+        "format": "clusckpt-trace/1",
+        "cluster": CLUSTER,
+        "registry": {"N1": {key: {"v": 0, "w": 0} for key in KEYS}},
+        "skew": rng.choice([0, 0, 1.5]),
+    }
+    lines = [
+        {"call": "OnlineClusterResource", "resource": "R", "returned": 0, "at": 0, "clock": "op"}
+    ]
+    written = {}
+
+    def add(call, clock, earliest, latest, duration, **fields):
+        at = round(rng.uniform(earliest, latest), 3)
+        done = {"done": round(at + rng.uniform(0, duration), 3)} if duration else {}
+        lines.append({"call": call, "clock": clock, "at": at, **done, **fields})
+
+    for _ in range(rng.randint(2, 4)):
+        key, name = rng.choice([*KEYS, KEYS[0]]), rng.choice("vvw")
+        call, data = rng.choice(
+            [*[("RegSetValueEx", {"value": rng.randint(1, 4)})] * 4, ("RegDeleteValue", {})]
+        )
+        written.setdefault((key, name), []).append(data.get("value"))
+        status = rng.choice([0, 0, 0, "unknown"])
+        duration = 0 if status == "unknown" and rng.random() < 0.5 else 4
+        add(call, "N1", 3, 7, duration, node="N1", key=key, name=name, returned=status, **data)
+    if rng.random() < 0.7:
+        add("MoveClusterGroup", "op", 5, 10, 3 * lasting_requests, group="G", node="N2", returned=0)
+    else:
+        add("NodeCrash", "op", 5, 10, 2, node="N1")
+    for node, earliest, latest in (("N1", 3, 10), ("N2", 15, 16)):
+        seen = {
+            key: {name: rng.choice([0, *written.get((key, name), [])[-2:] * 3]) for name in "vw"}
+            for key in rng.sample(KEYS, rng.randint(1, 2))
+        }
+        if node == "N2" or rng.random() < 0.4:
+            states = rng.choice(["Online"] * 5 + ["OfflinePending"] * (node == "N1"))
+            observed = {"registry": {node: seen}, "states": {"R": states}}
+            add("Observe", node, earliest, latest, rng.choice([0, 1]), observed=observed)
+    return trace_of(header, lines)
+
+
+def is_before(first, second, trace):
+    """State the order of two lines directly, as the documentation does."""
+    end = first.at if first.done is None else first.done
+    if first.returned == "unknown" and first.done is None:
+        crashes = [line.done for line in trace.lines if type(line.event).__name__ == "NodeCrash"]
+        end = min((done for done in crashes if done >= first.at), default=float("inf"))
+    return end + (trace.header.skew if first.clock != second.clock else 0) < second.at
+
+
+def every_order(trace):
+    """Yield each plain trace that the intervals and the unknown outcomes allow."""
+    unknown = [line.number for line in trace.lines if line.returned == "unknown"]
+    for count in range(len(unknown) + 1):
+        for left_out in combinations(unknown, count):
+            start, *lines = (line for line in trace.lines if line.number not in left_out)
+            for order in permutations(lines):
+                if not any(is_before(late, early, trace) for early, late in combinations(order, 2)):
+                    yield [_plain(line) for line in (start, *order)]
+
+
+def _plain(line):
+    returned = None if line.returned == "unknown" else line.returned
+    return structs.replace(line, returned=returned, at=None, done=None, clock=None)
+
+
+def has_accepted_order(follower, ordering, choices, prefix):
+    """Try every order and every variant of some steps, without any reduction."""
+    moves = ordering.next_lines(prefix)
+    for index, longer in moves.items():
+        for step in choices[index]:
+            other = follower.fork()
+            other.follow(step)
+            assert not other.decisive
+            if not other.has_ended and has_accepted_order(other, ordering, choices, longer):
+                return True
+    return not moves
+
+
+@pytest.fixture(params=[False, True], ids=["default", "short distances"])
+def _distances(request, monkeypatch):
+    """With short distances, a small history also goes back in stages."""
+    if request.param:
+        monkeypatch.setattr(search, "_SAVE_EVERY", 1)
+
+
+@pytest.mark.usefixtures("_distances")
+def test_search_agrees_with_every_order_of_the_lines():
+    kinds = []
+    for seed in range(40):
+        trace, rules = small_history(seed, lasting_requests=False), RULEBOOKS[seed % 3]
+        plain = structs.replace(trace.header, skew=None)
+        is_possible = any(
+            not follower_for(plain, rules).follow_all(order).violation
+            for order in every_order(trace)
+        )
+        kinds.append(follower_for(trace.header, rules).follow_all(trace.lines).kind)
+
+        assert kinds[-1] is (VerdictKind.CONFORMS if is_possible else VerdictKind.VIOLATES), seed
+    assert min(map(kinds.count, (VerdictKind.CONFORMS, VerdictKind.VIOLATES))) >= 10
+
+
+@pytest.mark.usefixtures("_distances")
+@pytest.mark.parametrize(
+    ("create", "seeds"),
+    [
+        (OrdinaryFollower, [*range(100, 112), 151]),
+        (follower_for, range(104, 112)),
+        (Follower, range(100, 103)),
+    ],
+    ids=["ordinary", "full", "reference"],
+)
+def test_search_agrees_with_every_order_of_the_steps(create, seeds):
+    """Requests last, so that other calls can find them in progress."""
+    for seed in seeds:
+        trace, rules = small_history(seed, lasting_requests=True), RULEBOOKS[seed % 3]
+        rules = MSCS_PAGE_RULES if create is Follower else rules
+        history = history_of(trace.header, trace.lines)
+        choices = [history.variants.get(step.rank, (step,)) for step in history.steps]
+        ordering = Ordering(history.steps)
+        is_possible = has_accepted_order(
+            create(trace.header, rules), ordering, choices, ordering.start
+        )
+        report = create(trace.header, rules).follow_all(trace.lines)
+
+        assert report.kind is (VerdictKind.CONFORMS if is_possible else VerdictKind.VIOLATES), seed
+        ranks = sorted(step.rank for step in report.run if not step.planned)
+        assert ranks == sorted(s.rank for s in history.steps)
+        assert not any(precedes(late, early) for early, late in combinations(report.run, 2))
+
+
+@pytest.mark.parametrize("values", [0, 2])
+@pytest.mark.parametrize("bug", [None, *BUGS])
+def test_application_view_agrees_with_the_direct_check(bug, values):
+    verdicts = set()
+    for seed in range(6):
+        recording = record(seed, Shape(bug=bug, values=values, runs=5, deletes=0.25))
+        wanted = "conforms" if survives(recording.header, recording.lines()) else "violates"
+        verdicts.add(wanted)
+
+        assert verdict(recording.text(), strict=seed % 2) == wanted, seed
+    assert ("violates" in verdicts) == bool(bug)
+
+
+SHAPES = {
+    "four writers": Shape(writers=4, writes=12, runs=3),
+    "three resources in a group": Shape(members=3, nodes=3, runs=3),
+    "three groups": Shape(groups=3, members=2, runs=3),
+    "clocks that differ": Shape(skew=2.5, members=2, writers=2, runs=3),
+    "the operator's view": Shape(operator=True, application=False, deaths=0, writes=10),
+    "both views": Shape(operator=True, members=2, skew=0.5, writes=10, runs=3),
+}
+
+
+@pytest.mark.parametrize("shape", SHAPES.values(), ids=SHAPES)
+def test_correct_cluster_conforms_however_the_logs_are_merged(shape):
+    for seed in range(3):
+        recording = record(seed, shape)
+        texts = recording.text(), recording.text(Random(seed))  # noqa: S311 - repeatable
+
+        assert [verdict(text, strict=True) for text in texts] == ["conforms"] * 2, seed
+
+
+@pytest.mark.parametrize("shape", SHAPES.values(), ids=SHAPES)
+def test_stale_copy_violates_however_the_logs_are_merged(shape):
+    recording = record(1, replace(shape, bug="stale copy", deaths=0, runs=2))
+    texts = [recording.text(Random(seed)) for seed in range(2)]  # noqa: S311 - repeatable
+
+    assert [verdict(text) for text in (recording.text(), *texts)] == ["violates"] * 3
+
+
+def spent(trace):
+    """Return the ordinary run's verdict, and its work in units of the budget."""
+    with work_budget(10**9) as budget:
+        report = OrdinaryFollower(trace.header, WINDOWS_OBSERVED_RULES).follow_all(trace.lines)
+    return report.kind, budget.spent
+
+
+def writes_during_a_move(roots, *, is_wrong):
+    """Every root is written during one move, and every other write arrives."""
+    keys = [key_of(f"Root{number}") for number in range(roots)]
+    resource = {"name": "R", "group": "G", "registry_checkpoints": [{"key": key} for key in keys]}
+    header = {
+        "format": "clusckpt-trace/1",
+        "cluster": CLUSTER | {"resources": [resource]},
+        "registry": {"N1": {key: {"v": 0} for key in keys}},
+    }
+    seen = {key: {"v": number % 2} for number, key in enumerate(keys)}
+    seen |= {keys[-1]: {"v": 7}} if is_wrong else {}
+    write = {"call": "RegSetValueEx", "node": "N1", "name": "v", "value": 1, "at": 2, "done": 8}
+    return trace_of(
+        header,
+        [
+            {"call": "OnlineClusterResource", "resource": "R", "returned": 0, "at": 0},
+            {
+                "call": "MoveClusterGroup",
+                "group": "G",
+                "node": "N2",
+                "returned": 0,
+                "at": 1,
+                "done": 9,
+            },
+            *(write | {"key": key} for key in keys),
+            {"call": "Observe", "at": 10, "observed": {"registry": {"N2": seen}}},
+        ],
+    )
+
+
+@pytest.mark.parametrize(("is_wrong", "kind"), [(False, "conforms"), (True, "violates")])
+def test_calls_on_unrelated_roots_do_not_multiply(is_wrong, kind):
+    """There are 65,536 times as many orders, and at most 30 times the work."""
+    few, many = (spent(writes_during_a_move(roots, is_wrong=is_wrong)) for roots in (4, 20))
+
+    assert (few[0], many[0]) == (kind, kind)
+    assert many[1] < 30 * few[1]
+
+
+def test_work_grows_linearly_with_four_writers():
+    shapes = (Shape(runs=runs, writes=40, writers=4) for runs in (8, 32))
+    short, long = (spent(parse_trace(record(0, shape).text(), "generated")) for shape in shapes)
+
+    assert (short[0], long[0]) == ("conforms", "conforms")
+    assert long[1] < 8 * short[1]

@@ -1,0 +1,51 @@
+"""What every stage of the oracle uses.
+
+`policy` has the options of an entry point, and `budget` the limit on work. `steps` are trace lines
+with time intervals. `candidates` are states of the model, each with the rules that produced it.
+"""
+
+from clusckpt.oracle.common.budget import (
+    BASE_UNITS,
+    OutOfWork,
+    Progress,
+    default_budget,
+    work_budget,
+)
+from clusckpt.oracle.common.calls import resource_of
+from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates, apply_event, closure
+from clusckpt.oracle.common.policy import (
+    Policy,
+    incomplete_settings,
+    is_from_system,
+    rulebook_for,
+    system_header,
+    tolerance_notes,
+    tolerant_rulebook,
+    with_choice,
+)
+from clusckpt.oracle.common.steps import Run, Step, is_planned, precedes
+
+__all__ = [
+    "BASE_UNITS",
+    "Candidate",
+    "OutOfWork",
+    "Policy",
+    "Progress",
+    "Run",
+    "Step",
+    "TooManyCandidates",
+    "apply_event",
+    "closure",
+    "default_budget",
+    "incomplete_settings",
+    "is_from_system",
+    "is_planned",
+    "precedes",
+    "resource_of",
+    "rulebook_for",
+    "system_header",
+    "tolerance_notes",
+    "tolerant_rulebook",
+    "with_choice",
+    "work_budget",
+]

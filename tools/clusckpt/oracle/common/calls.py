@@ -1,0 +1,29 @@
+"""Facts about one event or line that several stages need."""
+
+from clusckpt.files.trace_line import status_number
+from clusckpt_model.names import Folded, fold
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.events import Event
+from clusckpt_spec.formats.trace import TraceLine
+
+
+def resource_of(event: Event) -> Folded:
+    """Return the resource that an event names, or an empty name."""
+    return fold(getattr(event, "resource", ""))
+
+
+def is_online_trigger(event: events.Event | type[events.Event]) -> bool:
+    """Return whether a resource may have come online after an event that a test can cause.
+
+    This excludes a change of the quorum or of the whole database.
+    """
+    traits = event.traits
+    is_external = traits.origin != "service"
+    return is_external and traits.starts != "none" and not traits.can_change("quorum", "lists")
+
+
+def call_failed(line: TraceLine) -> bool:
+    """Return whether a line's call returned an error, so that nothing should have changed."""
+    succeeded = (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING)
+    return line.returned is not None and status_number(line.returned) not in succeeded

@@ -1,0 +1,183 @@
+"""Find what a trace must also record so that its verdict needs no assumption.
+
+One cause can hide another, so the advice covers every way in which the lines leave room for a run
+that is not ordinary. It names only what they lack.
+"""
+
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator
+from itertools import groupby
+from typing import Final
+
+from msgspec import structs
+
+from clusckpt.files.trace_line import has_status
+from clusckpt.oracle.common.calls import call_failed, resource_of
+from clusckpt.oracle.common.partial_order import ONLINE
+from clusckpt.oracle.common.steps import Run, Step
+from clusckpt.oracle.following.explicit.line import is_pending_move
+from clusckpt.oracle.following.explicit.logged_failures import RESTORE_FAILED
+from clusckpt.oracle.following.ordinary.follower import TraceUnderRules
+from clusckpt.oracle.preparation.history import History
+from clusckpt_model.names import Folded, fold
+from clusckpt_spec.api.states import ResourceState, state_label
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Observation, TraceLine
+
+MAX_LISTED: Final = 4
+"""The most names, or ranges of lines, that one piece of advice lists."""
+
+LOG_MISSING_EVENTS: Final = 'the events that are missing, and remove "missing" from the header'
+NOTHING: Final = "nothing more: no observation rules this out, so use --strict to reject it"
+
+_FAILED: Final = state_label(ResourceState.FAILED)
+
+
+class Gaps:
+    """What a trace does not record.
+
+    Attributes:
+        states, owners: by resource and by group, the lines that lack its state or its owner.
+        stops: the stops that may have ended without a save. The value is whether the line shows
+            the stop as pending, so that its status cannot settle that.
+    """
+
+    def __init__(self, run: TraceUnderRules) -> None:
+        """Read the lines."""
+        self._run, cluster = run, run.header.cluster
+        self.states: dict[str, list[int]] = defaultdict(list)
+        self.owners: dict[str, list[int]] = defaultdict(list)
+        self.stops: dict[int, bool] = {}
+        self._groups = {fold(group.name): group.name for group in cluster.groups}
+        self._members: dict[Folded, dict[Folded, str]] = {group: {} for group in self._groups}
+        self._group_of: dict[Folded, Folded] = {}
+        for resource in cluster.resources:
+            self._add(resource.name, resource.group)
+        self._with_dependencies = {fold(r.group) for r in cluster.resources if r.dependencies}
+        # A group with preferred owners can fail back at any time.
+        self._movable = {fold(group.name) for group in cluster.groups if group.preferred_owners}
+        self._unsettled = set(self._movable)
+        self._last_stop: dict[Folded, int] = {}
+        self._has_change = self._has_timed_change = self._has_hindrance = False
+        for line in _recorded(run.lines):
+            if not call_failed(line):
+                self._read_event(line)
+            self._read_observation(line)
+
+    def _add(self, resource: str, group: str) -> None:
+        self._members.setdefault(fold(group), {})[fold(resource)] = resource
+        self._group_of[fold(resource)] = fold(group)
+
+    def _read_event(self, line: TraceLine) -> None:
+        event, traits = line.event, line.event.traits
+        name = resource_of(event)
+        group = fold(getattr(event, "group", "")) or self._group_of.get(name, name)
+        self._has_hindrance |= isinstance(event, events.Hindrance)
+        self._has_timed_change |= traits.is_write and line.at is not None
+        if traits.is_write or isinstance(event, events.CaptureDelayPasses):
+            self._has_change = traits.is_write
+        elif isinstance(event, events.CreateClusterResource):
+            self._add(event.resource, event.group)
+        elif isinstance(event, events.DeleteClusterResource):
+            self._members.get(group, {}).pop(name, None)
+        elif isinstance(event, events.DllOffline | events.DllTerminate):
+            self.stops.pop(self._last_stop.get(group, 0), None)
+        elif traits.can_change("states", "owners", "nodes", "quorum"):
+            groups = {group} if group else set(self._groups)
+            is_failure = isinstance(event, events.FailClusterResource)
+            is_stop = isinstance(event, events.OfflineClusterResource)
+            is_done = has_status(line, Status.ERROR_SUCCESS) or isinstance(event, events.RunEvent)
+            # Resources may start after a move has returned, or again for the sake of a dependent.
+            starts_later = isinstance(event, events.MoveClusterGroup) or (
+                is_stop and group in self._with_dependencies
+            )
+            if not is_done or is_failure or starts_later:
+                self._unsettled |= groups
+            if is_failure or not group or is_pending_move(line):
+                self._movable |= groups
+            if (is_stop and not is_done) or is_pending_move(line):
+                self._read_stop(line, group)
+
+    def _read_stop(self, line: TraceLine, group: Folded) -> None:
+        self._last_stop[group] = line.number
+        if self._has_change and self._run.rules.reading.saves_at_offline:
+            shown = line.observed.states.values() if line.observed else ()
+            self.stops[line.number] = any(label.endswith("Pending") for label in shown)
+
+    def _read_observation(self, line: TraceLine) -> None:
+        seen = line.observed or Observation()
+        states, owners = {*map(fold, seen.states)}, {*map(fold, seen.owners)}
+        online = {fold(group) for group, label in seen.groups.items() if label == ONLINE}
+        for name, label in seen.states.items():
+            if label == _FAILED and (group := self._group_of.get(fold(name))):
+                self._unsettled.add(group)
+                self._movable.add(group)
+        for group in self._unsettled - online:
+            for folded, name in self._members.get(group, {}).items():
+                if folded not in states:
+                    self.states[name].append(line.number)
+        for group in self._movable.intersection(self._groups) - owners:
+            self.owners[self._groups[group]].append(line.number)
+
+    def __str__(self) -> str:
+        """Return the advice, to follow the word "record"."""
+        return "; and ".join(self._parts()) or NOTHING
+
+    def _parts(self) -> Iterator[str]:
+        header = self._run.header
+        if header.missing:
+            yield LOG_MISSING_EVENTS
+        for part, lacking, plural in (
+            ("state", self.states, "resources"),
+            ("owner", self.owners, "groups"),
+        ):
+            if lacking:
+                names = sorted(lacking)
+                subject = ", ".join(names) if len(names) <= MAX_LISTED else f"the {plural}"
+                numbers = {number for lines in lacking.values() for number in lines}
+                is_partly = any(len(lines) < len(numbers) for lines in lacking.values())
+                where = " where it is absent" * (is_partly or len(names) > MAX_LISTED)
+                yield f"the {part} of {subject} after {_lines(numbers)}{where}"
+        if finished := [number for number, is_pending in self.stops.items() if not is_pending]:
+            yield (
+                f'"returned": 0 at {_lines(finished)} if the stop was orderly, or else a '
+                "DllTerminate line"
+            )
+        if pending := [number for number, is_pending in self.stops.items() if is_pending]:
+            yield f"a DllOffline or DllTerminate line for the stop at {_lines(pending)}"
+        if self._has_timed_change and self._run.rules.delays_captures:
+            if header.capture_delay is None and header.skew is None:
+                yield 'the longest delay of a capture as "capture_delay" in the header'
+            elif header.skew is not None:
+                yield "a CaptureDelayPasses line wherever every change must have been captured"
+        if self._has_hindrance:
+            yield (
+                f'event {" or ".join(map(str, RESTORE_FAILED))} ("logged") for any failed restore '
+                "that lacks it (a log may be filtered, so if none failed, use --strict)"
+            )
+
+
+def _recorded(lines: Iterable[TraceLine]) -> Iterator[TraceLine]:
+    """Yield the lines as they are in the file, without the steps and events that they imply."""
+    if isinstance(lines, History | Run):
+        sources = (step.source or step if isinstance(step, Step) else step for step in lines)
+        lines = sorted(sources, key=lambda line: line.number)
+    for _, same in groupby(lines, key=lambda line: line.number):
+        first, *implied = same
+        observed = next(filter(None, (line.observed for line in (first, *implied))), None)
+        yield structs.replace(first, observed=observed) if implied else first
+
+
+def _lines(numbers: Collection[int]) -> str:
+    """Return line numbers as ranges.
+
+    >>> _lines([5]), _lines([2, 3, 4, 7]), _lines(range(2, 20, 2))
+    ('line 5', 'lines 2-4, 7', '9 lines between 2 and 18')
+    """
+    ordered = sorted(numbers)
+    runs = [[n for _, n in run] for _, run in groupby(enumerate(ordered), lambda p: p[1] - p[0])]
+    if len(runs) > MAX_LISTED:
+        return f"{len(ordered)} lines between {ordered[0]} and {ordered[-1]}"
+    ranges = (f"{run[0]}-{run[-1]}" if len(run) > 1 else str(run[0]) for run in runs)
+    return f"line{'s' * (len(ordered) > 1)} {', '.join(ranges)}"

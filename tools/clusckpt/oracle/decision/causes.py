@@ -1,0 +1,272 @@
+"""Say what a conforming trace assumes, if the ordinary run does not explain it.
+
+There is always an assumption, and it gives the ordinary run's violation. Its cause is named only if
+the ordinary run with just that exception explains the whole trace, within a small budget.
+`advice` finds what to record.
+"""
+
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from itertools import groupby, islice, pairwise
+from typing import Final
+
+from msgspec import structs
+
+from clusckpt.oracle.common.budget import BASE_UNITS, OutOfWork, spend, work_budget
+from clusckpt.oracle.common.steps import Run
+from clusckpt.oracle.decision.advice import Gaps
+from clusckpt.oracle.decision.passes import ordinary_report
+from clusckpt.oracle.following.ordinary.follower import TraceUnderRules
+from clusckpt.oracle.preparation.accepted_run import accepted_lines
+from clusckpt.oracle.preparation.resource_failures import is_failure
+from clusckpt.oracle.verdict import Report, VerdictKind, Violation
+from clusckpt_model.names import Folded, fold
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.check import AssumptionKind, AssumptionRecord
+from clusckpt_spec.formats.trace import TraceLine
+
+MAX_LINES: Final = 2_000
+"""No cause is named in a longer trace."""
+
+MAX_CAUSES: Final = 3
+_RECENT_TIMES: Final = 8
+_OTHERWISE: Final = "; otherwise "
+
+
+def finding(report: Report) -> str:
+    """Say why the ordinary run does not explain a trace."""
+    if report.violation is None:
+        return f"the ordinary run is undecided: {report.decisive}"
+    violation = report.violation
+    return f"line {violation.line} violates {violation.rule} (got {violation.got})"
+
+
+def assumptions(
+    run: TraceUnderRules, ordinary: Report, accepted: Report, logged: Sequence[AssumptionRecord]
+) -> list[AssumptionRecord]:
+    """Return the assumptions under which a trace conforms, although it is no ordinary run.
+
+    Args:
+        run: the trace.
+        ordinary: the report of its ordinary run, which does not conform.
+        accepted: the report of the full search, which does.
+        logged: the unlogged events that the full search assumed.
+    """
+    named = None
+    if ordinary.violation:
+        lines = accepted_lines(run.lines, accepted)
+        named = _named_within_budget(run, lines, None if logged or accepted.run else ordinary)
+    if named is None or ordinary.violation is None:
+        return [*_with_advice(run, logged), unnamed(run, ordinary)]
+    if logged:
+        line = ordinary.violation.line
+        *earlier, last = [entry for entry in logged if entry.line <= line] or logged
+        named = [*earlier, _otherwise(last, ordinary), *logged[len(earlier) + 1 :], *named]
+    return _with_advice(run, named)
+
+
+def _with_advice(
+    run: TraceUnderRules, records: Sequence[AssumptionRecord]
+) -> list[AssumptionRecord]:
+    advice = str(Gaps(run)) if records else ""
+    return [structs.replace(record, decisive=advice) for record in records]
+
+
+def unnamed(run: TraceUnderRules, ordinary: Report) -> AssumptionRecord:
+    """Return the assumption for a cause that was not found."""
+    violation, advice = ordinary.violation, str(Gaps(run))
+    if violation is None:
+        text = f"the cluster may have been slow or acted unseen; {finding(ordinary)}"
+        numbers = (
+            number for number, _ in groupby(line.number for line in ordinary.run or run.lines)
+        )
+        *_, number = islice(numbers, ordinary.explained + 1)
+        return AssumptionRecord("unusual run", number, text, advice)
+    if is_failure(violation):
+        advice = f"FailClusterResource before line {violation.line}, if the resource failed itself"
+    text = "the cluster was slow, or did something that the trace does not show"
+    return _otherwise(AssumptionRecord("unusual run", violation.line, text, advice), ordinary)
+
+
+def suggestion(run: TraceUnderRules, ordinary: Report) -> str:
+    """Say what would explain the violation of a strict check, or return "" if nothing is found."""
+    named = _named_within_budget(run, ordinary.run or run.lines, None if ordinary.run else ordinary)
+    if not named:
+        return ""
+    causes = ", and ".join(record.text.partition(_OTHERWISE)[0] for record in named)
+    return f"the trace is allowed if {causes}; to decide, record {Gaps(run)}"
+
+
+def _named_within_budget(
+    run: TraceUnderRules, lines: Iterable[TraceLine], report: Report | None
+) -> list[AssumptionRecord] | None:
+    first = list(islice(lines, MAX_LINES + 1))
+    if len(first) <= MAX_LINES:
+        with suppress(OutOfWork), work_budget(BASE_UNITS // 4):
+            return _named(replace(run, lines=Run(first)), report)
+    return None
+
+
+def _otherwise(record: AssumptionRecord, ordinary: Report) -> AssumptionRecord:
+    return structs.replace(record, text=f"{record.text}{_OTHERWISE}{finding(ordinary)}")
+
+
+@dataclass(frozen=True, slots=True)
+class _Cause:
+    """A run with one more exception, and the assumption that describes it, without advice."""
+
+    run: TraceUnderRules
+    record: AssumptionRecord
+
+
+def _named(run: TraceUnderRules, report: Report | None) -> list[AssumptionRecord] | None:
+    """Add one exception for each violation. Return None unless the trace conforms in the end."""
+    report, found = report or _report(run), list[AssumptionRecord]()
+    while report.violation is not None and len(found) < MAX_CAUSES:
+        cause = next(_CauseFinder(run, report.violation).causes(), None)
+        if cause is None:
+            return None
+        found.append(_otherwise(cause.record, report))
+        run, report = cause.run, _report(cause.run)
+    return found if report.kind is VerdictKind.CONFORMS else None
+
+
+def _report(run: TraceUnderRules) -> Report:
+    spend(sum(20 for _ in run.lines))  # A follower defers writes, which costs it nothing.
+    return ordinary_report(run)
+
+
+class _CauseFinder:
+    """Finds exceptions with which the ordinary run gets past one violation."""
+
+    def __init__(self, run: TraceUnderRules, violation: Violation) -> None:
+        self._run, self._violation, self._lines = run, violation, list(run.lines)
+        self._end = max(i for i, line in enumerate(self._lines) if line.number == violation.line)
+        self._earlier = self._lines[: self._end + 1]
+
+    def causes(self) -> Iterator[_Cause]:
+        """Yield the causes that help. Those that the trace itself suggests come first."""
+        yield from filter(self._helps, self._suggested())
+        names = self._candidates()
+        for name in names:
+            yield from self._slow({name: names[name]})
+        yield from filter(self._helps, [self._unseen_restart()])
+        yield from self._slow(names) if len(names) > 1 else ()
+
+    def _helps(self, cause: _Cause) -> bool:
+        report = _report(cause.run)
+        if report.violation is None:
+            return report.kind is VerdictKind.CONFORMS
+        return all(line.number != report.violation.line for line in self._earlier)
+
+    def _cause(self, kind: AssumptionKind, text: str, **changes: bool) -> _Cause:
+        run = replace(self._run, exceptions=replace(self._run.exceptions, **changes))  # type: ignore[arg-type]
+        return _Cause(run, AssumptionRecord(kind, self._violation.line, text, ""))
+
+    def _suggested(self) -> Iterator[_Cause]:
+        number = self._violation.line
+        if any(isinstance(line.event, events.Hindrance) for line in self._earlier):
+            yield self._cause(
+                "failed restore",
+                f"a restore failed by line {number}, because a key or container was open or "
+                "protected",
+                failed_restores=True,
+            )
+        if any(line.at is not None for line in self._earlier):
+            yield self._cause(
+                "late capture",
+                f"a change was not captured in {_duration(self._shown_delay())}",
+                late_captures=True,
+            )
+
+    def _shown_delay(self) -> float:
+        """Return the longest delay that the ordinary run still rejects, of the obvious ones."""
+        times = [line.at for line in self._earlier if line.at is not None][-_RECENT_TIMES:]
+        bound = self._run.capture_seconds
+        for gap in sorted((later - earlier for earlier, later in pairwise(times)), reverse=True)[
+            :2
+        ]:
+            delay = gap - (self._run.header.skew or 0)
+            header = structs.replace(self._run.header, capture_delay=max(delay * 0.999, bound))
+            if (
+                delay > bound
+                and _report(replace(self._run, header=header)).violation == self._violation
+            ):
+                return delay
+        return bound
+
+    def _unseen_restart(self) -> _Cause:
+        return self._cause(
+            "unlogged events",
+            "an unlogged restart of a failed resource, or an unlogged move, came before line "
+            f"{self._violation.line}",
+            unseen_restarts=True,
+        )
+
+    def _candidates(self) -> dict[Folded, str]:
+        """Return the names of the resources, first those that the violation mentions."""
+        got, resources = fold(self._violation.got), self._run.header.cluster.resources
+        ranked = sorted(
+            resources,
+            key=lambda entry: (
+                -max(
+                    (len(root.key) for root in entry.registry_checkpoints if fold(root.key) in got),
+                    default=0,
+                ),
+                fold(entry.name) not in got,
+            ),
+        )
+        created = [
+            line.event.resource
+            for line in self._earlier
+            if isinstance(line.event, events.CreateClusterResource)
+        ]
+        return {fold(name): name for name in (*(entry.name for entry in ranked), *created)}
+
+    def _slow(self, names: dict[Folded, str]) -> Iterator[_Cause]:
+        """Find the last line from which on some resources have to be slow."""
+        requests = [
+            line
+            for line in reversed(self._earlier)
+            if not isinstance(line.event, events.RegistryWrite | events.CaptureDelayPasses)
+        ]
+        if not requests or not self._helps(self._slow_from(requests[-1], names)):
+            return
+        index = bisect_left(
+            requests,
+            True,  # noqa: FBT003 - the value to find
+            hi=len(requests) - 1,
+            key=lambda line: self._helps(self._slow_from(line, names)),
+        )
+        yield self._slow_from(requests[index], names)
+
+    def _slow_from(self, line: TraceLine, names: dict[Folded, str]) -> _Cause:
+        exceptions, number = self._run.exceptions, line.number
+        slow = dict.fromkeys(names, number) | dict(exceptions.slow)
+        is_one = len(names) == 1
+        subject = next(iter(names.values())) if is_one else "some resources"
+        is_crash = isinstance(line.event, events.NodeCrash)
+        state = (
+            "had not started again" if is_crash else f"{'was' if is_one else 'were'} still pending"
+        )
+        record = AssumptionRecord(
+            "pending",
+            number,
+            f"{subject} {state} after line {number} ({type(line.event).__name__})",
+            "",
+        )
+        return _Cause(replace(self._run, exceptions=replace(exceptions, slow=slow)), record)
+
+
+def _duration(seconds: float) -> str:
+    """Return a time in round units.
+
+    >>> _duration(86399), _duration(60), _duration(0.5)
+    ('24 hours', '60 seconds', '0.5 seconds')
+    """
+    for unit, size in (("hours", 3600), ("minutes", 60)):
+        if seconds >= 2 * size:
+            return f"{int(seconds / size + 0.01)} {unit}"
+    return f"{seconds:g} seconds"

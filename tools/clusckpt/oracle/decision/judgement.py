@@ -1,0 +1,169 @@
+"""Check a trace under several readings in one pass, and combine their verdicts."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import Final
+
+from clusckpt.oracle.common.policy import rulebook_for
+from clusckpt.oracle.following.factory import follower_for
+from clusckpt.oracle.preparation.history import history_of
+from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt_model.rules import Rulebook
+from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
+
+WINDOWS_READINGS: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED)
+"""The readings that describe Windows. A trace of a Windows cluster should satisfy one of them."""
+
+
+PRODUCT_READINGS: Final = (MSCS_PAGE, KB174070, WINDOWS_OBSERVED)
+"""One of these must explain a product's whole run. [MS-CMRP] is omitted: it allows data loss."""
+
+
+class JudgementKind(StrEnum):
+    """The combined verdict of the deciding readings."""
+
+    CONFORMS = "conforms"
+    """Every deciding reading explains the trace."""
+    ALLOWED_ONLY_UNDER = "allowed only under readings"
+    """Some deciding readings explain the trace. The others reject it or are undecided."""
+    VIOLATES = "violates"
+    """No deciding reading explains the trace."""
+    UNSPECIFIED = "unspecified"
+    """No deciding reading explains the trace, but one would with another, open choice."""
+    UNDECIDED = "undecided"
+    """No deciding reading is known to explain the trace, and at least one is undecided."""
+
+
+@dataclass(frozen=True, slots=True)
+class OpenChoice:
+    """A choice that the documents leave open and that makes a reading explain a trace."""
+
+    reading: str
+    ambiguity: AmbiguityID
+    choice: str
+
+
+@dataclass(frozen=True, slots=True, init=False)
+class Judgement:
+    """The reports on one trace, by reading name, and their combined verdict.
+
+    `deciding` names the readings that determine the verdict. If none of them explains the trace,
+    `open_choices` lists the choices with which one would, and `all_tried` is whether every
+    combination was tried.
+    """
+
+    reports: Mapping[str, Report]
+    deciding: tuple[str, ...]
+    open_choices: tuple[OpenChoice, ...] = ()
+    all_tried: bool = True
+
+    def __init__(
+        self,
+        reports: Mapping[str, Report],
+        deciding: tuple[str, ...],
+        open_choices: tuple[OpenChoice, ...] = (),
+        all_tried: bool = True,  # noqa: FBT001, FBT002 - released as a positional argument
+        *,
+        silences: tuple[OpenChoice, ...] | None = None,
+    ) -> None:
+        """Set the fields. `silences` is the name that 0.1.0 used for `open_choices`."""
+        object.__setattr__(self, "reports", reports)
+        object.__setattr__(self, "deciding", deciding)
+        object.__setattr__(self, "open_choices", open_choices if silences is None else silences)
+        object.__setattr__(self, "all_tried", all_tried)
+
+    @property
+    def consistent(self) -> tuple[str, ...]:
+        """The names of the readings that explain every line."""
+        reports = self.reports.items()
+        return tuple(name for name, report in reports if report.kind is VerdictKind.CONFORMS)
+
+    @property
+    def undecided(self) -> tuple[str, ...]:
+        """The names of the readings whose verdict is undecided."""
+        reports = self.reports.items()
+        return tuple(name for name, report in reports if report.kind is VerdictKind.UNDECIDED)
+
+    @property
+    def kind(self) -> JudgementKind:
+        """The combined verdict."""
+        kinds = {self.reports[name].kind for name in self.deciding}
+        if kinds == {VerdictKind.CONFORMS}:
+            return JudgementKind.CONFORMS
+        if VerdictKind.CONFORMS in kinds:
+            return JudgementKind.ALLOWED_ONLY_UNDER
+        if VerdictKind.UNDECIDED in kinds:
+            return JudgementKind.UNDECIDED
+        return JudgementKind.UNSPECIFIED if self.open_choices else JudgementKind.VIOLATES
+
+    @property
+    def deciding_report(self) -> Report:
+        """The deciding report that explains the most lines; undecided reports take precedence."""
+        reports = [self.reports[name] for name in self.deciding]
+        undecided = [report for report in reports if report.kind is VerdictKind.UNDECIDED]
+        return max(undecided or reports, key=lambda report: report.explained)
+
+    # Aliases kept for compatibility with the first release.
+    telling = deciding_report
+
+    @property
+    def silences(self) -> tuple[OpenChoice, ...]:
+        """Alias of `open_choices`."""
+        return self.open_choices
+
+
+def judge(
+    header: Header,
+    lines: Iterable[TraceLine],
+    readings: Sequence[Reading],
+    deciding: Sequence[Reading] = WINDOWS_READINGS,
+    *,
+    keep_going: bool = True,
+) -> Judgement:
+    """Check a trace under several readings at once.
+
+    Args:
+        header: the cluster at the start.
+        lines: the events with their statuses and observations; each is read once.
+        readings: the readings to check the trace under.
+        deciding: the readings that determine the combined verdict.
+        keep_going: whether to continue after the first violation.
+    """
+    rulebooks = [rulebook_for(header, reading) for reading in readings]
+    reports = reports_by_reading(header, lines, rulebooks, keep_going=keep_going)
+    return Judgement(
+        reports, tuple(reading.name for reading in deciding if reading.name in reports)
+    )
+
+
+def reports_by_reading(
+    header: Header,
+    lines: Iterable[TraceLine],
+    rulebooks: Iterable[Rulebook],
+    *,
+    keep_going: bool = False,
+) -> dict[str, Report]:
+    """Return the report under each reading, by name. The lines are read once.
+
+    Args:
+        header: the cluster at the start.
+        lines: the events with their statuses and observations, read only as far as needed.
+        rulebooks: the rulebooks of the readings to check the trace under.
+        keep_going: whether to continue after the first violation.
+    """
+    followers = {
+        rules.reading.name: follower_for(header, rules, keep_going=keep_going)
+        for rules in rulebooks
+    }
+    history = history_of(header, lines)
+    if history or len(followers) == 1:
+        return {name: follower.follow_all(history or lines) for name, follower in followers.items()}
+    for line in lines if followers else ():
+        for follower in followers.values():
+            follower.follow(line)
+        if all(follower.has_ended for follower in followers.values()):
+            break
+    return {name: follower.report() for name, follower in followers.items()}

@@ -1,0 +1,242 @@
+"""Every pass that a verdict under one reading can take over a trace.
+
+`PASSES` lists them in order. Each looks at the `Findings` so far, and reads the trace only if it
+can change them. Most conforming traces need only the first.
+
+Within the full pass, the follower raises its own precision where a line needs it, which can mean
+reading the earlier lines again; see `following.bounds`. `decide` takes the passes a second
+time if a trace shows a failed resource without the failure.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import dataclass
+from functools import partial
+from typing import Final
+
+from clusckpt.oracle.common.policy import is_settled
+from clusckpt.oracle.common.steps import Run
+from clusckpt.oracle.following.factory import FollowerFactory, follower_for
+from clusckpt.oracle.following.ordinary.follower import (
+    OrdinaryFollower,
+    TraceUnderRules,
+    longest_delay,
+    position_of,
+)
+from clusckpt.oracle.following.ordinary.unfinished import unfinished_work
+from clusckpt.oracle.ordering.plan import solutions_at
+from clusckpt.oracle.ordering.stays import Semantics
+from clusckpt.oracle.preparation.accepted_run import accepted_lines
+from clusckpt.oracle.preparation.capture_delay import with_stated_delay
+from clusckpt.oracle.preparation.history import History
+from clusckpt.oracle.preparation.resource_failures import recounted
+from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt_model.rules import Rulebook
+from clusckpt_spec.formats.trace import Header, TraceLine
+
+ORDINARY_SHARE: Final = 0.5
+"""The budget of the ordinary passes together, relative to that of the full pass."""
+
+
+@dataclass(slots=True)
+class Findings:
+    """What the passes over one trace have found so far.
+
+    Attributes:
+        run: the trace and the rulebook.
+        is_strict: whether only the ordinary run may explain the trace.
+        ordinary: the report on the ordinary run.
+        full: the report of the full pass, if it was needed.
+        follower: what replays the lines as the pass that gave the verdict did.
+        may_guess, has_guessed: whether a pass may guess, and whether one did.
+    """
+
+    run: TraceUnderRules
+    is_strict: bool
+    ordinary: Report
+    full: Report | None = None
+    follower: FollowerFactory = follower_for
+    may_guess: bool = True
+    has_guessed: bool = False
+
+    @property
+    def report(self) -> Report:
+        """The verdict."""
+        return self.full or self.ordinary
+
+    @property
+    def lines(self) -> Iterable[TraceLine]:
+        """The lines as the pass that gave the verdict followed them."""
+        lines = self.report.run or self.run.lines
+        if self.full and not self.report.run:
+            lines = with_stated_delay(self.run.header, lines)
+        return Run(accepted_lines(lines, self.report)) if self.report.assumed else lines
+
+
+def _quick(found: Findings) -> None:
+    """Follow the ordinary run, with prompt steps and one-step captures."""
+    run = found.run
+    ordinary = partial(OrdinaryFollower, exceptions=run.exceptions, may_guess=found.may_guess)
+
+    def create(header: Header, rules: Rulebook, *, keep_going: bool = False) -> OrdinaryFollower:
+        return ordinary(header, rules, keep_going=keep_going).without_snapshots()
+
+    follower = create(run.header, run.rules, keep_going=found.is_strict)
+    found.ordinary, found.follower = _report(follower, run), create
+    found.has_guessed = follower.has_guessed
+
+
+def _with_look_ahead(found: Findings) -> None:
+    """Follow it exactly, and hold back the work that later lines show to be unfinished."""
+    run, quick = found.run, found.ordinary
+    wrong = quick.violating_step
+    if quick.kind is VerdictKind.CONFORMS or (wrong and (wrong.is_refuted or wrong.overlap)):
+        return
+    work = (
+        {} if is_settled(run.header) else unfinished_work(run.header.cluster, run.lines, run.rules)
+    )
+    if work and isinstance(run.lines, History | Run):
+        steps = list(run.lines)
+        work = {position_of(at, steps[at]) if at >= 0 else at: part for at, part in work.items()}
+    if not work and (quick.kind is not VerdictKind.UNDECIDED or found.has_guessed):
+        return
+    create = partial(
+        OrdinaryFollower, unfinished=work, exceptions=run.exceptions, may_guess=found.may_guess
+    )
+    follower = create(run.header, run.rules, keep_going=found.is_strict)
+    report = _report(follower, run)
+    found.has_guessed |= follower.has_guessed
+    if report.explained >= quick.explained or (quick.violation and not report.violation):
+        found.ordinary, found.follower = report, create
+
+
+def _without_guesses(found: Findings) -> None:
+    """Take both passes again if a guess may be why they found no run."""
+    if found.has_guessed and found.ordinary.kind is not VerdictKind.CONFORMS:
+        found.may_guess = False
+        _quick(found)
+        _with_look_ahead(found)
+
+
+def _full(found: Findings) -> None:
+    """Follow every run that the rules allow. In strict mode, only a violation counts."""
+    run, ordinary = found.run, found.ordinary
+    if ordinary.kind is VerdictKind.CONFORMS:
+        return
+    # If calls finish and no clock limits a capture, the cluster cannot be slow. The other runs
+    # have a blocked restore or a restart, which a class cannot log, so they assume nothing.
+    is_ordinary = is_settled(run.header) and all(line.at is None for line in run.lines)
+    found.is_strict &= not is_ordinary
+    if (found.is_strict and ordinary.violation) or binds_every_run(run, ordinary):
+        return
+    lines = with_stated_delay(run.header, run.lines)
+    report = counted_report(follower_for(run.header, run.rules, keep_going=True).follow_all, lines)
+    if report.violation or not found.is_strict:
+        found.full, found.follower = report, follower_for
+    if is_ordinary:
+        found.ordinary = report
+
+
+def binds_every_run(run: TraceUnderRules, report: Report) -> bool:
+    """Return whether no order and no slow cluster can explain the first violation of a report."""
+    header, history, step = run.header, run.lines, report.violating_step
+    if header.missing or not (isinstance(history, History) and step):
+        return False
+    if step.overlap:
+        return True
+    semantics = Semantics(
+        run.rules, None if header.capture_delay is None else longest_delay(header)
+    )
+    return step.is_refuted and any(
+        found.refuted and found.refuted.rank == step.rank
+        for found in solutions_at(history, semantics, step)
+    )
+
+
+_Pass = Callable[[Findings], None]
+
+ORDINARY_PASSES: Final[Sequence[_Pass]] = (
+    _quick,
+    _with_look_ahead,
+    _without_guesses,
+)
+
+PASSES: Final[Sequence[tuple[float, Sequence[_Pass]]]] = (
+    (ORDINARY_SHARE, ORDINARY_PASSES),
+    (1, (_full,)),
+)
+"""The passes in order, grouped by the budget that they share."""
+
+
+def take_passes(
+    run: TraceUnderRules,
+    budget: Callable[[float], AbstractContextManager[None]],
+    *,
+    is_strict: bool = False,
+    passes: Sequence[tuple[float, Sequence[_Pass]]] = PASSES,
+) -> Findings:
+    """Check a trace. `budget` limits the work inside a `with` block to a share of the default."""
+    found = Findings(run, is_strict, Report(run.rules.reading.name, VerdictKind.UNDECIDED, 0))
+    for share, group in passes:
+        with budget(share):
+            for take in group:
+                take(found)
+    return found
+
+
+def ordinary_report(run: TraceUnderRules) -> Report:
+    """Return the verdict on the ordinary run up to its first violation, in the current budget."""
+    return take_passes(run, lambda _: nullcontext(), passes=PASSES[:1]).ordinary
+
+
+def _report(follower: OrdinaryFollower, run: TraceUnderRules) -> Report:
+    return counted_report(follower.follow_all, run.lines)
+
+
+def counted_report(
+    follow: Callable[[Iterable[TraceLine]], Report], lines: Iterable[TraceLine]
+) -> Report:
+    """Return a follower's report, in which inserted lines are not counted."""
+    if isinstance(lines, History | Run):
+        return follow(lines)
+    counted = _Counted(lines)
+    return counted.recounted(follow(counted))
+
+
+def shared_quick_pass(runs: Sequence[TraceUnderRules]) -> dict[str, Report]:
+    """Take the quick pass under several rulebooks at once. Return the reports that conform."""
+    lines = _Counted(runs[0].lines)
+    followers = [
+        OrdinaryFollower(run.header, run.rules, may_guess=True).without_snapshots() for run in runs
+    ]
+    for follower in followers:
+        follower.can_reread(runs[0].lines)
+    for line in lines:
+        for follower in followers:
+            follower.follow(line)
+        if line.observed and all(follower.has_ended for follower in followers):
+            break
+    reports = [follower.report() for follower in followers]
+    return {
+        report.reading: lines.recounted(report)
+        for report in reports
+        if report.kind is VerdictKind.CONFORMS
+    }
+
+
+@dataclass(slots=True)
+class _Counted:
+    """Lines that notice whether any was inserted, which saves a pass to count the others."""
+
+    lines: Iterable[TraceLine]
+    _has_insertions: bool = False
+
+    def __iter__(self) -> Iterator[TraceLine]:
+        number = None
+        for line in self.lines:
+            self._has_insertions |= line.number == number
+            number = line.number
+            yield line
+
+    def recounted(self, report: Report) -> Report:
+        return recounted(report, self.lines) if self._has_insertions else report

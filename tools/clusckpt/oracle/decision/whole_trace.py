@@ -1,0 +1,233 @@
+"""Decide the verdict on one trace: by the ordinary run if it can, and else by the full search."""
+
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, nullcontext
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Final
+
+from clusckpt.files.trace_line import is_extended
+from clusckpt.oracle.common.budget import BASE_LINES, Budget, Progress, default_budget, work_budget
+from clusckpt.oracle.common.policy import Policy, is_from_system
+from clusckpt.oracle.decision import causes
+from clusckpt.oracle.decision.judgement import Judgement, JudgementKind, reports_by_reading
+from clusckpt.oracle.decision.open_choices import with_open_choices
+from clusckpt.oracle.decision.passes import (
+    ORDINARY_SHARE,
+    PASSES,
+    Findings,
+    shared_quick_pass,
+    take_passes,
+)
+from clusckpt.oracle.following.ordinary.follower import TraceUnderRules
+from clusckpt.oracle.preparation.capture_delay import with_stated_delay
+from clusckpt.oracle.preparation.history import History, history_of
+from clusckpt.oracle.preparation.resource_failures import (
+    WithImpliedFailures,
+    assumed_failures,
+    recounted,
+)
+from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt_model.rules import Rulebook
+from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.formats.check import AssumptionRecord
+from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+
+OPEN_CHOICES_SHARE: Final = 1
+"""The budget for trying the open choices on a violation, relative to that of the full pass."""
+
+_MIN_OTHER_UNITS: Final = 20_000
+
+
+class BudgetedLines:
+    """The lines of a trace. Its budget grows as they are read, so they need not be counted."""
+
+    def __init__(
+        self, lines: Iterable[TraceLine], factor: float | None = 1, progress: Progress | None = None
+    ) -> None:
+        """`factor` multiplies every budget. With None, the work is not limited."""
+        self._lines, self._factor, self._progress = lines, factor, progress
+        self._count, self.spent = BASE_LINES, 0
+        self._current: tuple[Budget, float] | None = None
+
+    def __iter__(self) -> Iterator[TraceLine]:
+        """Yield the lines."""
+        for count, line in enumerate(self._lines):
+            if count > self._count:
+                self._count += BASE_LINES
+                if self._current:
+                    self._current[0].units = default_budget(self._count, self._current[1])
+            yield line
+
+    @property
+    def is_extended(self) -> bool:
+        """Whether the lines use the notations of a history. If they do, they are in memory."""
+        return isinstance(self._lines, Sequence) and any(map(is_extended, self._lines))
+
+    @contextmanager
+    def budget(self, share: float = 1) -> Iterator[None]:
+        """Limit the work inside a `with` block."""
+        if self._factor is None:
+            yield
+            return
+        factor = share * self._factor
+        with work_budget(default_budget(self._count, factor), self._progress) as budget:
+            self._current = budget, factor
+            yield
+        self.spent += budget.spent
+
+
+@dataclass(frozen=True, slots=True)
+class Decision:
+    """The verdict on a trace.
+
+    Attributes:
+        lines: the lines that it is about, with the events that their observations and times imply.
+        judgement: the report under each reading.
+        findings: what the passes found under each deciding reading.
+        assumptions: what a pass needs beyond the ordinary run. `decide` lists assumed failures,
+            and `checking.decision` describes the rest.
+    """
+
+    lines: Iterable[TraceLine]
+    judgement: Judgement
+    findings: Mapping[str, Findings]
+    assumptions: tuple[AssumptionRecord, ...] = ()
+
+    @property
+    def has_passed(self) -> bool:
+        """Whether some deciding reading explains the trace."""
+        return self.judgement.kind in {JudgementKind.CONFORMS, JudgementKind.ALLOWED_ONLY_UNDER}
+
+    @property
+    def deciding(self) -> Findings:
+        """The findings under the reading of the deciding report."""
+        return self.findings[self.judgement.deciding_report.reading]
+
+    def needed(self) -> tuple[AssumptionRecord, ...]:
+        """Return the assumptions; if only another search passes the trace, the general one."""
+        if self.has_passed:
+            return self.assumptions
+        return (causes.unnamed(self.deciding.run, self.deciding.ordinary),)
+
+    @property
+    def progress(self) -> tuple[int, int]:
+        """A key that is greater for a decision that explains more of a trace."""
+        report = self.judgement.deciding_report
+        violation = report.violation
+        return (2, 0) if self.has_passed else (1, 0) if violation is None else (0, report.explained)
+
+
+def decide(header: Header, lines: BudgetedLines, policy: Policy) -> Decision:
+    """Return the verdict. A resource failure is assumed only if the trace needs it."""
+    header = policy.header(header)
+    search, implied = _Decider(header, lines, policy), WithImpliedFailures(lines)
+    done = search.decision(implied if policy.assumes_failures else lines)
+    if implied.failures:
+        plain = search.decision(lines)
+        if plain.progress >= done.progress:
+            done = plain
+        else:
+            failures = assumed_failures(implied, plain.judgement.deciding_report)
+            # Only a resource's first failure is described, and a later one may be the assumed one.
+            done = replace(done, assumptions=tuple(failures) or plain.needed())
+    if not done.has_passed:
+        with lines.budget(OPEN_CHOICES_SHARE):
+            judgement = decide_rejected(header, done.deciding.run.lines, policy, done.judgement)
+        return replace(done, judgement=judgement)
+    return done
+
+
+def decide_rejected(
+    header: Header, lines: Iterable[TraceLine], policy: Policy, rejection: Judgement
+) -> Judgement:
+    """Return the verdict on a trace that the full search has rejected."""
+    if not policy.tries_open_choices:
+        return rejection
+    readings = [rules.reading for rules in policy.rulebooks]
+    # Field reports decide some choices for a log under the default reading, but not for a product.
+    fixed: Container[str] = (
+        () if is_from_system(header) or len(readings) > 1 else WINDOWS_OBSERVED.reasons
+    )
+    if policy.calls_finish:  # A deletion in two steps has finished too.
+        fixed = (AmbiguityID.A42,)
+    return with_open_choices(rejection, header, lines, readings, fixed)
+
+
+def _verdict(found: Findings) -> Report:
+    """Return the report. If it is undecided, it also gives the ordinary run's violation."""
+    report = found.report
+    if report.kind is not VerdictKind.UNDECIDED or not found.ordinary.violation:
+        return report
+    wrong = found.ordinary.violation
+    finding = f"line {wrong.line} violates {wrong.rule} ({wrong.comparison})"
+    decisive = f"{report.decisive}; in the ordinary run, {finding}"
+    return replace(report, decisive=decisive)
+
+
+@dataclass(frozen=True, slots=True)
+class _Decider:
+    header: Header
+    source: BudgetedLines
+    policy: Policy
+
+    def decision(self, lines: Iterable[TraceLine]) -> Decision:
+        """Check some form of the lines under every reading."""
+        header, policy = self.header, self.policy
+        given = lines
+        if header.skew is not None or self.source.is_extended:
+            given = list(lines)
+            lines = history_of(header, given) or given
+        findings = {
+            rules.reading.name: take_passes(
+                TraceUnderRules(header, lines, rules), self.source.budget, is_strict=policy.strict
+            )
+            for rules in policy.rulebooks
+        }
+        reports = {name: _verdict(found) for name, found in findings.items()}
+        reported = {rules.reading.name: rules for rules in policy.reported}
+        reports |= self._others(lines, [reported[name] for name in reported if name not in reports])
+        ordered = {name: reports[name] for name in (*reported, *findings)}
+        judgement = Judgement(ordered, tuple(findings))
+        return Decision(
+            given if given is not lines else with_stated_delay(header, lines), judgement, findings
+        )
+
+    def _others(
+        self, lines: Iterable[TraceLine], rulebooks: Sequence[Rulebook]
+    ) -> dict[str, Report]:
+        """Check the readings that do not decide. They share a pass over the lines, and a budget."""
+        if not rulebooks:
+            return {}
+        header, policy = self.header, self.policy
+        runs = [TraceUnderRules(header, lines, rules) for rules in rulebooks]
+        take = partial(take_passes, budget=self.source.budget, is_strict=policy.strict)
+        if isinstance(lines, History):
+            # Where a plan fails on a hard history, the model's own search would use every budget.
+            units = 2 * self.source.spent + _MIN_OTHER_UNITS
+            reports = {}
+            for run in runs:
+                is_limited = policy.budget and not lines.is_simple
+                with (
+                    work_budget(int(units * (policy.budget or 1))) if is_limited else nullcontext()
+                ):
+                    reports[run.rules.reading.name] = take(run).report
+            return reports
+        with self.source.budget(ORDINARY_SHARE * len(runs)):
+            reports = shared_quick_pass(runs)
+        runs = [run for run in runs if run.rules.reading.name not in reports]
+        if policy.strict and not policy.calls_finish:
+            return reports | {
+                run.rules.reading.name: take(run, passes=PASSES[:1]).ordinary for run in runs
+            }
+        lines = with_stated_delay(header, lines)
+        with self.source.budget(len(runs)):
+            found = reports_by_reading(header, lines, [run.rules for run in runs], keep_going=True)
+        return reports | {name: self._recounted(report, lines) for name, report in found.items()}
+
+    def _recounted(self, report: Report, lines: Iterable[TraceLine]) -> Report:
+        is_plain = lines is self.source or (
+            isinstance(lines, WithImpliedFailures) and not lines.failures
+        )
+        return report if is_plain else recounted(report, lines)

@@ -1,0 +1,156 @@
+"""Find what a pass rests on: the rules that the trace tested, and the trees that it never read."""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from itertools import islice
+from typing import Final
+
+from msgspec import structs
+
+from clusckpt.oracle.explanation.rule_coverage import RuleCoverage, has_service_status
+from clusckpt.oracle.following.factored.follower import ProductFollower
+from clusckpt.oracle.following.factory import (
+    FollowerFactory,
+    Position,
+    follow_watched,
+    follower_for,
+)
+from clusckpt_model.names import Folded, FoldedPath, fold
+from clusckpt_model.registry import find, key_path
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Header, Observation, TraceLine
+from clusckpt_spec.register import RuleID
+
+MAX_BASIS_STATES: Final = 1_000
+"""The most states examined for a verdict's basis, which must not cost more than the verdict."""
+
+MAX_BASIS_LINES: Final = 200
+"""The most lines examined once a tested rule is found. Until then, the line count is unlimited."""
+
+
+@dataclass(frozen=True, slots=True, order=True)
+class UnreadTree:
+    """A tree that the Cluster service changed on a node and that the trace did not read later."""
+
+    line: int
+    root: str
+    node: str
+
+
+@dataclass(frozen=True, slots=True)
+class VerdictBasis:
+    """What a conforming trace actually tested.
+
+    `rules` are the rules that `RuleCoverage` counts as tested. `lines` is the number of lines
+    examined. `is_whole` is false if those are only the first lines of a long trace.
+    """
+
+    rules: tuple[RuleID, ...]
+    unread: tuple[UnreadTree, ...]
+    lines: int
+    is_whole: bool = True
+
+
+def verdict_basis(
+    header: Header,
+    lines: Iterable[TraceLine],
+    rules: Rulebook,
+    create: FollowerFactory = follower_for,
+) -> VerdictBasis | None:
+    """Return what a conforming trace tested, within a cost limit, or None if it violates a rule.
+
+    Args:
+        header: the cluster at the start.
+        lines: the events with their statuses and observations, in the order that they happened,
+            including any that were assumed to be missing from the log.
+        rules: the rulebook of a reading that explains them.
+        create: creates the follower that accepted them.
+    """
+    watcher = _BasisWatcher(header, rules)
+    report = follow_watched(create(structs.replace(header, missing=()), rules), lines, [watcher])
+    return None if report.violation else watcher.basis(lines)
+
+
+def _extend_empty_basis(basis: VerdictBasis, lines: Iterable[TraceLine]) -> VerdictBasis:
+    """Extend a basis without rules to the whole trace if no later line records a result."""
+    number = basis.lines
+    for line in islice(lines, number, None):
+        if has_service_status(line) or line.observed not in (None, Observation()):
+            return basis
+        number += 1
+    return VerdictBasis((), (), number)
+
+
+class _BasisWatcher:
+    """Collects the basis of a verdict from the first lines of a trace."""
+
+    def __init__(self, header: Header, rules: Rulebook) -> None:
+        """Start with no rule tested."""
+        self.is_done = self._is_whole = False
+        self._states = self._lines = 0
+        self._coverage, self._rules = RuleCoverage(header), rules
+        self._unread: dict[tuple[Folded, FoldedPath], UnreadTree] = {}
+        self._before: ClusterState | None = None
+
+    def before(self, position: Position) -> None:
+        """Stop at a cost limit, or remember the trees that the line can change."""
+        is_enough = bool(self._coverage.rules) and self._lines >= MAX_BASIS_LINES
+        self.is_done = is_enough or self._states > MAX_BASIS_STATES
+        is_write = isinstance(position.line.event, events.RegistryWrite)
+        is_needed = position.may_restore and not (self.is_done or is_write)
+        self._before = position.sample() if is_needed else None
+
+    def after(self, position: Position) -> None:
+        """Record the rules that the line tests, and the trees left unread."""
+        follower, line = position.follower, position.line
+        self._states += follower.breadth
+        self._lines += 1
+        if self._before is not None:
+            self._unread |= _changed_trees(self._before, position.sample(), line.number)
+        if line.observed is not None:
+            self._unread = _still_unread(self._unread, line.observed)
+        self._coverage.add(line, [(follower, self._rules)])
+        self.is_done = follower.has_violations
+
+    def finish(self, follower: ProductFollower) -> None:
+        """Note that every line was examined."""
+        self._is_whole = not follower.has_ended
+
+    def basis(self, lines: Iterable[TraceLine]) -> VerdictBasis:
+        """Return the basis. The lines are read again only if no rule was tested so far."""
+        rules = tuple(sorted(self._coverage.rules))
+        if self._is_whole:
+            return VerdictBasis(rules, tuple(sorted(self._unread.values())), self._lines)
+        # Report no unread trees: a later line may still read them.
+        basis = VerdictBasis(rules, (), self._lines, is_whole=False)
+        return basis if rules else _extend_empty_basis(basis, lines)
+
+
+def _changed_trees(
+    before: ClusterState, after: ClusterState, line: int
+) -> Iterator[tuple[tuple[Folded, FoldedPath], UnreadTree]]:
+    """Yield the checkpointed trees that differ between two states on their resource's owner."""
+    for name, resource in after.resources.items():
+        node = after.owner_of(name)
+        then, now = before.nodes[node].registry, after.nodes[node].registry
+        for checkpoint in resource.checkpoints.values() if then is not now else ():
+            root = checkpoint.root
+            if root and find(then, root) != find(now, root):
+                tree = UnreadTree(line, checkpoint.given, after.nodes[node].name)
+                yield (node, checkpoint.folded_root), tree
+
+
+def _still_unread(
+    unread: dict[tuple[Folded, FoldedPath], UnreadTree], seen: Observation
+) -> dict[tuple[Folded, FoldedPath], UnreadTree]:
+    """Drop the trees that overlap an observed key."""
+    read = {(fold(node), key_path(key)) for node, tree in seen.registry.items() for key in tree}
+    above = {(node, path[:length]) for node, path in read for length in range(len(path) + 1)}
+    return {
+        (node, root): tree
+        for (node, root), tree in unread.items()
+        if (node, root) not in above
+        if not any((node, root[:length]) in read for length in range(len(root)))
+    }

@@ -1,0 +1,182 @@
+"""Select the steps of a history that bear on a wrong value, as the start of its slice."""
+
+from bisect import bisect
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from itertools import chain, product
+from typing import Final
+
+from msgspec.structs import replace
+
+from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
+from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.verdict import Violation
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
+from clusckpt_model.registry import key_path
+from clusckpt_model.rules import Part
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.trace import Observation, ObservedTree, TraceLine
+
+_Claims = dict[tuple[FoldedPath, Folded | None], object]
+"""For each value or key: its data, None if it is absent, or `_EXISTS`."""
+
+_MAX_CLAIMS: Final = 32
+"""A line that shows more is left to the minimizer, which first finds out what is wrong."""
+
+_TREES: Final = (Part.REGISTRY, Part.COPY)
+_EXISTS, _UNCHANGED = object(), object()
+
+
+def relevant_steps(
+    cluster: Cluster, steps: Sequence[TraceLine], violation: Violation
+) -> Iterator[list[TraceLine]]:
+    """Yield subsequences that may reproduce the violation of the last step, shortest first.
+
+    For each wrong value, the first keeps the last write of what was seen, and the last write of
+    all. Later ones keep more writes, and the lifetimes before those writes.
+    """
+    earlier, last = _with_instant_stops(steps[:-1]), steps[-1]
+    claims = _claims(cluster, last, violation)
+    if not 0 < len(claims) <= _MAX_CLAIMS:
+        return
+    writes = [
+        (index, key_path(event.key, event.view, cluster.platform), event)
+        for index, step in enumerate(earlier)
+        if isinstance(event := step.event, events.RegistryWrite)
+        and step.returned in SUCCESS_OR_OMITTED
+    ]
+    few, by_claim, origin = set[int](), list[list[int]](), 0
+    fewest: set[int] = set()
+    for (path, name), seen in claims.items():
+        effects = ((index, _effect(event, key, path, name)) for index, key, event in writes)
+        own = [(index, data) for index, data in effects if data is not _UNCHANGED]
+        same = [n for n, (_, data) in enumerate(own) if _agrees(data, seen)]
+        around = own[same[-1] : same[-1] + 2] if same else own[:1] * (seen is None)
+        few.update(index for index, _ in (*around, *own[-1:]))
+        fewest.update(index for index, _ in (*around[:1], *own[-1:]))
+        by_claim.append([index for index, _ in own])
+        origin = max(origin, own[same[-1]][0] if same and seen not in (None, _EXISTS) else 0)
+    # In a mixture of versions, it matters what the other values were when the newest was written.
+    for indexes in by_claim:
+        few.update(indexes[: bisect(indexes, origin)][-1:])
+    fewest = fewest if len(claims) == 1 else few
+    # Which rule is named can depend on whether the key changed at all.
+    nearby = [
+        n
+        for n, key, event in writes
+        if isinstance(event, events.RegSetValueEx)
+        and any(lies_under(path, key) for path, _ in claims)
+    ][-1:]
+    every = {*chain(nearby, *by_claim)}
+    others = _unrelated_names(cluster, claims)
+    controls = {
+        index
+        for index, step in enumerate(earlier)
+        if not (step.event.traits.is_write or _subject(step) in others)
+    }
+    starts = sorted(index for index in controls if _is_arrival(earlier[index]))
+    oldest = min([*few, *starts[-2:]], default=0)
+    recent = max((index for index in starts if index <= oldest), default=0)
+    # Lifetimes without a kept write usually pass the tree on unchanged.
+    used = {bisect(starts, index) for index in (*fewest, *starts[-2:])}
+    own_runs = {index for index in controls if bisect(starts, index) in used}
+    yield [*(_reduced(earlier[n], {}) for n in sorted(own_runs | fewest)), last]
+    for first, kept in product(dict.fromkeys([recent, 0]), [few, {*few, *nearby}, every]):
+        yield [*(_reduced(earlier[n], {}) for n in sorted(controls | kept) if n >= first), last]
+    # An earlier observation can be what rules out the old version.
+    yield [*(_reduced(earlier[n], claims) for n in sorted(controls | every)), last]
+
+
+def _claims(cluster: Cluster, line: TraceLine, violation: Violation) -> _Claims:
+    event, claims = line.event, _Claims()
+    if violation.is_about_status and isinstance(
+        event, events.RegDeleteValue | events.RegDeleteTree
+    ):
+        name = fold(event.name) if isinstance(event, events.RegDeleteValue) else None
+        path = key_path(event.key, event.view, cluster.platform)
+        claims[path, name] = _EXISTS if line.returned in SUCCESS_OR_OMITTED else None
+    elif violation.mismatch and violation.mismatch.part in _TREES and (seen := line.observed):
+        copies = (copy for roots in seen.stored.values() for copy in roots.values() if copy)
+        for tree in copies if violation.mismatch.part is Part.COPY else seen.registry.values():
+            for key, values in tree.items():
+                path = key_path(key)
+                claims |= {(path, fold(name)): data for name, data in (values or {}).items()}
+                if all(data is None for data in (values or {}).values()):
+                    claims[path, None] = None if values is None else _EXISTS
+    return claims
+
+
+def _effect(
+    event: events.RegistryWrite, key: FoldedPath, path: FoldedPath, name: Folded | None
+) -> object:
+    """Return what a write to `key` makes of a value, or without a name of a key."""
+    if isinstance(event, events.RegDeleteTree):
+        return None if lies_under(key, path) else _UNCHANGED
+    if name is None:
+        creates = not isinstance(event, events.RegDeleteValue) and lies_under(path, key)
+        return _EXISTS if creates else _UNCHANGED
+    if key != path or isinstance(event, events.RegCreateKeyEx) or fold(event.name) != name:
+        return _UNCHANGED
+    return getattr(event, "value", None)
+
+
+def _agrees(data: object, seen: object) -> bool:
+    return data is not None if seen is _EXISTS else data == seen
+
+
+def _unrelated_names(cluster: Cluster, claims: _Claims) -> set[tuple[str, Folded]]:
+    """Return the groups that have no checkpoint on the wrong keys, and their resources."""
+    paths = {path for path, _ in claims}
+    related = {
+        fold(resource.group)
+        for resource in cluster.resources
+        for root in resource.registry_checkpoints
+        if any(overlap(key_path(root.key, root.view, cluster.platform), path) for path in paths)
+    }
+    return {
+        subject
+        for resource in (cluster.resources if related else ())
+        if fold(resource.group) not in related
+        for subject in (("group", fold(resource.group)), ("resource", fold(resource.name)))
+    }
+
+
+def _subject(step: TraceLine) -> tuple[str, Folded]:
+    event = step.source.event if isinstance(step, Step) and step.source else step.event
+    return event.traits.reach, fold(getattr(event, event.traits.reach, ""))
+
+
+def _is_arrival(step: TraceLine) -> bool:
+    is_implied = isinstance(step, Step) and step.node is not None
+    return is_implied and isinstance(step.event, events.MoveClusterGroup)
+
+
+def _reduced(step: TraceLine, claims: _Claims) -> TraceLine:
+    """Remove the results that depend on the omitted writes."""
+    seen = step.observed or Observation()
+    registry: dict[str, ObservedTree] = defaultdict(dict)
+    for node, tree in seen.registry.items():
+        for key, values in tree.items():
+            if own := {
+                n: v for n, v in (values or {}).items() if (key_path(key), fold(n)) in claims
+            }:
+                registry[node][key] = own
+    seen = replace(seen, registry=dict(registry), stored={}, containers={})
+    returned = None if step.event.traits.is_write else step.returned
+    return replace(step, returned=returned, observed=None if seen == Observation() else seen)
+
+
+def _with_instant_stops(steps: Sequence[TraceLine]) -> list[TraceLine]:
+    """Finish each orderly shutdown at its first step, as the ordinary run of a plain trace does."""
+    ends = {
+        step.thread
+        for step in steps
+        if isinstance(step, Step) and step.closes and isinstance(step.event, events.DllOffline)
+    }
+    return [
+        replace(step, returned=0) if is_part and getattr(step, "opens", None) else step
+        for step in steps
+        if not (is_part := getattr(step, "thread", None) in ends)
+        or not isinstance(step.event, events.DllOffline)
+    ]

@@ -1,0 +1,477 @@
+"""Find the rules that a trace tests: breaking such a rule would have failed the run.
+
+`RuleCoverage` decides that for every entry point. A rule counts only if it explains a result in
+every possible run, under every consistent reading. A restore counts only if it changed a value, and
+a rule about what is stored only if `WrongCopies` has a value other than the observed one.
+`REFUTABLE_BY` limits which kind of result can test which rule. In doubt, a rule does not count.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import chain
+from typing import Final
+
+from clusckpt.files.trace_line import has_succeeded
+from clusckpt.oracle.blame.rules import can_affect
+from clusckpt.oracle.common.candidates import Candidate
+from clusckpt.oracle.explanation.wrong_copies import Host, Slot, WrongCopies
+from clusckpt.oracle.following.factored.follower import ProductFollower
+from clusckpt.oracle.following.factory import follower_for
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, lies_under
+from clusckpt_model.registry import key_path, value_of
+from clusckpt_model.rules import Part, Rulebook
+from clusckpt_model.rules.clause import Where
+from clusckpt_model.state import CheckpointKind, CheckpointName, ClusterState
+from clusckpt_spec.api.control_codes import ControlCode, control_code
+from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.trace import Header, Observation, ObservedTree, Trace, TraceLine
+from clusckpt_spec.formats.values import WrittenValue
+from clusckpt_spec.register import RuleID
+
+STATUS: Final = "statuses"
+_DATA: Final = ("registry", "containers", "stored")
+
+REFUTABLE_BY: Final[Mapping[RuleID, tuple[str, ...]]] = {
+    **{code.rule: (STATUS, "checkpoints", "stored") for code in ControlCode},
+    RuleID.CAPTURE_ONLINE: _DATA,
+    RuleID.KB_CAPTURE_ONLINE: _DATA,
+    RuleID.ROOT_DELETED: ("registry", "stored"),
+    RuleID.KB_RESTORE_AT_ONLINE: ("registry", "containers"),
+    RuleID.TREE_REPLACED: ("registry",),
+    RuleID.NAMES_CASELESS: (STATUS, "checkpoints"),
+    RuleID.OFFLINE_OVERWRITTEN: _DATA,
+    RuleID.RESTORE_BEFORE_ONLINE: ("registry", "containers"),
+    RuleID.DELETED_WITH_RESOURCE: ("checkpoints", "stored"),
+    RuleID.IN_BACKUP: (*_DATA, "backup_files"),
+    RuleID.INSTANCES: ("registry", "stored"),
+    RuleID.NOT_PASSED_TO_DLL: ("states",),
+    RuleID.KB_CAPTURE_AT_ADD: _DATA,
+    RuleID.KB_SAVE_AT_OFFLINE: _DATA,
+    RuleID.CRYPTO_CONTAINERS: ("containers",),
+    RuleID.ONLINE_STATES: (STATUS, "states"),
+    RuleID.OFFLINE_STATES: (STATUS, "states"),
+    RuleID.DELETE_STATES: (STATUS,),
+    RuleID.MOVE_GROUP: (STATUS, "states", "owners"),
+    RuleID.FAILOVER: ("states", "owners"),
+    RuleID.RESTORE_DATABASE: (STATUS, *_DATA, "checkpoints"),
+}
+"""The results that can test each rule: a status, or a part of an observation."""
+
+_RESTATED: Final = {
+    RuleID.CAPTURE_ONLINE: RuleID.KB_CAPTURE_ONLINE,
+    RuleID.RESTORE_BEFORE_ONLINE: RuleID.KB_RESTORE_AT_ONLINE,
+}
+"""The rules that KB174070 states again. What tests one tests the other."""
+
+STATE_RULES: Final[dict[type, RuleID]] = {
+    events.OnlineClusterResource: RuleID.ONLINE_STATES,
+    events.OfflineClusterResource: RuleID.OFFLINE_STATES,
+    events.MoveClusterGroup: RuleID.MOVE_GROUP,
+    events.NodeCrash: RuleID.FAILOVER,
+}
+
+_BY_VALUE: Final = {RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.RESTORE_BEFORE_ONLINE}
+"""The rules that are not tested merely because they were the last to change a stored copy."""
+
+_RUNNING: Final = {ResourceState.ONLINE, ResourceState.ONLINE_PENDING}
+
+_Named = dict[Folded | None, object]
+_Shown = dict[FoldedPath, dict[Slot, object]]
+"""The values that each observed key shows. None is a missing value."""
+
+_Key = tuple[Folded, FoldedPath, set[tuple[RuleID, Folded]]]
+"""A node, an observed key, and what `WrongCopies.refuted` yields for its values."""
+
+
+class RuleCoverage:
+    """Collects the tested rules of one trace, line by line."""
+
+    def __init__(self, start: ResetParams | Header) -> None:
+        """Start with the initial cluster and its values."""
+        self.rules: set[RuleID] = set()
+        self._values: dict[Folded, dict[FoldedPath, _Named]] = defaultdict(dict)
+        """The value that was last written or observed, by node, key and name."""
+        self._names: dict[FoldedPath, set[Folded | None]] = {}
+        """The names of the values that each key has had on any node."""
+        for node, tree in start.registry.items():
+            for key, named in tree.items():
+                self._create(fold(node), key_path(key))
+                for name, value in named.items():
+                    self._set(fold(node), (key_path(key), fold(name)), _data(value))
+        self._keys: dict[tuple[Folded, Where], str | None] = {
+            (fold(node), container_id(name)): keys
+            for node, containers in start.containers.items()
+            for name, keys in containers.items()
+        }
+        cluster = start.cluster
+        owners = {fold(group.name): group.owner or cluster.nodes[0] for group in cluster.groups}
+        self._hosts: dict[Folded, Host] = {}
+        self._roots: dict[FoldedPath, dict[Folded, str]] = defaultdict(dict)
+        """The resources that checkpoint each key, with their spelling of it."""
+        for resource in cluster.resources:
+            owner = fold(owners[fold(resource.group)])
+            self._hosts[fold(resource.name)] = Host(owner, is_running=False)
+            for root in resource.registry_checkpoints:
+                self._roots[key_path(root.key, root.view)][fold(resource.name)] = root.key
+        self._wrong: dict[str, WrongCopies] = {}
+        self._requests: dict[tuple[str, Folded], RuleID] = {}
+        """The rule of the latest request for each resource's state and each group's owner."""
+        self._deleted_roots: set[FoldedPath] = set()
+        """The roots that were deleted while online, and have not been written since."""
+        self._has_waited = False
+        self._last: dict[Folded, ObservedTree] = {}
+        self._shown: dict[Folded, _Shown] = {}
+        self._changed: dict[tuple[Folded, Where], bool] = {}
+        """The keys and containers that the latest line shows changed, and if they lost a value."""
+
+    def add(self, line: TraceLine, followers: Sequence[tuple[ProductFollower, Rulebook]]) -> None:
+        """Record a line that these followers have just accepted."""
+        if not followers:
+            return
+        witnesses = [([*follower.witnesses(line)], rules) for follower, rules in followers]
+        for _, rules in followers:
+            if rules.reading.name not in self._wrong:
+                self._wrong[rules.reading.name] = self._initial_copies(rules)
+        if _could_reach_dll(line):
+            self.rules.add(RuleID.NOT_PASSED_TO_DLL)
+        if self._respells_root(line):
+            self.rules.add(RuleID.NAMES_CASELESS)
+        if has_succeeded(line):
+            self._apply(line.event)
+        components: dict[int, list[Candidate]] = {}
+        for found in (found for found, _ in witnesses[0][0] if found):
+            components.setdefault(id(found[-1].state), found)
+        for found in components.values():
+            self._note_hosts([candidate.state for candidate in found], line.event)
+        self._observe(line.observed or Observation(), is_write=line.event.traits.is_write)
+        self.rules |= set.intersection(*(self._tested(line, *reading) for reading in witnesses))
+        self.rules |= {same for rule, same in _RESTATED.items() if rule in self.rules}
+
+    def _initial_copies(self, rules: Rulebook) -> WrongCopies:
+        wrong = WrongCopies(rules)
+        for node, keys in self._values.items():
+            for path, named in keys.items():
+                values = {(path, name): value for name, value in named.items()}
+                wrong.start_with(node, values, self._covering(path))
+        return wrong
+
+    def _apply(self, event: events.AnyEvent) -> None:
+        match event:
+            case events.CryptGenKey():
+                self._keys[fold(event.node), container_id(event.container)] = event.keys
+            case events.CaptureDelayPasses():
+                self._has_waited = True
+                for wrong in self._wrong.values():
+                    wrong.wait()
+            case events.OnlineClusterResource() | events.OfflineClusterResource():
+                self._requests["states", fold(event.resource)] = STATE_RULES[type(event)]
+            case events.FailClusterResource():
+                self._requests.pop(("states", fold(event.resource)), None)
+                self._stop(fold(event.resource), is_orderly=False)
+            case events.MoveClusterGroup():
+                self._requests["owners", fold(event.group)] = RuleID.MOVE_GROUP
+            case events.NodeCrash():
+                self._requests.clear()
+                for name, host in self._hosts.items():
+                    if host.node == fold(event.node):
+                        self._stop(name, is_orderly=False)
+            case _:
+                self._change_data(event)
+
+    def _change_data(self, event: events.AnyEvent) -> None:
+        if isinstance(event, events.RegistryWrite):
+            self._write(event)
+        elif isinstance(event, events.ClusterResourceControl):
+            name, root = fold(event.resource), _root(event.input or "")
+            code = control_code(event.code)
+            if code is ControlCode.ADD_REGISTRY_CHECKPOINT and root:
+                self._roots[root].setdefault(name, event.input or "")
+            elif code is ControlCode.DELETE_REGISTRY_CHECKPOINT:
+                self._remove_root(name, root)
+        elif isinstance(event, events.DeleteClusterResource):
+            for root in self._roots:
+                self._remove_root(fold(event.resource), root)
+        elif isinstance(event, events.RestoreClusterDatabase | events.RecreateCheckpoints):
+            for wrong in self._wrong.values():
+                for name in self._hosts:
+                    wrong.forget(name)
+
+    def _remove_root(self, resource: Folded, root: FoldedPath) -> None:
+        if self._roots[root].pop(resource, None):
+            for wrong in self._wrong.values():
+                wrong.forget(resource, root)
+
+    def _stop(self, resource: Folded, *, is_orderly: bool) -> None:
+        if (host := self._hosts.get(resource)) and host.is_running:
+            self._hosts[resource] = Host(host.node, is_running=False)
+            for wrong in self._wrong.values():
+                wrong.stop(resource, is_orderly=is_orderly)
+
+    def _note_hosts(self, states: Sequence[ClusterState], event: events.AnyEvent) -> None:
+        """Assume that requests finish, and that no optional restart or failover happens."""
+        for name in states[-1].resources:
+            old = self._hosts.get(name)
+            hosts = [
+                Host(state.owner_of(name), state.resources[name].state in _RUNNING)
+                for state in states
+                if name in state.resources
+            ]
+            if old in hosts and type(event) not in STATE_RULES:
+                continue
+            if old and not isinstance(event, events.MoveClusterGroup | events.NodeCrash):
+                hosts = [host for host in hosts if host.node == old.node] or hosts
+            if (host := hosts[-1]) != old:
+                self._stop(name, is_orderly=not isinstance(event, events.QuorumChange))
+                self._hosts[name] = host
+
+    def _covering(self, path: FoldedPath) -> dict[Folded, Host]:
+        """Return the resources that checkpoint a key."""
+        names = chain(*(self._roots.get(above, ()) for above in _upwards(path)))
+        return {name: self._hosts[name] for name in names if name in self._hosts}
+
+    def _set(self, node: Folded, slot: Slot, value: object) -> object:
+        """Record a value, and return the previous one."""
+        path, name = slot
+        self._names.setdefault(path, set()).add(name)
+        named = self._values[node].setdefault(path, {})
+        old, named[name] = named.get(name), value
+        return old
+
+    def _create(self, node: Folded, path: FoldedPath) -> None:
+        for key in _upwards(path):
+            self._set(node, (key, None), value=True)
+
+    def _write(self, event: events.RegistryWrite) -> None:
+        node, path = fold(event.node), key_path(event.key, event.view)
+        self._has_waited = False
+        slots: list[Slot] = []
+        if isinstance(event, events.RegDeleteTree):
+            keys = [key for key in self._values[node] if lies_under(path, key)]
+            slots = [(key, name) for key in keys for name in self._values[node][key]]
+            self._deleted_roots |= {
+                root
+                for root, names in self._roots.items()
+                if lies_under(path, root)
+                if Host(node, is_running=True) in map(self._hosts.get, names)
+            }
+        else:
+            self._deleted_roots.difference_update(_upwards(path))
+        if isinstance(event, events.RegSetValueEx | events.RegDeleteValue):
+            slots = [(path, fold(event.name))]
+        new = _data(event.value) if isinstance(event, events.RegSetValueEx) else None
+        if isinstance(event, events.RegCreateKeyEx):
+            slots, new = [(key, None) for key in _upwards(path)], True
+        for slot in slots:
+            if (old := self._set(node, slot, new)) != new:
+                for wrong in self._wrong.values():
+                    wrong.write(node, slot, old, new, self._covering(slot[0]))
+        if new is not None:
+            self._create(node, path)
+
+    def _respells_root(self, line: TraceLine) -> bool:
+        """Return whether a line shows the result of adding or removing a root in another case."""
+        event = line.event
+        if not isinstance(event, events.ClusterResourceControl) or not event.input:
+            return False
+        if control_code(event.code).rule not in {RuleID.ADD_REGISTRY, RuleID.DELETE_REGISTRY}:
+            return False
+        is_shown = has_service_status(line) or bool(line.observed and line.observed.checkpoints)
+        root = self._roots.get(_root(event.input), {}).get(fold(event.resource), "")
+        return is_shown and root != event.input and fold(root) == fold(event.input)
+
+    def _shown_by(self, tree: ObservedTree, seen: Observation) -> _Shown:
+        shown: _Shown = {}
+        for key, named in tree.items():
+            path, is_exact = key_path(key), named is None or seen.exact or seen.whole_tree
+            shown[path] = {(path, name): None for name in self._names.get(path, ()) if is_exact}
+            shown[path] |= {
+                (path, fold(name)): _data(value) for name, value in (named or {}).items()
+            }
+            shown[path][path, None] = None if named is None else True
+        if not seen.whole_tree:
+            return shown
+        for path in self._names.keys() - chain(*map(_upwards, shown)):
+            if listed := next((above for above in _upwards(path) if above in shown), None):
+                shown[listed] |= {(path, name): None for name in self._names[path]}
+        return shown
+
+    def _observe(self, seen: Observation, *, is_write: bool) -> None:
+        self._shown, self._changed = {}, {}
+        for spelled, tree in seen.registry.items():
+            node = fold(spelled)
+            # A key that looks as in the last line can test nothing new until something is restored.
+            last = self._last.get(node, {}) if is_write else {}
+            new = {key: named for key, named in tree.items() if not named or last.get(key) != named}
+            self._shown[node] = self._shown_by(tree if seen.whole_tree else new, seen)
+            for path, values in self._shown[node].items():
+                if news := [
+                    data for at, data in values.items() if self._set(node, at, data) != data
+                ]:
+                    self._changed[node, path] = None in news
+        self._last = {fold(node): tree for node, tree in seen.registry.items()}
+        for spelled, containers in seen.containers.items():
+            for name, keys in containers.items():
+                place = fold(spelled), container_id(name)
+                if self._keys.get(place) != keys:
+                    self._keys[place], self._changed[place] = keys, keys is None
+
+    def _tested(
+        self, line: TraceLine, parts: Iterable[tuple[list[Candidate], TraceLine]], rules: Rulebook
+    ) -> set[RuleID]:
+        """Return the rules that a line tests under one reading."""
+        wrong = self._wrong[rules.reading.name]
+        found = {*self._evident(line, wrong)}
+        for candidates, part in parts:
+            keys = [*self._telling_keys(part, wrong)]
+            explained = [{*self._explained(candidate, part, keys)} for candidate in candidates]
+            found |= set.intersection(*explained) if explained else set()
+        tested = {rule for result, rule in found if result in REFUTABLE_BY.get(rule, ())}
+        is_early = rules.delays_captures and not self._has_waited
+        return tested - {RuleID.ROOT_DELETED} if is_early else tested
+
+    def _evident(self, line: TraceLine, wrong: WrongCopies) -> Iterator[tuple[str, RuleID]]:
+        """Yield the kinds of result that test a rule in any run, each with that rule."""
+        seen = line.observed or Observation()
+        for result, names in (("states", seen.states), ("owners", seen.owners)):
+            asked = [self._requests.get((result, fold(name))) for name in names]
+            asked += [STATE_RULES.get(type(line.event))] if names else []
+            yield from ((result, rule) for rule in asked if rule)
+        files = chain(*seen.backup_files.values())
+        if any(name.upper().endswith((".CPT", ".CPR")) for name in files):
+            yield "backup_files", RuleID.IN_BACKUP
+        for resource, copies in seen.stored.items():
+            for root, tree in copies.items():
+                if tree and _root(root) in self._deleted_roots:
+                    yield "stored", RuleID.ROOT_DELETED
+                for values in self._shown_by(tree or {}, seen).values():
+                    for rule, _ in wrong.refuted([fold(resource)], values, self.rules):
+                        yield "stored", rule
+
+    def _telling_keys(self, line: TraceLine, wrong: WrongCopies) -> Iterator[_Key]:
+        """Yield the observed keys that test a rule if a restore gave them their values."""
+        for spelled, tree in line.observed.registry.items() if line.observed else ():
+            node = fold(spelled)
+            for path in filter(self._shown.get(node, {}).__contains__, map(key_path, tree)):
+                hosts = self._covering(path)
+                # Of several resources, one that has stopped may not have restored the key.
+                restoring = {(node, True), (node, len(hosts) > 1)}
+                here = [name for name, host in hosts.items() if host in restoring]
+                values = self._shown.get(node, {}).get(path, {})
+                refuted = {*wrong.refuted(here, values, self.rules)}
+                if refuted or (node, path) in self._changed:
+                    yield node, path, refuted
+
+    def _explained(
+        self, candidate: Candidate, line: TraceLine, keys: Iterable[_Key]
+    ) -> Iterator[tuple[str, RuleID]]:
+        """Yield each kind of result in a line, with a rule that explains it in one run."""
+        is_request = line.event.traits.origin != "environment"
+        if is_request and has_service_status(line) and candidate.outcome:
+            yield STATUS, candidate.outcome.rule
+        seen = line.observed or Observation()
+        for resource in seen.checkpoints:
+            if last := _last_change(candidate, Part.LIST, fold(resource), None)[1]:
+                yield "checkpoints", last
+        for resource, roots in seen.stored.items():
+            for root in roots:
+                copy = CheckpointName(CheckpointKind.REGISTRY, fold(root))
+                yield from (("stored", by) for by in _stored_by(candidate, fold(resource), copy))
+        for node, names in seen.containers.items():
+            for place in {
+                (fold(node), container_id(name)) for name in names
+            } & self._changed.keys():
+                last = _last_change(candidate, Part.CONTAINER, *place)[1]
+                if last is RuleID.RESTORE_BEFORE_ONLINE:
+                    yield from (("containers", last), ("containers", RuleID.CRYPTO_CONTAINERS))
+        yield from (("registry", rule) for key in keys for rule in self._restored(candidate, key))
+
+    def _restored(self, candidate: Candidate, key: _Key) -> Iterator[RuleID]:
+        """Yield the rules that a restored key tests: the restore, and those about its copy."""
+        node, path, refuted = key
+        moment, last = _last_change(candidate, Part.REGISTRY, node, path)
+        if last is not RuleID.RESTORE_BEFORE_ONLINE:
+            return
+        for rule, writer in refuted:
+            if _last_change(candidate, Part.REGISTRY, writer, path)[0] <= moment:
+                yield rule
+        if (node, path) not in self._changed:
+            return
+        yield RuleID.RESTORE_BEFORE_ONLINE
+        if self._changed[node, path]:
+            yield RuleID.TREE_REPLACED
+        if not self._deleted_roots.isdisjoint(_upwards(path)):
+            yield RuleID.ROOT_DELETED
+        copies = {at[1:] for at in candidate.provenance.latest if at[0] is Part.COPY and at[2]}
+        if len(copies) == 1 and len(self._covering(path)) <= 1:
+            yield from _stored_by(candidate, *copies.pop())
+
+
+def _root(text: str) -> FoldedPath:
+    """Return the key that the input of a control code names, or () if it names none."""
+    try:
+        return key_path("\\".join(filter(None, text.split("\\"))))  # A8 may accept it
+    except InvalidPath:
+        return ()
+
+
+def _data(value: WrittenValue | None) -> object:
+    """Return a form in which all notations of a value are equal."""
+    return None if value is None else value_of("", value)
+
+
+def _upwards(path: FoldedPath) -> Iterator[FoldedPath]:
+    """Yield a key and its ancestors."""
+    return (path[:length] for length in range(len(path), 0, -1))
+
+
+def _last_change(
+    candidate: Candidate, part: Part, subject: Folded, where: Where
+) -> tuple[int, RuleID | None]:
+    """Return when a place last changed in a run, and by which rule, if it did."""
+    changes = candidate.provenance.rules(part, subject)
+    relevant = [(moment, rule) for moment, changed, rule in changes if can_affect(changed, where)]
+    return max(relevant) if relevant else (0, None)
+
+
+def _stored_by(candidate: Candidate, resource: Folded, checkpoint: Where) -> list[RuleID]:
+    """Return the rules that a stored copy tests. A database restore also tests its backup."""
+    _, rule = _last_change(candidate, Part.COPY, resource, checkpoint)
+    if rule is None or rule in _BY_VALUE:
+        return []
+    return [rule, RuleID.IN_BACKUP] if rule is RuleID.RESTORE_DATABASE else [rule]
+
+
+def _could_reach_dll(line: TraceLine) -> bool:
+    """Return whether a Cluster service handled a control code for a resource whose DLL is running.
+
+    A DLL that gets the code hangs, and its resource fails. A system that returns no status, such
+    as a Python class, does not dispatch control codes.
+    """
+    if not isinstance(line.event, events.ClusterResourceControl) or line.returned is None:
+        return False
+    states = (line.observed or Observation()).states
+    return any(
+        fold(name) == fold(line.event.resource) and state == "Online"
+        for name, state in states.items()
+    )
+
+
+def rules_tested(trace: Trace, rules: Rulebook) -> frozenset[RuleID]:
+    """Return the rules that a trace tests, up to and including its first violation."""
+    follower = follower_for(trace.header, rules)
+    coverage = RuleCoverage(trace.header)
+    for line in trace.lines:
+        follower.follow(line)
+        if follower.has_ended or follower.is_undecided:
+            break
+        coverage.add(line, [(follower, rules)])
+    violation = follower.report().violation
+    return frozenset(coverage.rules if violation is None else coverage.rules | {violation.rule})
+
+
+def has_service_status(line: TraceLine) -> bool:
+    """Return whether a line has a status from the Cluster service, not from other Windows APIs."""
+    return line.returned is not None and line.event.traits.origin != "application"

@@ -1,0 +1,49 @@
+"""Stage 3: follow the lines on the model, and keep every state that explains them.
+
+A *follower* consumes a trace line by line. A line that leaves it no state is a violation. Start
+with `follower`, which has the loop, and `explicit.line`, which applies a line to listed states.
+
+| Class | Module | Follows |
+|---|---|---|
+| `Follower` | `follower` | every run, with a list of states; tests compare the others with it |
+| `ProductFollower` | `factored.follower` | every run, root by root; the base of the next two |
+| `FactoredFollower` | `bounds.follower` | every run, also if there are too many states |
+| `OrdinaryFollower` | `ordinary.follower` | only the ordinary run |
+
+`missing` extends them to logs that omit events, and `factory` chooses one for a trace.
+"""
+
+from clusckpt.oracle.following.bounds.follower import FactoredFollower
+from clusckpt.oracle.following.explicit.line import apply_line, is_pending_move, status_matches
+from clusckpt.oracle.following.explicit.observation import copy_of, mismatches
+from clusckpt.oracle.following.factored.follower import ProductFollower
+from clusckpt.oracle.following.factory import (
+    FollowerFactory,
+    Position,
+    follow_watched,
+    follower_for,
+)
+from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
+from clusckpt.oracle.following.ordinary.follower import (
+    OrdinaryFollower,
+    TraceUnderRules,
+    longest_delay,
+)
+
+__all__ = [
+    "UNDECIDED_ERRORS",
+    "FactoredFollower",
+    "FollowerFactory",
+    "OrdinaryFollower",
+    "Position",
+    "ProductFollower",
+    "TraceUnderRules",
+    "apply_line",
+    "copy_of",
+    "follow_watched",
+    "follower_for",
+    "is_pending_move",
+    "longest_delay",
+    "mismatches",
+    "status_matches",
+]

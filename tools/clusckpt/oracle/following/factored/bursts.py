@@ -1,0 +1,279 @@
+"""Defer consecutive writes to one tree, so that each takes constant time."""
+
+from collections import defaultdict
+from collections.abc import Container, Iterable
+from dataclasses import dataclass, field, replace
+from functools import partial
+from operator import attrgetter
+from typing import Final
+
+from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
+from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.following.factored.cell import CellStates, place_of, valid_value
+from clusckpt.oracle.following.factored.component import Component
+from clusckpt.oracle.following.factored.layout import UNCOVERED, Cell
+from clusckpt.oracle.following.factored.provenance import MAX_REGISTRY_CHANGES
+from clusckpt.oracle.following.factored.shapes import Place
+from clusckpt.oracle.following.factored.states import FactoredStates
+from clusckpt.oracle.following.factored.versions import (
+    Tree,
+    summarized,
+    summarized_apart,
+    with_value,
+)
+from clusckpt_model.names import Folded, FoldedPath, fold, parse_path
+from clusckpt_model.registry import (
+    EMPTY_KEY,
+    MAX_LEVELS_PER_CALL,
+    RegistryKey,
+    canonical,
+    delete_key,
+    find,
+    key_fits,
+    key_path,
+    observed_matches,
+    put_key,
+)
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_spec.api.states import ResourceState, state_label
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import View
+from clusckpt_spec.formats.trace import Observation, TraceLine
+
+
+@dataclass(slots=True)
+class Burst:
+    """The versions of one tree since its cell was last updated, starting with the cell's."""
+
+    cell: Cell
+    top: Place
+    control: ClusterState
+    trees: list[RegistryKey]
+    is_blocked: bool
+    is_at_rest: bool
+    keys: dict[FoldedPath, None] = field(default_factory=dict)
+    paths: dict[tuple[str, str, View], tuple[str, ...]] = field(default_factory=dict)
+
+
+class Bursts:
+    """The deferred writes, by component, cell and tree.
+
+    A cell has one burst, and only while its component is at rest. A cell that follows a plan takes
+    no step between the writes, so neither limit applies to it.
+    """
+
+    def __init__(self) -> None:
+        """Start without deferred writes."""
+        self._bursts: dict[int, dict[tuple[Cell, Place], Burst]] = defaultdict(dict)
+        self._by_key: dict[tuple[str, str, View], Burst] = {}
+        self.changed: Burst | None = None
+        """The burst of the last deferred write, if that write changed its tree."""
+
+    def fork(self) -> "Bursts":
+        """Return a copy that can take other writes."""
+        other = Bursts()
+        for number, bursts in self._bursts.items():
+            for place, burst in bursts.items():
+                own = replace(
+                    burst, trees=[*burst.trees], keys={**burst.keys}, paths={**burst.paths}
+                )
+                other._bursts[number][place] = own
+                other._by_key |= dict.fromkeys(own.paths, own)
+        return other
+
+    def cells(self, number: int) -> Iterable[Cell]:
+        """Return the cells of a component that have deferred writes."""
+        return {cell for cell, _ in self._bursts[number]}
+
+    def defer(self, states: FactoredStates, line: TraceLine) -> bool:
+        """Accept a write or read without the model if all states allow it; else return false."""
+        event, seen = line.event, line.observed
+        if isinstance(event, events.Observe) and isinstance(line, Step) and not line.closes:
+            self.changed = None
+            return seen is None or self._explains(states, seen)
+        if not isinstance(event, events.RegistryWrite) or (
+            seen is not None and any(_other_parts(seen))
+        ):
+            return False
+        if not isinstance(event, events.RegSetValueEx) and (
+            place_of(event, states.router.platform).path in states.layout.roots_below
+        ):
+            return False
+        name = event.node, event.key, event.view
+        burst = self._by_key.get(name) or self._start(states, event)
+        if burst is None or (seen and not burst.is_at_rest):
+            return False
+        path, tree = burst.paths[name], None
+        if not isinstance(event, events.RegSetValueEx):
+            tree = _after_other_write(burst, event, path, line.returned)
+        elif line.returned in SUCCESS_OR_OMITTED and (value := valid_value(event)):
+            tree = with_value(burst.trees[-1], path, value)
+        if tree is None or (
+            seen is not None and not _agrees(seen, event, find(tree, path), burst.control)
+        ):
+            return False
+        self.changed = None
+        if tree is not burst.trees[-1]:
+            self.changed = burst
+            burst.trees.append(tree)
+            burst.keys[key_path(event.key, event.view, burst.control.platform)] = None
+        return True
+
+    def _explains(self, states: FactoredStates, seen: Observation) -> bool:
+        """Return whether an observation shows only trees that are being written, and correctly."""
+        if seen != Observation(registry=seen.registry):
+            return False
+        for node, tree in seen.registry.items():
+            for text, key in tree.items():
+                burst, path = self._by_key.get((node, text, "native")), key_path(text)
+                cell = states.layout.cell_of_key(path)
+                if burst is None and cell in self.cells(states.layout.cells[cell]):
+                    burst = self._start(states, events.RegCreateKeyEx(node, text))
+                if burst is None or (cell == UNCOVERED and path in states.layout.roots_below):
+                    return False
+                if not observed_matches(
+                    find(burst.trees[-1], burst.paths[node, text, "native"]), key
+                ):
+                    return False
+        return True
+
+    def _start(self, states: FactoredStates, event: events.RegistryWrite) -> Burst | None:
+        place = place_of(event, states.router.platform)
+        cell = states.layout.cell_of_key(place.path)
+        number = states.layout.cells[cell]
+        component = states.components[number]
+        if cell in states.layout.coupled:
+            return None
+        control, own = component.products[0].control.state, component.products[0].cells[cell]
+        has_one_reader = _has_one_reader(control, cell, place.owner, component.model.rules)
+        if not (own.is_planned or (has_one_reader and component.is_at_rest)):
+            return None
+        rows = {row for product in component.products for row in product.cells[cell].rows}
+        target, *others = {own.write_target(row, place) for row in rows}
+        if target is None or others:
+            return None
+        top, tree = target
+        is_blocked = any(shape.is_blocked for shape, _ in rows)
+        bursts = self._bursts[number]
+        if not own.is_planned and (cell, top) not in bursts and cell in self.cells(number):
+            return None
+        new = Burst(cell, top, control, [tree], is_blocked, component.is_at_rest)
+        burst = bursts.setdefault((cell, top), new)
+        name = event.node, event.key, event.view
+        burst.paths[name] = canonical(parse_path(event.key), event.view, platform=control.platform)[
+            len(top.path) :
+        ]
+        self._by_key[name] = burst
+        return burst
+
+    def flush(
+        self, states: FactoredStates, number: int, cells: Container[Cell | None] | None = None
+    ) -> FactoredStates:
+        """Apply the deferred writes of some cells of a component, or of all its cells."""
+        bursts = self._bursts[number]
+        due = [burst for burst in bursts.values() if cells is None or burst.cell in cells]
+        if due:
+            states = states.mapped([number], partial(_apply_bursts, due))
+        for burst in due:
+            for name in bursts.pop((burst.cell, burst.top)).paths:
+                del self._by_key[name]
+        return states
+
+
+_NOT_FOUND: Final = frozenset({None, Status.ERROR_FILE_NOT_FOUND.value, "ERROR_FILE_NOT_FOUND"})
+
+
+def _after_other_write(
+    burst: Burst,
+    event: events.RegCreateKeyEx | events.RegDeleteValue | events.RegDeleteTree,
+    path: tuple[str, ...],
+    returned: int | str | None,
+) -> RegistryKey | None:
+    """Return the tree after a call, or None if the call needs the model or has a wrong status."""
+    tree = burst.trees[-1]
+    key = find(tree, path)
+    if isinstance(event, events.RegCreateKeyEx):
+        whole = canonical(parse_path(event.key), event.view, platform=burst.control.platform)
+        if (
+            returned not in SUCCESS_OR_OMITTED
+            or not key_fits(whole)
+            or len(path) > MAX_LEVELS_PER_CALL
+        ):
+            return None
+        return put_key(tree, path, EMPTY_KEY) if key is None else tree
+    if key is None or (
+        isinstance(event, events.RegDeleteValue) and fold(event.name) not in key.values
+    ):
+        return tree if returned in _NOT_FOUND else None
+    if returned not in SUCCESS_OR_OMITTED:
+        return None
+    if isinstance(event, events.RegDeleteValue):
+        return put_key(tree, path, key.without_value(event.name))
+    # Deleting the top key changes the shape, and so does deleting an open or denied key.
+    return delete_key(tree, path) if path and not burst.is_blocked else None
+
+
+_other_parts: Final = attrgetter(
+    *set(Observation.__struct_fields__) - {"registry", "states", "owners"}
+)
+
+
+def _agrees(
+    seen: Observation,
+    event: events.RegistryWrite,
+    written: RegistryKey | None,
+    control: ClusterState,
+) -> bool:
+    """Whether an observation shows only the written key and the control state, both correctly."""
+    for node, tree in seen.registry.items():
+        for text, key in tree.items():
+            if node != event.node or text != event.key or event.view == "32":
+                return False
+            is_echo = isinstance(event, events.RegSetValueEx) and key == {event.name: event.value}
+            if not is_echo and not observed_matches(written, key):
+                return False
+    for name, label in seen.states.items():
+        resource = control.resources.get(fold(name))
+        if resource is None or state_label(resource.state) != label:
+            return False
+    for name, owner in seen.owners.items():
+        group = control.groups.get(fold(name))
+        if group is None or group.owner != fold(owner):
+            return False
+    return True
+
+
+def _has_one_reader(control: ClusterState, cell: Cell, node: Folded, rules: Rulebook) -> bool:
+    """Whether only these writes change the tree, and at most one checkpoint keeps old versions."""
+    resources = [name for name, _ in cell.checkpoints if name in control.resources]
+    if any(control.resources[name].state is ResourceState.ONLINE_PENDING for name in resources):
+        return False
+    readers = [name for name in resources if control.owner_of(name) == node]
+    if rules.spreads_copies or rules.remembers_node:
+        return len(readers) == len(resources) <= 1
+    return len(readers) <= 1 or not (rules.delays_captures or rules.severs_deleted_roots)
+
+
+def _apply_bursts(bursts: Iterable[Burst], component: Component) -> Component:
+    products = []
+    for product in component.products:
+        changed: dict[Cell, CellStates] = {}
+        for burst in bursts:
+            cell = burst.cell
+            states, context = (
+                changed.get(cell, product.cells[cell]),
+                component.context(product, cell),
+            )
+            keys = tuple(burst.keys)[-MAX_REGISTRY_CHANGES:]
+            writes: Iterable[Tree] = summarized(burst.trees[1:])
+            if component.model.rules.spreads_copies:
+                # Replication compares each new copy with the previous one.
+                known = {tree for _, trees in states.rows for tree in trees}
+                writes = summarized_apart(burst.trees[1:], known)
+            for tree in writes:
+                states = states.closed(context).written(context, burst.top, tree, keys)
+            changed[cell] = states
+        products.append(product.updated(changed))
+    return component.with_products(products)

@@ -1,0 +1,62 @@
+"""What the later lines of a trace say about the states that are worth keeping."""
+
+from collections import deque
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
+from itertools import islice
+from math import inf
+from typing import Final
+
+from clusckpt.oracle.common.budget import spend
+from clusckpt_model.names import Folded, fold
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import TraceLine
+
+WINDOW: Final = 2000
+"""How many lines `upcoming` returns."""
+
+UNREAD_BACKUP: Final = events.BackupClusterDatabase("<unread>")
+"""Replaces a backup that no line reads. Only its status is checked, so no root takes part."""
+
+
+class LookAhead:
+    """A second reader of a trace. It reads nothing until it is asked."""
+
+    def __init__(self, lines: Iterable[TraceLine], *, is_ordered: bool = True) -> None:
+        """`lines` must be iterable more than once. `is_ordered`: they are followed as given."""
+        self._lines, self.is_ordered = lines, is_ordered
+        self._rest: Iterator[TraceLine] | None = None
+        self._window: deque[TraceLine] = deque()
+        self._first = 0
+
+    def reads_backup(self, path: str, index: int) -> bool:
+        """Return whether the line at an index, or a later one, restores or lists a backup."""
+        return self._last_reads.get(fold(path), -1) >= index
+
+    @cached_property
+    def _last_reads(self) -> Mapping[Folded, float]:
+        return {
+            fold(path): index if self.is_ordered else inf
+            for index, line in enumerate(self._lines)
+            for path in backups_read_by(line)
+        }
+
+    def upcoming(self, index: int) -> Sequence[TraceLine]:
+        """Return the next lines from an index on. The index must not decrease between calls."""
+        self._rest = self._rest or iter(self._lines)
+        passed, self._first = index - self._first, index
+        known = min(passed, len(self._window))
+        for _ in range(known):
+            self._window.popleft()
+        skipped = passed - known
+        self._window += islice(self._rest, skipped, skipped + WINDOW - len(self._window))
+        spend(known)
+        return self._window
+
+
+def backups_read_by(line: TraceLine) -> list[str]:
+    """Return the paths of the backups that a line restores or lists."""
+    paths = [*line.observed.backup_files] if line.observed else []
+    if isinstance(line.event, events.RestoreClusterDatabase):
+        paths.append(line.event.path)
+    return paths

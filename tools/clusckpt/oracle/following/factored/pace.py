@@ -1,0 +1,503 @@
+"""The internal steps of the ordinary run, which `following.ordinary` defines.
+
+The full search lets the Cluster service take any enabled step, or none. Here each step of the
+control state is due, optional or forbidden, and only states without a due step are kept. Every
+kept state is reached by real steps of the model, so the ordinary run is one of the allowed runs.
+"""
+
+from collections import defaultdict, deque
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from functools import cache, partial
+from typing import Final, NamedTuple
+
+from clusckpt.oracle.common.budget import spend
+from clusckpt.oracle.common.calls import resource_of
+from clusckpt.oracle.common.candidates import TooManyCandidates, candidate_key
+from clusckpt.oracle.common.partial_order import ONLINE, shares_data
+from clusckpt.oracle.following.explicit.logged_failures import are_logged, failed_restores
+from clusckpt.oracle.following.factored.component import (
+    MAX_PRODUCTS,
+    MAX_PRODUCTS_PER_CONTROL,
+    Component,
+    Product,
+    TooManyControls,
+    insert_product,
+    shared_weight,
+)
+from clusckpt.oracle.following.factored.layout import Cell
+from clusckpt.oracle.following.factored.postponing import cells_with_changes, enabling_steps
+from clusckpt.oracle.following.factored.transitions import Precision
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import ClusterState, group_state
+from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.events import InternalEvent
+from clusckpt_spec.formats.trace import LoggedEvent, Observation, TraceLine
+
+PENDING: Final = (ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
+GROUP_PENDING: Final = group_label(GroupState.PENDING)
+
+MAX_CONTROLS: Final = 256
+"""With more control states in one line, only a sample of the ordinary run is followed."""
+
+_QUICK_SHARED_WEIGHT: Final = 96
+
+_STARTING, _STOPPING = map(state_label, PENDING)
+_OFFLINE: Final = state_label(ResourceState.OFFLINE)
+_STARTED: Final = (ONLINE, _STARTING)
+_LEAVING: Final = (ResourceState.ONLINE, ResourceState.OFFLINE_PENDING)
+_StateChange = events.BringOnline | events.DllOnline | events.TakeOffline | events.DllOffline
+_OwnerChange = events.FailoverClusterGroup | events.FailbackClusterGroup
+
+
+class Moment(Enum):
+    """When, within one line, the Cluster service takes steps."""
+
+    BEFORE_EVENT = auto()
+    BEFORE_OBSERVATION = auto()
+    AFTER_OBSERVATION = auto()
+
+
+class _Urgency(Enum):
+    DUE = auto()
+    OPTIONAL = auto()
+    FORBIDDEN = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Unfinished:
+    """What later lines show to be unfinished at some point of a trace.
+
+    A resource stays in its state of `states`, unless it is on one of the nodes given with that
+    state: those crash first, so the later line is about another start. Any part of a group in
+    `groups` may be behind, including every step of a move, and so may the failover of a group in
+    `failovers`. A moving group in `moves` may still be on its old node. If a node is given, a later
+    line shows the group there, which counts only if that is the old node. A group in `busy`
+    has a call in progress, during which it may also fail over and restart.
+    """
+
+    states: Mapping[Folded, tuple[str, frozenset[Folded]]] = field(default_factory=dict)
+    groups: frozenset[Folded] = frozenset()
+    failovers: frozenset[Folded] = frozenset()
+    moves: Mapping[Folded, Folded | None] = field(default_factory=dict)
+    busy: frozenset[Folded] = frozenset()
+
+    def delays_move(self, group: Folded, owner: Folded) -> bool:
+        """Return whether a group may take any time to leave a node."""
+        return group in self.groups or (group in self.moves and self.moves[group] in {None, owner})
+
+
+@dataclass(slots=True)
+class LineTiming:
+    """What the trace shows of the cluster's progress at a line. The follower updates it.
+
+    Attributes:
+        before, after: what is unfinished before and after the line.
+        is_quick: whether large shared cells are sampled, which is enough to show most passes.
+        logged: the events that this line logs, each of which excuses one failed restore. With None,
+            any restore may fail. The cell of a logged failure is coupled, so no other cell has one.
+        kept_offline_before, kept_offline: before and after the line, the resources that a request
+            took offline, although the model may start them again for a dependent's persistent
+            state. The value is false if a failover may have done so.
+        slow, is_spontaneous: to find out why a trace is not ordinary, these resources may take
+            any time, and there may be restarts and moves that nothing shows.
+        slow_movers: the groups for which `admits_slow_move` has been true.
+    """
+
+    before: Unfinished = Unfinished()
+    after: Unfinished = Unfinished()
+    is_quick: bool = False
+    logged: Sequence[LoggedEvent] | None = None
+    kept_offline_before: Mapping[Folded, bool] = field(default_factory=dict)
+    kept_offline: Mapping[Folded, bool] = field(default_factory=dict)
+    slow: frozenset[Folded] = frozenset()
+    is_spontaneous: bool = False
+    slow_movers: frozenset[Folded] = frozenset()
+
+    def excuses(self, product: Product) -> bool:
+        """Return whether this line logs every restore that has failed in it."""
+        failures = failed_restores(product.control.logged)
+        return not failures or self.logged is None or are_logged(failures, self.logged)
+
+    def excused(self, component: Component) -> Component:
+        """Drop the states in which a restore has failed without being logged."""
+        return component.with_products([*filter(self.excuses, component.products)])
+
+    def admits_slow_move(self, component: Component, group: Folded, seen: Observation) -> bool:
+        """Decide whether a move that returned 997 is followed step by step, and record that.
+
+        It is if this line or a later one may need it. Otherwise the group moves in one step.
+        """
+        states = (product.control.state for product in component.products)
+        if not any(self._shows_slow_move(s, group, seen) for s in states):
+            return False
+        self.slow_movers |= {group}
+        return True
+
+    def _shows_slow_move(self, state: ClusterState, group: Folded, seen: Observation) -> bool:
+        if group not in state.groups:
+            return False
+        owner, members = state.groups[group].owner, state.members(group)
+        shown = {name: label for name, (label, _) in self.after.states.items()}
+        now = {fold(name): label for name, label in seen.states.items()}
+        running = [name for name in members if state.resources[name].state is ResourceState.ONLINE]
+        return (
+            self.after.delays_move(group, owner)
+            or not self.slow.isdisjoint(members)
+            or any(now.get(name) == _STOPPING for name in running)
+            or any(now.get(name, shown.get(name)) == _OFFLINE for name in running)
+            or any((fold(name), fold(node)) == (group, owner) for name, node in seen.owners.items())
+            or any(fold(name) == group and label != ONLINE for name, label in seen.groups.items())
+        )
+
+
+def advanced(
+    component: Component,
+    pace: LineTiming,
+    line: TraceLine,
+    moment: Moment,
+    used: Collection[Cell] | None = None,
+) -> Component:
+    """Take the steps that are due, and return the states in which none is left.
+
+    `used` has the cells that the event or the observation after this moment depends on. Steps of a
+    slow move that do not affect them are left for later. With None, no step is left.
+
+    Raises:
+        TooManyCandidates: if there are too many states on the way.
+    """
+    if component.is_idle:
+        return component.closed()
+    seen = line.observed or Observation()
+    if moment is Moment.BEFORE_EVENT and line.event.traits.can_change("states", "owners", "nodes"):
+        seen = Observation()  # it may show the effect of the event
+    with_log, count = bool(seen.logged), 0
+    visited: dict[object, list[Product]] = defaultdict(list)
+    kept: dict[object, list[Product]] = defaultdict(list)
+    for start in component.products:
+        judge = _StepChooser(component, start, pace, seen, moment)
+        if used is not None:
+            is_delay = isinstance(line.event, events.CaptureDelayPasses)
+            may_capture = is_delay and moment is Moment.BEFORE_EVENT
+            judge.postpone_all_but([*used, *(cells_with_changes(start) if may_capture else ())])
+        waiting = deque([_Successor(start, frozenset())])
+        while waiting:
+            product, restarts, is_redundant = waiting.popleft()
+            _require_small(component, product, pace)
+            product = component.with_closed_cells(product)
+            key = candidate_key(product.control, with_log=with_log)
+            if not insert_product(visited[key, restarts, judge.key], product):
+                continue
+            successors, is_finished = judge.successors(product, restarts)
+            if is_finished and not is_redundant:
+                insert_product(kept[key], product)
+            count += 1 + len(successors)
+            spend(20 + len(product.control.state.resources))
+            if not component.is_sample and len(kept) > MAX_CONTROLS:
+                raise TooManyControls
+            if not component.is_sample and (
+                count > MAX_PRODUCTS or len(kept.get(key, ())) > MAX_PRODUCTS_PER_CONTROL
+            ):
+                raise TooManyCandidates
+            waiting += successors[:1] if component.is_sample else successors
+    return component.with_products([product for similar in kept.values() for product in similar])
+
+
+def _after_step(
+    component: Component, product: Product, event: InternalEvent, urgency: _Urgency
+) -> list[Product]:
+    """Take a step. If it is due, the model adds the restores and saves that a plan lacks."""
+    found, name = [*component.after_internal(product, event)], resource_of(event)
+    if found or urgency is not _Urgency.DUE:
+        return found
+    cells = [c for c, states in product.cells.items() if states.is_planned and name in c.resources]
+    free = component.with_closed_cells(product.with_plan(cells, is_planned=False))
+    return [end.with_plan(cells) for end in component.after_internal(free, event)] if cells else []
+
+
+def _require_small(component: Component, product: Product, pace: LineTiming) -> None:
+    can_sample = pace.is_quick and component.precision < Precision.SAMPLED
+    if can_sample and shared_weight(product) > _QUICK_SHARED_WEIGHT:
+        raise TooManyCandidates
+
+
+class _Successor(NamedTuple):
+    """A state, and the restarts of failed resources that led to it. None is tried twice.
+
+    A redundant state is not kept, because a kept one can reach it during a later line.
+    """
+
+    product: Product
+    restarts: frozenset[InternalEvent]
+    is_redundant: bool = False
+
+
+class _StepChooser:
+    """Decides which steps are taken from one state, at one moment of a line."""
+
+    def __init__(
+        self,
+        component: Component,
+        start: Product,
+        pace: LineTiming,
+        seen: Observation,
+        moment: Moment,
+    ) -> None:
+        self._component, self._pace, self._moment = component, pace, moment
+        self._start = state = start.control.state
+        self._unfinished = pace.before if moment is Moment.BEFORE_EVENT else pace.after
+        self._kept_offline = (
+            pace.kept_offline_before if moment is Moment.BEFORE_EVENT else pace.kept_offline
+        )
+        self._states = {fold(name): label for name, label in seen.states.items()}
+        self._owners = {fold(group): fold(node) for group, node in seen.owners.items()}
+        self._groups = {fold(group): label for group, label in seen.groups.items()}
+        self._shared = {
+            name for cell in start.cells if len(cell.resources) > 1 for name in cell.resources
+        }
+        # The last line left work undone only where it had to. That may end at any time in this one.
+        is_first = moment is Moment.BEFORE_EVENT
+        self._behind = frozenset(
+            resource.group
+            for resource in (state.resources.values() if is_first else ())
+            if resource.state in PENDING or resource.group in pace.slow_movers
+        )
+        self._used: frozenset[Folded] | None = None
+        self.key: object = (
+            self._behind,
+            tuple(group.owner for _, group in sorted(state.groups.items())),
+        )
+        """What the decisions depend on, besides the state in which they are made."""
+
+    def postpone_all_but(self, cells: Collection[Cell]) -> None:
+        """Leave out the optional steps of slow moves that these cells do not depend on."""
+        self._used = frozenset(self._shared).union(*(cell.resources for cell in cells))
+        self.key = self.key, self._used
+
+    def successors(
+        self, product: Product, restarts: frozenset[InternalEvent]
+    ) -> tuple[list[_Successor], bool]:
+        """Return the states after the next steps, and whether no step is due."""
+        component, state = self._component, product.control.state
+        possible = [
+            event
+            for event in component.model.control_events(state)
+            if not (restarts and event in restarts)
+            if not (component.precision and isinstance(event, events.TakeSnapshot))
+        ]
+        # A large group starts one resource at a time, so most urgencies are never needed.
+        urgency = cache(partial(self._urgency, state=state))
+
+        @cache
+        def after(event: InternalEvent) -> list[_Successor]:
+            is_restart = isinstance(event, events.BringOnline) and (
+                state.resources[fold(event.resource)].state is ResourceState.FAILED
+            )
+            return [
+                _Successor(successor, restarts | {event} if is_restart else restarts)
+                for successor in _after_step(component, product, event, urgency(event))
+                if self._pace.excuses(successor)
+                if successor.control.state != state or urgency(event) is _Urgency.OPTIONAL
+            ]
+
+        # Partial-order reduction: a step that shares no data with others can come first.
+        for event in sorted(possible, key=lambda event: not isinstance(event, _OwnerChange)):
+            if (
+                urgency(event) is _Urgency.DUE
+                and (component.is_sample or self._is_independent(event, state))
+                and after(event)
+            ):
+                subject = _subject(event)
+                own = (other for other in possible if _subject(other) == subject)
+                allowed = (other for other in own if urgency(other) is not _Urgency.FORBIDDEN)
+                reached = [successor for other in allowed for successor in after(other)]
+                if len(reached) == 1 and not isinstance(event, _OwnerChange):
+                    further = self._with_plain_steps(reached[0].product, possible)
+                    reached = [reached[0]._replace(product=further)]
+                return reached, False
+        if component.is_sample:
+            return [], True
+        urgencies = {
+            event: urgency(event) for event in possible if urgency(event) is not _Urgency.FORBIDDEN
+        }
+        due = [event for event in urgencies if urgency(event) is _Urgency.DUE]
+        postponed, enabling = self._postponed(state, urgencies)
+        is_finished = not any(map(after, due))
+        return [
+            successor._replace(is_redundant=True)
+            if is_finished and event in enabling
+            else successor
+            for event in urgencies
+            if event not in postponed or event in enabling
+            for successor in after(event)
+        ], is_finished
+
+    def _with_plain_steps(self, product: Product, steps: Sequence[InternalEvent]) -> Product:
+        """Also take each of the given steps that is due and has a single outcome.
+
+        Each would be the only successor in its turn. Listing the possible steps again after each
+        would make the start of a group quadratic in its size.
+        """
+        component = self._component
+        for event in steps:
+            state = product.control.state
+            if (
+                not isinstance(event, _StateChange)
+                or (name := fold(event.resource)) in self._shared
+            ):
+                continue
+            resource = state.resources[name]
+            is_plain = not resource.checkpoints and resource.state is not ResourceState.FAILED
+            if is_plain and self._urgency(event, state) is _Urgency.DUE:
+                reached = [*component.after_internal(component.with_closed_cells(product), event)]
+                if len(reached) == 1 and self._pace.excuses(reached[0]):
+                    product = reached[0]
+        return product
+
+    def _postponed(
+        self, state: ClusterState, urgencies: Mapping[InternalEvent, _Urgency]
+    ) -> tuple[Collection[InternalEvent], Collection[InternalEvent]]:
+        """Return the optional steps to postpone, and those among them that enable a needed step."""
+        if self._used is None:
+            return (), ()
+        wanted, groups = {name for name in self._used if name in state.resources}, set[Folded]()
+        is_observed = self._moment is Moment.BEFORE_OBSERVATION
+        for group in filter(state.groups.__contains__, self._pace.slow_movers):
+            label = self._groups.get(group) if is_observed else None
+            if label in {None, ONLINE, group_label(group_state(state, group))}:
+                groups.add(group)
+        for name, resource in state.resources.items() if is_observed else ():
+            if self._seen_state(name, state) not in {None, state_label(resource.state)}:
+                wanted.add(name)
+        postponed = [
+            event
+            for event, urgency in urgencies.items()
+            if urgency is _Urgency.OPTIONAL and (name := resource_of(event)) in state.resources
+            if name not in wanted and state.resources[name].group in groups
+        ]
+        return postponed, enabling_steps(state, wanted, postponed)
+
+    def _is_independent(self, event: InternalEvent, state: ClusterState) -> bool:
+        if isinstance(event, _OwnerChange | events.BringOnline | events.DropStoredCopies):
+            return True
+        name = fold(event.resource)
+        return name not in self._shared and not shares_data(state, name)
+
+    def _urgency(self, event: InternalEvent, state: ClusterState) -> _Urgency:
+        if isinstance(event, _OwnerChange):
+            return self._of_owner_change(event, state)
+        if isinstance(event, events.DllTerminate):
+            return _Urgency.FORBIDDEN
+        if isinstance(event, events.DropStoredCopies):
+            return _Urgency.DUE
+        name = fold(event.resource)
+        is_leaving = state.is_moving(name) and state.resources[name].state in _LEAVING
+        urgency = self._of_stop(name, state) if is_leaving else self._of_progress(name, state)
+        if isinstance(event, _StateChange):
+            return urgency
+        # A restore, a save or a capture: it is due only as a part of a start or a stop that is due.
+        is_part = isinstance(event, events.RestoreCheckpoint | events.CaptureCheckpoint)
+        is_due = is_part and state.resources[name].state in PENDING and urgency is _Urgency.DUE
+        return _Urgency.DUE if is_due else _Urgency.OPTIONAL
+
+    def _of_owner_change(self, event: _OwnerChange, state: ClusterState) -> _Urgency:
+        group = fold(event.group)
+        if state.groups[group].target is not None:
+            return _Urgency.FORBIDDEN if self._stays(group, state) else self._of_move(group, state)
+        owner, shown = state.groups[group].owner, self._shown_owner(group)
+        if shown == owner or (shown and fold(getattr(event, "node", shown)) != shown):
+            return _Urgency.FORBIDDEN
+        if shown:
+            return _Urgency.DUE
+        if group in self._unfinished.busy and isinstance(event, events.FailoverClusterGroup):
+            return _Urgency.OPTIONAL
+        if state.nodes[owner].up:
+            return _Urgency.OPTIONAL if self._pace.is_spontaneous else _Urgency.FORBIDDEN
+        may_wait = group in self._unfinished.failovers or not self._pace.slow.isdisjoint(
+            state.members(group)
+        )
+        return _Urgency.OPTIONAL if may_wait else _Urgency.DUE
+
+    def _stays(self, group: Folded, state: ClusterState) -> bool:
+        """Return whether this line shows a moving group on its old node."""
+        if group in self._owners:
+            return self._owners[group] == state.groups[group].owner
+        return _STOPPING in map(self._states.get, state.members(group))
+
+    def _of_move(self, group: Folded, state: ClusterState) -> _Urgency:
+        """Decide whether a group goes on to leave its node."""
+        members, stays = state.members(group), self._stays(group, state)
+        has_left = not stays and (
+            group in self._owners or _STARTING in map(self._states.get, members)
+        )
+        if has_left and self._moment is Moment.BEFORE_OBSERVATION:
+            return _Urgency.DUE
+        may_wait = (
+            stays
+            or group in self._behind
+            or self._unfinished.delays_move(group, state.groups[group].owner)
+            or self._groups.get(group) == GROUP_PENDING
+            or not self._pace.slow.isdisjoint(members)
+        )
+        return _Urgency.OPTIONAL if may_wait else _Urgency.DUE
+
+    def _of_stop(self, name: Folded, state: ClusterState) -> _Urgency:
+        """Decide whether a resource of a moving group goes on to stop."""
+        resource, shown = state.resources[name], self._seen_state(name, state)
+        if shown == state_label(resource.state):
+            # Online alone is also true of the new node, so it does not hold the resource here.
+            if self._stays(resource.group, state):
+                return _Urgency.FORBIDDEN
+        elif shown and self._moment is Moment.BEFORE_OBSERVATION:
+            return _Urgency.DUE
+        return self._of_move(resource.group, state)
+
+    def _shown_owner(self, group: Folded) -> Folded | None:
+        return None if self._moment is Moment.AFTER_OBSERVATION else self._owners.get(group)
+
+    def _of_progress(self, name: Folded, state: ClusterState) -> _Urgency:
+        """Decide whether a resource leaves its state."""
+        resource = state.resources[name]
+        group, owner = resource.group, state.owner_of(name)
+        shown = self._shown_state(name, state)
+        if shown == state_label(resource.state):
+            return _Urgency.FORBIDDEN
+        is_failed = resource.state is ResourceState.FAILED
+        if is_failed or (resource.state is ResourceState.OFFLINE and name in self._kept_offline):
+            if is_failed and self._shown_owner(group) not in {None, owner}:
+                return _Urgency.FORBIDDEN  # it fails over first
+            if shown not in _STARTED and owner == self._start.groups[group].owner:
+                may_start = self._pace.is_spontaneous or not (is_failed or self._kept_offline[name])
+                may_start |= is_failed and group in self._unfinished.busy
+                return _Urgency.OPTIONAL if may_start else _Urgency.FORBIDDEN
+        may_wait = (
+            group in self._behind
+            or group in self._unfinished.groups
+            or self._groups.get(group) == GROUP_PENDING
+            or name in self._pace.slow
+        )
+        is_needed = shown in _STARTED and self._moment is Moment.BEFORE_OBSERVATION
+        return _Urgency.OPTIONAL if may_wait and not is_needed else _Urgency.DUE
+
+    def _seen_state(self, name: Folded, state: ClusterState) -> str | None:
+        """Return the state in which this line shows a resource."""
+        is_online = self._groups.get(state.resources[name].group) == ONLINE
+        return self._states.get(name) or (ONLINE if is_online else None)
+
+    def _shown_state(self, name: Folded, state: ClusterState) -> str | None:
+        """Return the state in which this line, or else a later one, shows a resource."""
+        group, shown = state.resources[name].group, self._seen_state(name, state)
+        # An observation may come too early for a failover. Only a pending state excuses more.
+        if self._moment is Moment.AFTER_OBSERVATION and not any(
+            state.resources[member].state in PENDING for member in state.members(group)
+        ):
+            shown = shown if state.resources[name].state is ResourceState.FAILED else None
+        later, crashing = self._unfinished.states.get(name, (None, ()))
+        return shown or (None if state.owner_of(name) in crashing else later)
+
+
+def _subject(event: InternalEvent) -> tuple[bool, str]:
+    is_group = isinstance(event, _OwnerChange)
+    return is_group, getattr(event, "group" if is_group else "resource")

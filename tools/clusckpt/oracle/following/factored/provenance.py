@@ -1,0 +1,79 @@
+"""Which rules last changed the data of a cell, so that a violation can name one."""
+
+from collections import defaultdict
+from typing import Final
+
+from msgspec import Struct
+
+from clusckpt.oracle.common.budget import spend
+from clusckpt.oracle.common.candidates import NO_PROVENANCE, Candidate
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Change, Part
+from clusckpt_model.state import ClusterState
+from clusckpt_spec.register.record import RuleID
+
+DATA: Final = (Part.REGISTRY, Part.CONTAINER, Part.COPY)
+"""The parts of a state that belong to cells."""
+
+MAX_REGISTRY_CHANGES: Final = 256
+"""Older changes are forgotten. That can affect which rule is named, never the verdict."""
+
+_PER_PLACE: Final = 2
+
+
+_SHORT: Final = 32
+_MAX_LINKS: Final = 64
+
+
+class ChangeLog(Struct, frozen=True, cache_hash=True):
+    """The changes to a cell, in order. Unlike `Provenance` it has no clock, so it can be shared.
+
+    A long one is extended by a link to it, because a copy would cost as much as the keys written.
+    """
+
+    recent: tuple[Change, ...] = ()
+    earlier: "ChangeLog | None" = None
+    links: int = 0
+
+    @property
+    def changes(self) -> tuple[Change, ...]:
+        """The changes, oldest first."""
+        return _latest(self) if self.earlier else self.recent
+
+
+NO_HISTORY: Final = ChangeLog()
+LINE_START: Final = ChangeLog((Change(Part.LOG, fold(""), RuleID.CAPTURE_ONLINE),))
+"""A marker that separates the changes of the current line from older ones."""
+
+
+def extended(history: ChangeLog, more: ChangeLog) -> ChangeLog:
+    """Append changes."""
+    if not more.recent:
+        return history
+    linked = ChangeLog(more.changes, history, history.links + 1)
+    is_short = not history.links and len(history.recent) + len(more.recent) <= _SHORT
+    return ChangeLog(linked.changes) if is_short or linked.links > _MAX_LINKS else linked
+
+
+def _latest(history: ChangeLog) -> tuple[Change, ...]:
+    """Return the last two changes for each place."""
+    counts: dict[object, int] = defaultdict(int)
+    kept: list[Change] = []
+    part: ChangeLog | None = history
+    while part:
+        for change in reversed(part.recent):
+            if change.part is not Part.REGISTRY or len(kept) < MAX_REGISTRY_CHANGES:
+                place = change.part, change.subject, change.where
+                counts[place] += 1
+                if counts[place] <= _PER_PLACE:
+                    kept.append(change)
+        spend(len(part.recent) // 16)
+        part = part.earlier
+    return tuple(reversed(kept))
+
+
+def with_history(control: Candidate, state: ClusterState, history: ChangeLog) -> Candidate:
+    """Return the candidate that is compared with an observation of one cell."""
+    provenance = NO_PROVENANCE.after(history.changes)
+    began = max((moment for moment, _, _ in provenance.rules(Part.LOG, fold(""))), default=0)
+    return Candidate(state, provenance, control.outcome, began=began)

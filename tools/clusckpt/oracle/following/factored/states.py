@@ -1,0 +1,596 @@
+"""The possible states of a whole cluster, and the effect of one line on them."""
+
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from functools import partial, reduce
+from itertools import chain, islice
+from typing import Final
+
+from msgspec import structs
+from rpds import HashTrieMap
+
+from clusckpt.files.trace_line import status_number
+from clusckpt.oracle.blame.violations import impossible_event, wrong_status
+from clusckpt.oracle.common.calls import call_failed, resource_of
+from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates
+from clusckpt.oracle.common.partial_order import observed_online
+from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.following.explicit.line import force_event, is_pending_move
+from clusckpt.oracle.following.explicit.observation import ObservationComparer
+from clusckpt.oracle.following.factored.cell import CellStates, observed_keys, place_of
+from clusckpt.oracle.following.factored.component import (
+    MAX_PRODUCTS,
+    Component,
+    Inexact,
+    Overflow,
+    Product,
+    TooManyControls,
+    insert_product,
+)
+from clusckpt.oracle.following.factored.diagnosis import Diagnosis, with_control
+from clusckpt.oracle.following.factored.layout import (
+    UNCOVERED,
+    Cell,
+    Layout,
+    LayoutTooFine,
+    initial_layout,
+)
+from clusckpt.oracle.following.factored.pace import LineTiming, Moment, advanced
+from clusckpt.oracle.following.factored.projection import backup_contents, checkpoint_lists, join
+from clusckpt.oracle.following.factored.provenance import LINE_START, NO_HISTORY
+from clusckpt.oracle.following.factored.regrouping import initial_components, merged, with_data
+from clusckpt.oracle.following.factored.routing import Checks, Route, Router
+from clusckpt.oracle.following.factored.sampling import sampled
+from clusckpt.oracle.following.factored.shapes import Place
+from clusckpt.oracle.following.factored.transitions import Precision, Transitions
+from clusckpt.oracle.verdict import Violation
+from clusckpt_model.names import fold, join_path
+from clusckpt_model.registry import EMPTY_KEY, find, put_key
+from clusckpt_model.state import ClusterState
+from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.events import AnyEvent, KeyEvent
+from clusckpt_spec.formats.trace import Observation, TraceLine
+
+
+@dataclass(slots=True)
+class FactoredStates:
+    """The product of all components.
+
+    `keeps_going` is whether the follower continues from the nearest states after a violation.
+    `settled` means that each call finishes within its line; see `line.has_finished`.
+    `needs_snapshots` is set once a line depends on the moment at which a copy was stored.
+    `max_controls` limits the control states of a component that is followed exactly.
+    `keeps_unfinished` makes a sample keep states in which the cluster service is behind.
+    With a `pace`, only the ordinary run is followed.
+    `is_trial` means that nobody reads the description of a violation.
+    """
+
+    components: dict[int, Component]
+    layout: Layout
+    router: Router
+    keeps_going: bool
+    settled: bool
+    needs_snapshots: bool = False
+    max_controls: int = MAX_PRODUCTS
+    keeps_unfinished: bool = True
+    pace: LineTiming | None = None
+    is_trial: bool = False
+
+    def with_components(self, changed: Mapping[int, Component]) -> "FactoredStates":
+        """Return a copy with some components replaced."""
+        return FactoredStates(
+            {**self.components, **changed},
+            self.layout,
+            self.router,
+            self.keeps_going,
+            self.settled,
+            self.needs_snapshots,
+            self.max_controls,
+            self.keeps_unfinished,
+            self.pace,
+            self.is_trial,
+        )
+
+    def route(self, line: TraceLine) -> Route:
+        """Return where a line applies."""
+        return self.router.route(line, self.components)
+
+    def mapped(
+        self, numbers: Iterable[int], change: Callable[[Component], Component]
+    ) -> "FactoredStates":
+        """Apply a function to some components, and name the one that overflows."""
+        changed = {}
+        for number in numbers:
+            try:
+                changed[number] = change(self.components[number])
+            except TooManyCandidates as error:
+                raise Overflow([number], isinstance(error, TooManyControls)) from None
+        return self.with_components(changed)
+
+    @property
+    def breadth(self) -> int:
+        """The size of the largest component: over its products, the rows of the largest cell."""
+        return max(
+            sum(
+                max((len(states.rows) for states in product.cells.values()), default=1)
+                for product in component.products
+            )
+            for component in self.components.values()
+        )
+
+    def after(
+        self, line: TraceLine, earlier: Observation | None = None
+    ) -> tuple["FactoredStates", Violation | None]:
+        """Return the states after a line; if there are none, the nearest ones and the violation."""
+        is_refuted = isinstance(line, Step) and line.is_refuted
+        return LineApplier(self, line, self.route(line)).result(earlier, trusts_sample=is_refuted)
+
+    def union(self, other: "FactoredStates") -> "FactoredStates | None":
+        """Return the states that are in either set: this object if the other adds none.
+
+        The result is None if the sets differ in more than one component, or in their form.
+        """
+        if self.layout is not other.layout and self.layout != other.layout:
+            return None
+        differing = {}
+        for number, mine in self.components.items():
+            if (theirs := other.components[number]) is mine:
+                continue
+            if mine.precision is not theirs.precision:
+                return None
+            differing[number] = _with_closed_cells(mine), _with_closed_cells(theirs)
+        extra = {number for number, (mine, theirs) in differing.items() if not mine.covers(theirs)}
+        if not extra:
+            return self
+        lacking = {
+            number for number, (mine, theirs) in differing.items() if not theirs.covers(mine)
+        }
+        if not lacking or len(extra | lacking) > 1:
+            return None if lacking else other
+        mine, theirs = differing[min(extra)]
+        by_control: dict[ClusterState, list[Product]] = defaultdict(list)
+        for product in (*mine.products, *theirs.products):
+            insert_product(by_control[product.control.state], product)
+        products = [*chain.from_iterable(by_control.values())]
+        return self.with_components({min(extra): mine.with_products(products)})
+
+    def cell_states(
+        self, number: int, cell: Cell | None, rows: int | None = None
+    ) -> list[ClusterState]:
+        """Return each control state of a component with each state of one cell.
+
+        A symbolic tree is represented by its latest version. `rows` limits the states of the cell.
+        """
+        joined: list[ClusterState] = []
+        for product in self.components[number].products:
+            control = product.control.state
+            if cell and cell in product.cells:
+                states = product.cells[cell]
+                states = states.with_rows(dict(islice(states.rows.items(), rows)))
+                joined += [join(control, data) for data, _ in states.states(1)]
+            else:
+                joined.append(control)
+        return joined
+
+    def samples(self, line: TraceLine) -> list[Candidate]:
+        """Return two possible states of the components that a line involves."""
+        return [self.sample(self.route(line).components, end) for end in (0, -1)]
+
+    def sample(self, numbers: Iterable[int], end: int = -1) -> Candidate:
+        """Return a state of some components where the service has done least (0) or most (-1)."""
+        chosen = []
+        for component in map(self.components.__getitem__, numbers):
+            products = sorted(
+                component.products, key=lambda product: product.control.provenance.clock
+            )
+            chosen.append(Component([products[end]], component.model))
+        (product,) = merged(chosen).products
+        cells = [
+            states.with_rows(dict([list(states.rows.items())[end]])).states(1)[0]
+            for states in product.cells.values()
+        ]
+        return with_data(product.control, cells)
+
+
+def _with_closed_cells(component: Component) -> Component:
+    return component.with_products([*map(component.with_closed_cells, component.products)])
+
+
+def initial_states(
+    state: ClusterState, model: Transitions, *, keeps_going: bool, settled: bool = False
+) -> FactoredStates:
+    """Return the factored form of one state."""
+    layout = initial_layout(state)
+    router = Router(layout, model.rules, state.platform)
+    return FactoredStates(
+        initial_components(state, layout, model), layout, router, keeps_going, settled
+    )
+
+
+def _mark_line_start(cells: Collection[Cell], states: CellStates) -> CellStates:
+    if next(iter(states.rows))[0].cell not in cells:
+        return states
+    return states.with_rows(
+        {row: states.model.extended(history, LINE_START) for row, history in states.rows.items()}
+    )
+
+
+def _needs_snapshots(traits: events.Traits) -> bool:
+    return traits.reach == "checkpoint" or traits.can_change("copies", "quorum", "backups")
+
+
+_Stage = tuple[FactoredStates, Checks, ClusterState | None]
+"""States, checks to apply to them, and data from other cells that the checks need."""
+
+
+class LineApplier:
+    """Applies one line: internal steps, the event, internal steps again, and the observation."""
+
+    def __init__(self, states: FactoredStates, line: TraceLine, route: Route) -> None:
+        """Take the internal steps before the event."""
+        self._line, self._route = line, route
+        self._seen = seen = line.observed or Observation()
+        self._status = None if line.returned is None else status_number(line.returned)
+        self._with_log = bool(seen.logged)
+        self._trusts_sample = False
+        self._failing: list[int] = []
+        self._states = states
+        self._before = self._begun(states)
+        self.mismatched: set[Cell] = set()
+
+    def _begun(self, states: FactoredStates) -> FactoredStates:
+        def begun(component: Component) -> Component:
+            if states.pace:
+                return self._advanced(component.begin_line(), states.pace, Moment.BEFORE_EVENT)
+            return component.begin_line().closed(
+                with_log=self._with_log, max_controls=states.max_controls
+            )
+
+        before = states.mapped(self._route.components, begun)
+        before.needs_snapshots |= bool(self._seen.stored or self._seen.logged) or _needs_snapshots(
+            self._line.event.traits
+        )
+        return before
+
+    def _advanced(self, component: Component, pace: LineTiming, moment: Moment) -> Component:
+        used = self._used_cells(moment) if pace.slow_movers else None
+        return advanced(component, pace, self._line, moment, used)
+
+    def _used_cells(self, moment: Moment) -> Collection[Cell] | None:
+        """Return the cells that the line goes on to use; None if every resource may matter."""
+        route, layout, event = self._route, self._states.layout, self._line.event
+        if moment is Moment.AFTER_OBSERVATION:
+            return ()
+        if moment is Moment.BEFORE_OBSERVATION:
+            checked = filter(None, chain.from_iterable(route.checks.values()))
+            return layout.cells if self._with_log or route.parents else [*layout.coupled, *checked]
+        if isinstance(event, events.CaptureDelayPasses):
+            return layout.coupled
+        if event.traits.reach == "cluster" or self._states.router.is_above_a_root(event):
+            return layout.cells
+        if event.traits.can_change("states", "resources"):
+            return None
+        own = layout.cells_of(resource_of(event))
+        return [*own, route.cell] if route.cell else own
+
+    def result(
+        self, earlier: Observation | None, *, trusts_sample: bool = False
+    ) -> tuple[FactoredStates, Violation | None]:
+        """Return the states after the line; if there are none, the nearest ones and the violation.
+
+        Raises:
+            Inexact: if only a sample rejects the line, unless `trusts_sample` is set.
+        """
+        if (states := self.accepted()) is not None:
+            return states, None
+        if self._states.is_trial and not trusts_sample:
+            self._exact(self._failing)
+            return self._states, impossible_event(self._line)
+        # Blame has to tell this line's changes from older ones, so run it again with a marker.
+        marked = self._states.mapped(
+            self._route.components,
+            lambda component: component.map_cells(partial(_mark_line_start, self.mismatched)),
+        )
+        self._before, self._trusts_sample = self._begun(marked), trusts_sample
+        return self._rejected(earlier)
+
+    def accepted(self) -> FactoredStates | None:
+        """Return the states that explain the line, or None."""
+        states = self._after_event(self._status)
+        self._failing = self._empty_components(states)
+        if self._failing:
+            return None
+        states = self._closed(states)
+        for stage in self._stages():
+            states = self._filtered(*stage(states))
+            self._failing = self._empty_components(states)
+            if self._failing:
+                return None
+        return self._finished(states)
+
+    def _finished(self, states: FactoredStates) -> FactoredStates:
+        """In the ordinary run, finish the work that the observation came too early for."""
+        if states.pace is None or self._line.observed is None:
+            return states
+        finish = partial(self._advanced, pace=states.pace, moment=Moment.AFTER_OBSERVATION)
+        return states.mapped(self._route.components, finish)
+
+    def _rejected(self, earlier: Observation | None) -> tuple[FactoredStates, Violation | None]:
+        """Return the nearest states and the violation."""
+        states, line = self._after_event(self._status), self._line
+        violation = None
+        if failing := self._exact(self._empty_components(states)):
+            states, violation = self._wrong_result(failing[0])
+        else:
+            states = self._closed(states)
+        for stage in self._stages():
+            unfiltered, checks, extra = stage(states)
+            states = self._filtered(unfiltered, checks, extra)
+            diagnoses = {
+                number: Diagnosis(unfiltered.components[number], checks[number], line, extra)
+                for number in self._empty_components(states)
+            }
+            if diagnoses and violation is None:
+                _, first = min(
+                    (diagnoses[number].position, number) for number in self._exact(diagnoses)
+                )
+                violation = diagnoses[first].violation(self._before.components[first], earlier)
+            if violation and not states.keeps_going:
+                return unfiltered, violation
+            states = states.with_components(
+                {number: diagnosis.forced() for number, diagnosis in diagnoses.items()}
+            )
+        return states, violation
+
+    def _wrong_result(self, number: int) -> tuple[FactoredStates, Violation]:
+        every, line = self._after_event(None), self._line
+        if outcomes := [product.control for product in every.components[number].products]:
+            return self._before if call_failed(line) else every, wrong_status(outcomes, line)
+
+        def forced(component: Component) -> Component:
+            return component.with_products(
+                [
+                    with_control(product, force_event([product.control], line.event)[0].state)
+                    for product in component.products
+                ]
+            )
+
+        return self._before.mapped([number], forced), impossible_event(line)
+
+    def _empty_components(self, states: FactoredStates) -> list[int]:
+        return [
+            number for number in self._route.components if not states.components[number].products
+        ]
+
+    def _exact(self, failing: Collection[int]) -> list[int]:
+        """Return the components whose failure proves a violation; raise if there is none."""
+        if self._trusts_sample:
+            return [*failing]
+        components = self._before.components
+        strict = self._before.needs_snapshots or components[0].model.rules.spreads_copies
+        limit = Precision.EXACT if strict else Precision.NO_SNAPSHOTS
+        exact = [number for number in failing if components[number].precision <= limit]
+        worst = max(self._route.components, key=lambda number: components[number].precision)
+        if exact == [0] and components[worst].precision > limit:
+            # Component 0 judges parent keys and backups with facts from all the others.
+            raise Inexact(worst)
+        if failing and not exact:
+            raise Inexact(min(failing))
+        return exact
+
+    def _after_event(self, status: int | None) -> FactoredStates:
+        states, line = self._before, self._line
+        slow_move = is_pending_move(line) and not states.settled
+        if slow_move and states.pace and isinstance(line.event, events.MoveClusterGroup):
+            component, group = states.components[self._route.targets[0]], fold(line.event.group)
+            slow_move = states.pace.admits_slow_move(component, group, self._seen)
+        after = after_event(states, line.event, status, self._route, slow_move=slow_move)
+        return after.mapped(self._route.targets, states.pace.excused) if states.pace else after
+
+    def _closed(self, states: FactoredStates) -> FactoredStates:
+        online = observed_online(self._line)
+        # The service may be behind just after a request, or an observation may show that it is.
+        is_recent = self._line.observed is not None or not isinstance(self._line.event, KeyEvent)
+
+        def closed(component: Component) -> Component:
+            if states.pace:
+                return self._advanced(component, states.pace, Moment.BEFORE_OBSERVATION)
+            if component.is_sample:
+                keeps_unfinished = states.keeps_unfinished or is_recent
+                return sampled(component, self._seen, keeps_unfinished=keeps_unfinished)
+            return component.closed(
+                online,
+                with_log=self._with_log,
+                max_controls=states.max_controls,
+                seen=self._line.observed,
+            )
+
+        states = states.mapped(self._route.components, closed)
+        settled = partial(Component.settled, event=self._line.event, is_partial=bool(states.pace))
+        return states.mapped(self._route.components if states.settled else (), settled)
+
+    def _stages(self) -> Iterator[Callable[[FactoredStates], _Stage]]:
+        """Order the checks of an observation. Single cells come first, to leave fewer states."""
+        if self._route.checks:
+            yield lambda states: (states, self._route.checks, None)
+        if self._route.parents:
+            yield self._parent_key_stage
+        for name in self._seen.checkpoints:
+            yield partial(self._checkpoint_list_stage, name)
+        if self._seen.backup_files:
+            yield self._backup_stage
+
+    def _parent_key_stage(self, states: FactoredStates) -> _Stage:
+        seen = Observation(registry=self._route.parents)
+        for place, _ in observed_keys(seen):
+            states = _with_parent(states, place)
+        return states, {0: {None if UNCOVERED in states.layout.coupled else UNCOVERED: seen}}, None
+
+    def _checkpoint_list_stage(self, name: str, states: FactoredStates) -> _Stage:
+        seen = Observation(checkpoints={name: self._seen.checkpoints[name]})
+        lists = _certain(states, states.layout.cells_of(fold(name)), checkpoint_lists)
+        return states, {states.layout.component_of(name): {None: seen}}, lists
+
+    def _backup_stage(self, states: FactoredStates) -> _Stage:
+        parts = [_certain(states, states.layout.cells, backup_contents)]
+        for number in sorted(states.components.keys() - {0}):
+            contents = {
+                backup_contents(product.control.state)
+                for product in states.components[number].products
+            }
+            if len(contents) > 1:
+                raise LayoutTooFine([0, number])
+            parts += contents
+        return (
+            states,
+            {0: {None: Observation(backup_files=self._seen.backup_files)}},
+            reduce(join, parts),
+        )
+
+    def _filtered(
+        self, states: FactoredStates, checks: Checks, extra: ClusterState | None
+    ) -> FactoredStates:
+        changed = {}
+        for number, parts in checks.items():
+            component = states.components[number]
+            products = component.products
+            if None in parts:
+                sight = ObservationComparer(
+                    structs.replace(self._line, observed=parts[None]), component.model.rules.reading
+                )
+                products = [
+                    product
+                    for product in products
+                    if not any(
+                        sight.mismatches(
+                            with_data(product.control, [(extra, NO_HISTORY)])
+                            if extra
+                            else product.control
+                        )
+                    )
+                ]
+            kept = []
+            for product in products:
+                cells = {
+                    cell: product.cells[cell].matching(seen) for cell, seen in parts.items() if cell
+                }
+                if wrong := [cell for cell, matching in cells.items() if not matching.rows]:
+                    self.mismatched.update(wrong)
+                else:
+                    kept.append(product.updated(cells))
+            changed[number] = component.with_products(kept)
+        return states.with_components(changed)
+
+
+def after_event(
+    states: FactoredStates,
+    event: AnyEvent,
+    status: int | None,
+    route: Route | None = None,
+    *,
+    slow_move: bool = False,
+) -> FactoredStates:
+    """Apply an event without any internal step, and keep the outcomes that return `status`.
+
+    With `slow_move`, a move may only have begun.
+    """
+    route = route or states.route(TraceLine(0, event))
+    targets, cell = route.targets, route.cell
+    if states.router.is_above_a_root(event):
+        place = place_of(event, states.router.platform)
+        states = _with_parent(states, place)
+        if isinstance(event, events.RegDeleteTree):
+            states = _deleted_below(states, place, event)
+    if cell is not None:
+        return states.mapped(targets, lambda component: component.step_cell(cell, event, status))
+    lists = None
+    if (
+        isinstance(event, events.ClusterResourceControl)
+        and not control_code(event.code).needs_all_access
+    ):
+        lists = _certain(states, states.layout.cells_of(fold(event.resource)), checkpoint_lists)
+    return states.mapped(
+        targets, lambda component: component.step(event, status, lists, slow_move=slow_move)
+    )
+
+
+def _shapes(states: FactoredStates, cell: Cell) -> set[ClusterState]:
+    """Return the states that show the structure of a cell's data."""
+    products = states.components[states.layout.cells[cell]].products
+    if cell in states.layout.coupled:
+        return {product.control.state for product in products}
+    return {shape.state for product in products for shape, _ in product.cells[cell].rows}
+
+
+def _certain(
+    states: FactoredStates, cells: Iterable[Cell], summary: Callable[[ClusterState], ClusterState]
+) -> ClusterState:
+    """Join one summary of each uncoupled cell. A cell with several has to be coupled first."""
+    by_cell = {
+        cell: set(map(summary, _shapes(states, cell)))
+        for cell in cells
+        if cell not in states.layout.coupled
+    }
+    if uncertain := [cell for cell, summaries in by_cell.items() if len(summaries) > 1]:
+        raise LayoutTooFine(couple=uncertain)
+    return reduce(join, chain.from_iterable(by_cell.values()), _NOTHING)
+
+
+_NOTHING: Final = ClusterState(HashTrieMap(), HashTrieMap(), HashTrieMap())
+
+
+def _with_parent(states: FactoredStates, place: Place) -> FactoredStates:
+    """Make `UNCOVERED` show whether a key above a root exists: a restore may have created it."""
+    layout, uncertain = states.layout, []
+
+    def created(state: ClusterState) -> ClusterState:
+        registry = state.nodes[place.owner].registry
+        return (
+            state
+            if find(registry, place.path)
+            else state.with_registry(place.owner, put_key(registry, place.path, EMPTY_KEY))
+        )
+
+    def create(product: Product) -> Product:
+        if UNCOVERED in layout.coupled:
+            return product.updated(
+                {}, replace(product.control, state=created(product.control.state))
+            )
+        return product.updated({UNCOVERED: product.cells[UNCOVERED].changed(created)})
+
+    for cell in layout.cells_below(place.path):
+        exists = {
+            find(state.nodes[place.owner].registry, place.path) is not None
+            for state in _shapes(states, cell)
+        }
+        if exists == {True}:
+            return states.mapped(
+                [0], lambda home: home.with_products([*map(create, home.products)])
+            )
+        if True in exists and not (layout.coupled >= {cell, UNCOVERED} and layout.cells[cell] == 0):
+            uncertain.append(cell)
+    absent = Observation(registry={place.owner: {join_path(place.path): None}})
+    if uncertain and (
+        UNCOVERED in layout.coupled
+        or any(
+            product.cells[UNCOVERED].matching(absent).rows
+            for product in states.components[0].products
+        )
+    ):
+        raise LayoutTooFine(couple=[UNCOVERED, *uncertain])
+    return states
+
+
+def _deleted_below(states: FactoredStates, place: Place, event: AnyEvent) -> FactoredStates:
+    """Apply the deletion of a key to every cell below it."""
+    layout = states.layout
+    cells = layout.cells_below(place.path)
+    coupled = {layout.cells[cell] for cell in cells if cell in layout.coupled}
+    states = states.mapped(
+        {layout.cells[cell] for cell in cells}, lambda component: component.step_cells(cells, event)
+    )
+    # The caller applies it to the control state that has `UNCOVERED`.
+    coupled -= {0} if UNCOVERED in layout.coupled else set()
+    return states.mapped(coupled, lambda component: component.step(event, None))

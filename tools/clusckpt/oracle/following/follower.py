@@ -1,0 +1,448 @@
+"""Followers: check a trace line by line while tracking the set of possible states.
+
+The Cluster service takes internal steps that a trace need not record, such as restoring a
+checkpoint, completing an online or failing over a group. A follower considers all of them before
+and after every event.
+"""
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from contextlib import suppress
+from copy import copy
+from dataclasses import dataclass, field
+from functools import partial
+from itertools import chain
+from operator import attrgetter
+from typing import Any, Final, Generic, Self, TypeVar, cast
+
+from msgspec.structs import replace
+
+from clusckpt.oracle.blame.violations import overlapping_lifetimes
+from clusckpt.oracle.common import steps
+from clusckpt.oracle.common.budget import OutOfWork, is_out_of_work, out_of_work_message
+from clusckpt.oracle.common.candidates import (
+    MAX_CANDIDATES,
+    NO_PROVENANCE,
+    Candidate,
+    NoLikelyState,
+    TooManyCandidates,
+)
+from clusckpt.oracle.common.partial_order import ONLINE
+from clusckpt.oracle.common.policy import is_settled
+from clusckpt.oracle.following.explicit.state_set import ExplicitStates, States
+from clusckpt.oracle.following.missing.backtracking import backtrack
+from clusckpt.oracle.following.missing.exhaustive import can_enumerate, shortest_run
+from clusckpt.oracle.following.missing.log import IncompleteLog
+from clusckpt.oracle.following.missing.run import (
+    ExplainedLine,
+    apply_lines,
+    apply_with_inference,
+    assumptions_of,
+)
+from clusckpt.oracle.ordering.plan import Plan, plans_for
+from clusckpt.oracle.ordering.search import OrderSearch
+from clusckpt.oracle.ordering.stays import Semantics
+from clusckpt.oracle.preparation.history import History, history_of
+from clusckpt.oracle.verdict import Report, VerdictKind, Violation
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import Folded
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.steps.restore import TooManyOrders
+from clusckpt_spec.formats.trace import Header, Observation, TraceLine
+
+MAX_NAMED_RESOURCES: Final = 6
+"""The most resources that the advice for an undecided trace names. The rest are counted."""
+
+MAX_VIOLATIONS: Final = 100
+"""A follower stops after this many violations."""
+
+
+VARIANTS_WITH_MISSING: Final = (
+    "no missing events explain line {} if every call took effect at once; to get a verdict, log "
+    'the missing events and remove "missing" from the header'
+)
+
+_T = TypeVar("_T")
+
+RunSearch = Callable[[States], tuple[States, list[ExplainedLine]] | None]
+"""Takes the initial states, and returns a run with the states after it, if it finds one."""
+
+
+@dataclass
+class Progress(Generic[States]):
+    """Everything about a follower that changes as it reads lines.
+
+    `explained` counts the lines before the first violation. `why_undecided` is set once the
+    verdict is undecided. `calls` has the group of each call that is in progress, by its thread.
+    """
+
+    states: States
+    log: IncompleteLog
+    explained: int = 0
+    violations: tuple[Violation, ...] = ()
+    why_undecided: str = ""
+    last_observation: Observation | None = None
+    calls: Mapping[int, Folded] = field(default_factory=dict)
+
+    def fork(self) -> Self:
+        """Return an independent copy. It shares `log`, which only a trace with `missing` uses."""
+        return copy(self)
+
+
+class BaseFollower(ABC, Generic[States]):
+    """Checks a trace line by line under one reading, with any representation of the state set.
+
+    By default, the first violation ends the check. With `keep_going`, the follower accepts the
+    violating line as a fact and checks the later lines from there.
+    """
+
+    def __init__(
+        self, header: Header, rules: Rulebook, now: Progress[States], *, keep_going: bool
+    ) -> None:
+        """Start with the cluster of the header."""
+        self._header, self._rules = header, rules
+        self._max_violations = MAX_VIOLATIONS if keep_going else 1
+        self._now = now
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether the report is final: it is undecided or has reached the violation limit."""
+        return bool(self._now.why_undecided) or len(self._now.violations) >= self._max_violations
+
+    @property
+    def has_violations(self) -> bool:
+        """Whether any line so far violates a rule."""
+        return bool(self._now.violations)
+
+    @property
+    def breadth(self) -> int:
+        """The size of the state set, as a measure of the work that one more line takes."""
+        return self._now.states.breadth
+
+    def violation_if_next(self, line: TraceLine) -> Violation | None:
+        """Return the violation that a line would cause if it came next, without consuming it.
+
+        Raises:
+            TooManyCandidates: if the number of possible states exceeds the limit.
+            TooManyOrders: if bringing a resource online has too many possible outcomes.
+        """
+        return self._apply(line)[1]
+
+    def follow(self, line: TraceLine) -> None:
+        """Check one more line or step, unless the report is final."""
+        if isinstance(line, steps.Step) and line.overlap and not self.has_ended:
+            self._now.violations += (overlapping_lifetimes(line),)
+            self._max_violations = 1  # No state of the model is near such a cluster.
+        if isinstance(line, steps.Step) and (line.opens or line.closes):
+            calls = self._now.calls = dict(self._now.calls)
+            if line.opens:
+                calls[line.thread] = line.opens
+            elif calls.pop(line.thread, None) is None:
+                line = replace(line, observed=None)  # The call took effect at once.
+        self._follow(line)
+
+    def _follow(self, line: TraceLine) -> None:
+        if self.has_ended:
+            return
+        if self._header.missing:
+            self.follow_window((line,))
+            return
+        try:
+            states, violation = self._apply(line)
+        except UNDECIDED_ERRORS as reason:
+            self._give_up(reason, line)
+            return
+        self._now.states, self._now.last_observation = states, line.observed
+        if violation is not None:
+            self._now.violations += (violation,)
+        self._now.explained += not self._now.violations
+
+    def _apply(self, line: TraceLine) -> tuple[States, Violation | None]:
+        return self._attempt(partial(self._after, line), [line])
+
+    def _after(self, line: TraceLine, states: States) -> tuple[States, Violation | None]:
+        """Return the states after a line, and the violation if none matches."""
+        return states.after(line, self._now.last_observation)
+
+    def follow_all(self, lines: Iterable[TraceLine]) -> Report:
+        """Check a trace until its report is final, and return the report."""
+        history = self._history_of(lines)
+        if history and self._header.missing:
+            return self._follow_incomplete(history)
+        if history and (history.has_choices or not history.is_simple):
+            self._prepare_search(history)
+            # The times of a single writer usually give the order, which halves the cost of a pass.
+            as_logged = [Plan([*history.steps], {})] * (
+                history.has_one_writer and history.is_simple
+            )
+            for plan in chain(as_logged, self._plans(history)):
+                search = OrderSearch(history, plan, self)
+                if last := search.result():
+                    self._now = last._now  # noqa: SLF001
+                    return self.report().of_run(search.order)
+        lines = steps.Run(history) if history else lines
+        self.can_reread(lines)
+        for line in lines:
+            self.follow(line)
+            if self.has_ended:
+                break
+        return self.report().of_run(lines) if isinstance(lines, steps.Run) else self.report()
+
+    def _history_of(self, lines: Iterable[TraceLine]) -> History | None:
+        return history_of(self._header, lines)
+
+    def can_reread(self, lines: Iterable[TraceLine]) -> None:
+        """Name the lines that will be followed, for a follower that may read them again."""
+
+    def _plans(self, history: History) -> Iterable[Plan]:
+        return plans_for(history, Semantics(self._rules), self._accepted_order)
+
+    def _accepted_order(self, part: History) -> tuple[Sequence[steps.Step], steps.Step | None]:
+        """Search the orders of a part of a history; see `ModelSearch`."""
+        start = self.trial()
+        start._max_violations = 1  # noqa: SLF001
+        search = OrderSearch(part, Plan([*part.steps], {}, may_reorder=True), start)
+        report = (search.result() or start).report()
+        count = report.explained
+        return search.order[:count], search.order[count] if report.violation else None
+
+    def _prepare_search(self, history: History) -> None:
+        """Get ready to be forked, and to follow the steps of a history in any order."""
+
+    @property
+    def why_undecided(self) -> str:
+        """Why the verdict is undecided, if it is."""
+        return self._now.why_undecided
+
+    @property
+    def rejections(self) -> int:
+        """How many lines were not accepted."""
+        return len(self._now.violations) + bool(self._now.why_undecided)
+
+    def fork(self) -> Self:
+        """Return a follower that continues from here without affecting this one."""
+        other = copy(self)
+        other._now = self._now.fork()  # noqa: SLF001
+        return other
+
+    def trial(self) -> Self:
+        """Return a fork that only finds out whether it accepts a line."""
+        return self.fork()
+
+    def has_call(self, thread: int) -> bool:
+        """Return whether the call of a thread is in progress."""
+        return thread in self._now.calls
+
+    @abstractmethod
+    def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
+        """Remember the states at a place of a search, and return whether any is new there."""
+
+    def leave_undecided(self, why_undecided: str) -> None:
+        """Turn the last violation into a part of the reason for an undecided verdict."""
+        *earlier, last = self._now.violations
+        self._now.violations = tuple(earlier)
+        self._now.why_undecided = (
+            f"{why_undecided}; in one order, line {last.line} {last.comparison}"
+        )
+
+    def _follow_incomplete(self, history: History) -> Report:
+        """Check a history with missing events. Each call takes effect, and does so at once."""
+        taken = [step for step in history.steps if not step.closes]
+        for window in steps.windows(taken):
+            self.follow_window(window)
+        if history.variants and self._now.violations:
+            self._now.why_undecided = VARIANTS_WITH_MISSING.format(self._now.violations[0].line)
+            self._now.violations = ()
+        log = self._now.log
+        places = dict.fromkeys([*(step.index for step in log.run), *range(len(taken))])
+        return self.report().of_run([taken[place] for place in places])
+
+    def follow_window(self, window: Sequence[TraceLine]) -> None:
+        """Check lines of unknown order in a log with missing events; see `missing`."""
+        if self.has_ended:
+            return
+        log, first = self._now.log, len(self._now.log.lines)
+        log.lines += window
+        for index, line in enumerate(window, first):
+            try:
+                found = self._attempt(partial(self._next_step, index), [line])
+            except UNDECIDED_ERRORS as reason:
+                self._give_up(reason, line)
+                return
+            if found is not None:
+                self._now.states, self._now.last_observation = found[0], line.observed
+                log.run.append(found[1])
+                self._now.explained += not self._now.violations
+            elif self._recover(index) or self.has_ended:
+                return
+
+    def _next_step(self, index: int, states: States) -> tuple[States, ExplainedLine] | None:
+        line = self._now.log.lines[index]
+        if (after := apply_lines(states, [line])) is not None:
+            return after, ExplainedLine(index)
+        return apply_with_inference(states, index, line, self._header.missing)
+
+    def _recover(self, index: int) -> bool:
+        """Handle a line that the run rejects. Return whether another run explains every line."""
+        log, line = self._now.log, self._now.log.lines[index]
+        violation = None
+        with suppress(*UNDECIDED_ERRORS):
+            # A subclass may have accepted lines on its own, and then the log is not whole.
+            if self._now.explained == index or self._now.violations:
+                violation = log.impossible_observation(log.lines[index:], self.violation_if_next)
+            if not violation and self._now.explained == index and not self._now.violations:
+                is_explained, violation = self._search(index)
+                if is_explained:
+                    return True
+        if violation is not None:
+            self._now.violations += (violation,)
+            if violation.line == line.number:
+                with suppress(*UNDECIDED_ERRORS):
+                    self._now.states, self._now.last_observation = (
+                        self._apply(line)[0],
+                        line.observed,
+                    )
+                    log.run.append(ExplainedLine(index))
+                    return False
+        self._now.why_undecided = (
+            out_of_work_message(line.number) if is_out_of_work() else log.advice(index)
+        )
+        return False
+
+    def _search(self, index: int) -> tuple[bool, Violation | None]:
+        """Search from the start. Return whether a run was found, or else a proven violation."""
+        log, header = self._now.log, self._header
+        if not log.start_search():
+            return False, None
+        if violation := log.control_violation(
+            lambda bare, lines: self._restarted(bare).follow_all(lines)
+        ):
+            return False, violation
+        if self._backtrack(lambda start: backtrack(start, header, log.lines, log.run, index)):
+            return True, None
+        if not can_enumerate(header, log.lines):
+            return False, None
+        run = shortest_run(header, log.lines, self._rules)
+        if run is None:
+            return False, self.violation_if_next(log.lines[index])
+        return self._replace_run(lambda start: log.replayed(start, run)), None
+
+    def _backtrack(self, search: RunSearch[States]) -> bool:
+        """Look for another run. The search is incomplete, so a subclass may sample its states."""
+        return self._replace_run(search)
+
+    def _replace_run(self, search: RunSearch[States], fresh: Self | None = None) -> bool:
+        """Run a search on the initial states, and continue from the run that it finds, if any."""
+        fresh, found = fresh or self._restarted(self._header), None
+        with suppress(*UNDECIDED_ERRORS):
+            found = fresh._attempt(search, ())  # noqa: SLF001
+        if found is not None:
+            self._now.states, self._now.log.run = found
+            self._now.explained, self._now.last_observation = len(self._now.log.run), None
+        return found is not None
+
+    def _restarted(self, header: Header) -> Self:
+        """Return a follower of the same kind at the start of a trace."""
+        create = cast("Callable[..., Self]", type(self))
+        return create(header, self._rules, keep_going=self._max_violations > 1)
+
+    def _attempt(self, operation: Callable[[States], _T], _lines: Sequence[TraceLine], /) -> _T:
+        """Run an operation that applies some lines to the current states."""
+        return operation(self._now.states)
+
+    def _give_up(self, reason: Exception, line: TraceLine) -> None:
+        """Leave the verdict undecided. A search that ran out of work may give another reason."""
+        self._now.why_undecided = (
+            out_of_work_message(line.number)
+            if is_out_of_work()
+            else self._would_decide(reason, line)
+        )
+
+    @abstractmethod
+    def _would_decide(self, reason: Exception, line: TraceLine, /) -> str:
+        """Return advice on how to get a verdict for a trace that is undecided at a line."""
+
+    def report(self) -> Report:
+        """Return the verdict on the lines so far."""
+        kind = VerdictKind.UNDECIDED if self._now.why_undecided else VerdictKind.CONFORMS
+        return Report(
+            self._rules.reading.name,
+            VerdictKind.VIOLATES if self._now.violations else kind,
+            self._now.explained,
+            self._now.violations,
+            "" if self._now.violations else self._now.why_undecided,
+            tuple(
+                sorted(
+                    assumptions_of(self._now.log.run, self._now.log.lines), key=attrgetter("line")
+                )
+            ),
+        )
+
+
+class Follower(BaseFollower[ExplicitStates]):
+    """The reference follower. It lists every state, so its cost is exponential in the roots."""
+
+    def __init__(self, header: Header, rules: Rulebook, *, keep_going: bool = False) -> None:
+        """Start with the cluster of the header."""
+        start = Candidate(initial_state(header), NO_PROVENANCE)
+        states = ExplicitStates([start], rules, is_settled(header))
+        now = Progress(states, IncompleteLog(header, rules))
+        super().__init__(header, rules, now, keep_going=keep_going)
+
+    @property
+    def candidates(self) -> list[Candidate]:
+        """The states that remain possible."""
+        return self._now.states.candidates
+
+    def _plans(self, history: History) -> Iterable[Plan]:
+        """Take only the order. The rulebook may have clauses that a plan knows nothing of."""
+        return (plan for plan in super()._plans(history) if not plan.refuted)
+
+    def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
+        """Remember the states at a place of a search, and return whether any is new there."""
+        known = visited.setdefault((place, frozenset(self._now.calls)), set())
+        count = len(known)
+        known.update(candidate.state for candidate in self.candidates)
+        return len(known) > count
+
+    def _would_decide(self, _reason: Exception, line: TraceLine, /) -> str:
+        """Return advice on how to get a verdict for a trace that is undecided at a line."""
+        seen = line.observed or Observation()
+        unseen = [
+            resource.name
+            for resource in self._header.cluster.resources
+            if resource.name not in seen.states
+        ]
+        states = {**dict.fromkeys(unseen, ONLINE), **seen.states}
+        try:
+            self.violation_if_next(replace(line, observed=replace(seen, states=states)))
+        except UNDECIDED_ERRORS:
+            return too_many_states_message(line)
+        return too_many_states_message(line, unseen)
+
+
+UNDECIDED_ERRORS: Final = (TooManyCandidates, TooManyOrders, NoLikelyState, OutOfWork)
+"""The exceptions that stop a follower and leave the verdict undecided."""
+
+
+def too_many_states_message(line: TraceLine, unseen: Sequence[str] = ()) -> str:
+    """Return the message for exceeding the state limit, with advice on how to get a verdict.
+
+    Args:
+        line: the first line that could not be checked.
+        unseen: the resources whose states it would be enough to observe after that line.
+
+    >>> from clusckpt_spec.formats.events import NodeCrash
+    >>> too_many_states_message(TraceLine(7, NodeCrash("N1")), ["A", "B"]).partition("; ")[2]
+    'to get a verdict, record the states of A, B at that line'
+    """
+    problem = f"more than {MAX_CANDIDATES} states remain possible at line {line.number}"
+    if not unseen:
+        return f"{problem}; to get a verdict, trace fewer resources or observe them more often"
+    more = (
+        f" and {len(unseen) - MAX_NAMED_RESOURCES} more"
+        if len(unseen) > MAX_NAMED_RESOURCES
+        else ""
+    )
+    names = ", ".join(unseen[:MAX_NAMED_RESOURCES])
+    return f"{problem}; to get a verdict, record the states of {names}{more} at that line"

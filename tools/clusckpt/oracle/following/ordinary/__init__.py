@@ -1,0 +1,18 @@
+"""The ordinary run: what a cluster does when nothing is slow and nothing happens unseen.
+
+- The cluster finishes everything that a line starts before the next line, including a failover and
+  its restarts, unless the trace shows a resource as pending. A move that returned 997 is also
+  unfinished while the trace shows the old owner.
+- Nothing fails, restarts or moves unless it is logged or observed.
+- Restores succeed unless their failure is logged.
+- Lines happen in an order that their times allow, or else in file order. A request can be in
+  progress until it returns.
+- Captures may lag as the reading allows, by at most the header's `capture_delay`, or a minute.
+
+The rules allow much more, such as a resource that takes a day to start. A trace that only such a
+run explains conforms under an assumption. In strict mode it violates a rule.
+
+`follower` follows a trace under this definition, with the steps of `factored.pace` and what
+`unfinished` finds in later lines. `decision.passes` has the passes that do so. `causes` names what
+another trace needs.
+"""

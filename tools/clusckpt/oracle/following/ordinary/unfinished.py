@@ -1,0 +1,226 @@
+"""Find the work that a trace shows to be unfinished, before the line that shows it.
+
+A resource that is seen pending at line 9 was pending at line 8 too, and back to the line that
+started it. A logged internal step, such as `DllOnline`, shows the same. So the lines are read
+backwards, and what they show is carried up to the first one that can have restarted the resource.
+"""
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+from typing import Final
+
+from clusckpt.files.trace_line import status_number
+from clusckpt.oracle.common.calls import call_failed, resource_of
+from clusckpt.oracle.following.explicit.line import is_pending_move
+from clusckpt.oracle.following.explicit.logged_failures import RESTORE_FAILED
+from clusckpt.oracle.following.factored.outline import Outline
+from clusckpt.oracle.following.factored.pace import GROUP_PENDING, PENDING, Unfinished
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Rulebook
+from clusckpt_spec.api.states import ResourceState, state_label
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.trace import Observation, TraceLine
+
+_STARTING, _STOPPING = _PENDING = tuple(map(state_label, PENDING))
+_OFFLINE: Final = state_label(ResourceState.OFFLINE)
+_STATE_BEFORE: Final[Mapping[type[events.Event], str]] = {
+    events.BringOnline: _OFFLINE,
+    events.TakeOffline: state_label(ResourceState.ONLINE),
+    events.RestoreCheckpoint: _STARTING,
+    events.DllOnline: _STARTING,
+    events.DllOffline: _STOPPING,
+    events.DllTerminate: _STOPPING,
+}
+"""The state that a logged step shows its resource to have been in."""
+
+_MoveStep = (
+    events.TakeOffline | events.DllOffline | events.DllTerminate | events.FailoverClusterGroup
+)
+
+
+def unfinished_work(
+    cluster: Cluster, lines: Iterable[TraceLine], rules: Rulebook
+) -> dict[int, Unfinished]:
+    """Return what is unfinished after a line, by its index, for each line that changes that.
+
+    Index -1 stands for the start. The result is empty if the trace shows nothing as unfinished.
+    """
+    relevant = [
+        (index, line, moves)
+        for index, (line, moves) in enumerate(_with_moves(lines))
+        if not isinstance(line.event, events.RegistryWrite)
+        or _shows_progress(line.observed)
+        or (moves and line.observed)
+    ]
+    reader = _Reader(cluster, [line for _, line, _ in relevant], rules)
+    work, found = Unfinished(), {}
+    for index, line, moves in reversed(relevant):
+        earlier = reader.before_event(reader.before_observation(work, line.observed), line)
+        if moves or work.moves:
+            earlier = replace(earlier, moves=reader.slow_moves(work.moves, line, moves))
+        if earlier != work:
+            found[index], found[-1], work = work, earlier, earlier
+    return found
+
+
+_Moves = Mapping[Folded, Folded | None]
+"""Groups whose latest move returned 997, each with the node that the call named."""
+
+
+def _with_moves(lines: Iterable[TraceLine]) -> Iterator[tuple[TraceLine, _Moves]]:
+    """Yield each line with the moves that may be in progress before it."""
+    moves: _Moves = {}
+    for line in lines:
+        yield line, moves
+        event = line.event
+        if isinstance(event, events.MoveClusterGroup) and is_pending_move(line):
+            moves = {**moves, fold(event.group): fold(event.node) if event.node else None}
+        elif moves and not call_failed(line):
+            moves = {
+                group: node for group, node in moves.items() if not _ends_move(event, group, node)
+            }
+
+
+def _ends_move(event: events.Event, group: Folded, target: Folded | None) -> bool:
+    """Return whether the owner and the states after an event may have another cause than a move."""
+    if isinstance(event, events.NodeCrash):
+        return target in {None, fold(event.node)}
+    if event.traits.can_change("owners"):
+        return fold(getattr(event, "group", group)) == group
+    return event.traits.can_change("nodes") and event.traits.can_change("states")
+
+
+def _shows_progress(seen: Observation | None) -> bool:
+    return seen is not None and bool(seen.states or seen.groups or seen.logged)
+
+
+class _Reader:
+    """Computes the work that is unfinished before a line, from what is unfinished after it."""
+
+    def __init__(self, cluster: Cluster, lines: Iterable[TraceLine], rules: Rulebook) -> None:
+        self._outline = Outline(cluster, rules)
+        self._groups = {fold(entry.name): fold(entry.group) for entry in cluster.resources} | {
+            fold(line.event.resource): fold(line.event.group)
+            for line in lines
+            if isinstance(line.event, events.CreateClusterResource)
+        }
+
+    def before_observation(self, work: Unfinished, seen: Observation | None) -> Unfinished:
+        """Replace what later lines show with what this observation shows."""
+        if seen is None:
+            return work
+        states = {fold(name): label for name, label in seen.states.items()}
+        shown = {fold(group): label for group, label in seen.groups.items()}
+        busy = {self._groups.get(name) for name, label in states.items() if label in _PENDING}
+        # A resource that waits for a pending one is unfinished too, whatever its own state is.
+        held = {name: label for name, label in states.items() if self._groups.get(name) in busy}
+        for entry in seen.logged or ():
+            if entry.id in RESTORE_FAILED and entry.resource:
+                held[fold(entry.resource)] = _STARTING
+        kept = {name: value for name, value in work.states.items() if name not in states}
+        pending = {group for group, label in shown.items() if label == GROUP_PENDING}
+        return Unfinished(
+            kept | {name: (label, frozenset()) for name, label in held.items()},
+            work.groups.difference(shown) | pending,
+            work.failovers,
+            work.moves,
+        )
+
+    def slow_moves(self, later: _Moves, line: TraceLine, before: _Moves) -> _Moves:
+        """Return `Unfinished.moves` before a line, given its later value and the moves begun."""
+        event, seen, found = line.event, line.observed or Observation(), dict(later)
+        owners = {fold(group): fold(node) for group, node in seen.owners.items()}
+        for name, label in seen.states.items():
+            if label in _PENDING and fold(name) in self._groups:
+                found[self._groups[fold(name)]] = None
+        for group, node in owners.items():
+            if found.get(group, node) is not None:
+                found[group] = node
+        name = resource_of(event)
+        own = fold(getattr(event, "group", "")) or self._groups.get(name, name)
+        if isinstance(event, _MoveStep) and own in before:
+            # After a failure, a failover to another node is no part of the move.
+            if not hasattr(event, "node") or before[own] in {None, fold(event.node)}:
+                found[own] = None
+        elif event.traits.origin != "service" and not call_failed(line):
+            if event.traits.can_change("owners"):
+                found.pop(own, None)
+            elif event.traits.can_change("states"):
+                # The event may be why a resource is pending. Only an owner still shows the move.
+                shown = {group: owners.get(group) for group in found if not own or group == own}
+                found |= {group: node for group, node in shown.items() if node}
+                found = {group: node for group, node in found.items() if node or group not in shown}
+        return {
+            group: node
+            for group, node in found.items()
+            if group in before and (node is None or node != before[group])
+        }
+
+    def before_event(self, work: Unfinished, line: TraceLine) -> Unfinished:
+        """Drop the work that an event started, and add what the event shows."""
+        event = line.event
+        name = resource_of(event)
+        group = fold(getattr(event, "group", "")) or self._groups.get(name, name)
+        if call_failed(line):
+            is_busy = status_number(line.returned or 0) == Status.ERROR_INVALID_STATE
+            return replace(work, groups=work.groups | {group}) if is_busy else work
+        if label := _STATE_BEFORE.get(type(event)):
+            return replace(work, states={**work.states, name: (label, frozenset())})
+        match event:
+            case events.CaptureCheckpoint() | events.TakeSnapshot() | events.StoreSnapshot():
+                # It may be the save that belongs to a stop.
+                return replace(work, states={name: (_STOPPING, frozenset()), **work.states})
+            case events.NodeCrash(node):
+                states = {
+                    other: (label, crashing | {fold(node)})
+                    for other, (label, crashing) in work.states.items()
+                }
+                return replace(work, states=states, groups=frozenset())
+            case events.NodeJoin():
+                work = replace(work, failovers=frozenset())
+            case events.RestoreClusterDatabase():
+                work = Unfinished()
+            case events.OnlineClusterResource() if line.returned is not None:
+                # The request would have failed if the resource had been pending already.
+                states = {
+                    other: value
+                    for other, value in work.states.items()
+                    if other != name or value[0] != _STARTING
+                }
+                work = replace(work, states=states)
+        return self._before_request(work, event, name, group)
+
+    def _before_request(
+        self, work: Unfinished, event: events.Event, name: Folded, group: Folded
+    ) -> Unfinished:
+        """A start that later lines show did not begin before a request to stop, and vice versa."""
+        labels, failovers = (_STARTING, _OFFLINE), work.failovers
+        match event:
+            case events.OnlineClusterResource():
+                ended = {name, *self._outline.providers.get(name, ())}
+                labels = (_STOPPING, state_label(ResourceState.ONLINE))
+            case events.OfflineClusterResource() | events.FailClusterResource():
+                ended = {name, *self._outline.dependents.get(name, ())}
+            case events.DeleteClusterResource():
+                ended = {name}
+            case (
+                events.MoveClusterGroup()
+                | events.FailoverClusterGroup()
+                | events.FailbackClusterGroup()
+            ):
+                ended = {other for other, own in self._groups.items() if own == group}
+                is_failover = isinstance(event, events.FailoverClusterGroup)
+                failovers = failovers | {group} if is_failover else failovers - {group}
+            case _:
+                return work
+        is_restart = not isinstance(
+            event, events.OnlineClusterResource | events.OfflineClusterResource
+        )
+        states = {
+            other: value
+            for other, value in work.states.items()
+            if other not in ended or not (is_restart or value[0] in labels)
+        }
+        return Unfinished(states, work.groups - {group}, failovers, work.moves)

@@ -1,0 +1,257 @@
+"""Follow a planned order with the model, and reorder the steps if it rejects one.
+
+The search goes back to a saved copy of the follower, and tries the orders from there depth first.
+It remembers the states that each set of steps has led to. If there is no such order, it goes twice
+as far back. At the start of the trace, the step is a violation.
+
+This is exact but slow. It orders the few requests and polls of a group, and is the last resort for
+a whole history.
+"""
+
+from collections.abc import Hashable, Sequence
+from dataclasses import dataclass, field
+from itertools import accumulate
+from math import inf
+from typing import Any, Final, Generic, Protocol, Self, TypeVar
+
+from clusckpt.oracle.common.budget import OutOfWork, is_out_of_work, out_of_work_message, spend
+from clusckpt.oracle.common.steps import Ordering, Prefix, Step
+from clusckpt.oracle.ordering.plan import Plan
+from clusckpt.oracle.preparation.history import History
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Observation, TraceLine
+
+_SAVE_EVERY: Final = 8
+_MAX_SAVED: Final = 64
+"""Copies of the follower are at least so many steps apart, and older ones are thinned out."""
+
+_NOTHING_SEEN: Final = (None, Observation())
+
+Choice = tuple[Step, ...]
+"""The ways to take one step."""
+
+
+class StepFollower(Protocol):
+    """What the search needs of a follower; see `following.follower`."""
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether the report is final."""
+
+    @property
+    def why_undecided(self) -> str:
+        """Why the verdict is undecided, if it is."""
+
+    @property
+    def rejections(self) -> int:
+        """How many lines were not accepted."""
+
+    def follow(self, line: TraceLine) -> None:
+        """Check one more line."""
+
+    def fork(self) -> Self:
+        """Return an independent copy."""
+
+    def trial(self) -> Self:
+        """Return a copy that need not describe its violations."""
+
+    def has_call(self, thread: int) -> bool:
+        """Return whether the call of a thread is in progress."""
+
+    def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
+        """Remember the states at a place, and return whether any is new there."""
+
+    def leave_undecided(self, why_undecided: str) -> None:
+        """Turn the last violation into a part of the reason for an undecided verdict."""
+
+
+_F = TypeVar("_F", bound=StepFollower)
+
+
+class OrderSearch(Generic[_F]):
+    """Follows a history. `order` is the best order so far."""
+
+    def __init__(self, history: History, plan: Plan, follower: _F) -> None:
+        """Start with a follower that has read nothing."""
+        self._variants = history.variants
+        self.order, self._plan = [*plan.order], plan
+        self._saved = [(0, follower)]
+        # From `_untouched` on the order is the first one, for which `_earliest` holds.
+        self._untouched = 0
+        self._earliest = [*accumulate((step.begin for step in reversed(self.order)), min)][::-1]
+        self._doubt = ""
+
+    def result(self) -> _F | None:
+        """Return the follower after the step that ends its report; None to try the next plan."""
+        order = self.order
+        position, follower = self._restart()
+        rejections, saved_at = follower.rejections, position
+        while position < len(order):
+            step = order[position]
+            if refuted := step if step.overlap else self._plan.refuted.get(step.rank):
+                # The report ends here, because what follows would depend on the order.
+                (last := follower.fork()).follow(refuted)
+                if last.rejections > rejections:
+                    order[position] = refuted
+                    return last
+            follower.follow(step)
+            position += 1
+            if follower.rejections == rejections:
+                # A copy between writes includes their whole burst, so those get ever rarer.
+                is_local = step.event.traits.origin == "application"
+                distance = _SAVE_EVERY + is_local * position // _MAX_SAVED
+                if self._plan.may_reorder and position - saved_at >= distance:
+                    self._save(saved_at := position, follower)
+                continue
+            if not self._plan.may_reorder:
+                return None
+            if not self._reorder(position - 1):
+                if self._doubt and not follower.why_undecided:
+                    follower.leave_undecided(self._doubt)
+                if follower.has_ended:
+                    break
+                # The violation is a fact from now on, and so is the order before it.
+                self._saved = [(position, follower)]
+            position, follower = self._restart()
+            rejections, saved_at = follower.rejections, position
+        return None if self._plan.refuted and not follower.rejections else follower
+
+    def _restart(self) -> tuple[int, _F]:
+        position, follower = self._saved[-1]
+        return position, follower.fork()
+
+    def _save(self, position: int, follower: _F) -> None:
+        self._saved.append((position, follower.fork()))
+        if len(self._saved) > _MAX_SAVED:
+            del self._saved[1 : _MAX_SAVED // 2 : 2]
+
+    def _reorder(self, position: int) -> bool:
+        """Search for an order that accepts a rejected step. If that fails, `_doubt` may say why."""
+        distance = 0
+        for index in reversed(range(len(self._saved))):
+            start, follower = self._saved[index]
+            if index and position - start < distance:
+                continue
+            distance, horizon = 2 * (position - start) + 1, self._horizon(start, position)
+            required = {step.rank for step in self._required(start, position)}
+            search = _DepthFirst(self._choices(start, horizon), required)
+            try:
+                found = search.order(follower.trial())
+            except OutOfWork:
+                self._doubt = out_of_work_message(self.order[position].number)
+                return False
+            self._doubt = search.doubt
+            if found:
+                self._adopt(found, start, horizon)
+                del self._saved[index + 1 :]
+                return True
+        return False
+
+    def _choices(self, start: int, stop: int) -> list[Choice]:
+        """Return the ways to take some steps, the present one first."""
+        return [
+            (
+                step,
+                *(
+                    other
+                    for other in self._variants.get(step.rank, ())
+                    if other.variant != step.variant
+                ),
+            )
+            for step in self.order[start:stop]
+        ]
+
+    def _required(self, start: int, position: int) -> list[Step]:
+        """Return the steps that a new order must place. Others can wait, if they have no end."""
+        return [*(s for s in self.order[start:position] if s.end < inf), self.order[position]]
+
+    def _horizon(self, start: int, position: int) -> int:
+        """Return the position from which on every step follows all that a new order must place."""
+        late = max(step.late for step in self._required(start, position))
+        horizon = max(position + 1, self._untouched)
+        while horizon < len(self.order) and self._earliest[horizon] <= late:
+            horizon += 1
+        return horizon
+
+    def _adopt(self, found: list[Step], start: int, horizon: int) -> None:
+        """Change the order. A call without an end that the search did not need is left out."""
+        taken = {step.rank for step in found}
+        self.order[start:horizon] = found + [
+            next(filter(_does_nothing, self._variants.get(step.rank, ())), step)
+            if step.end == inf
+            else step
+            for step in self.order[start:horizon]
+            if step.rank not in taken
+        ]
+        self._untouched = max(self._untouched, horizon)
+
+
+@dataclass(slots=True)
+class _Node:
+    """A point of the search. `left` counts the required steps that have not been taken."""
+
+    follower: StepFollower
+    left: int
+    depth: int
+    moves: list[tuple[Step, Prefix]] = field(default_factory=list)
+
+
+class _DepthFirst:
+    """One search. `doubt` is set if the follower could not decide some order."""
+
+    def __init__(self, choices: Sequence[Choice], required: set[int]) -> None:
+        self._choices = choices
+        self._required = required & {choice[0].rank for choice in choices}
+        self._ordering = Ordering([choice[0] for choice in choices])
+        self.doubt = ""
+
+    def order(self, start: StepFollower) -> list[Step] | None:
+        """Return the first accepted order that has all required steps."""
+        visited: dict[Hashable, Any] = {}
+        path: list[Step] = []
+        stack = [_Node(start, len(self._required), 0, self._moves(start, self._ordering.start))]
+        while stack:
+            node = stack[-1]
+            step, prefix = node.moves.pop()
+            has_others = bool(node.moves)
+            follower = node.follower.fork() if has_others else stack.pop().follower
+            if not self._accepts(follower, step):
+                continue
+            path[node.depth :] = [step]
+            if not (left := node.left - (step.rank in self._required)):
+                return path
+            moves = self._moves(follower, prefix)
+            # Comparing states applies the deferred writes, so a burst of writes is left alone.
+            may_meet = len(moves) > 1 or not step.event.traits.is_write
+            if not (stack and may_meet) or follower.visit(visited, prefix):
+                stack.append(_Node(follower, left, len(path), moves))
+        return None
+
+    def _accepts(self, follower: StepFollower, step: Step) -> bool:
+        spend(10)
+        rejections = follower.rejections
+        follower.follow(step)
+        if is_out_of_work():
+            raise OutOfWork
+        self.doubt = self.doubt or follower.why_undecided
+        return follower.rejections == rejections
+
+    def _moves(self, follower: StepFollower, prefix: Prefix) -> list[tuple[Step, Prefix]]:
+        """Return the steps that can come next, the most likely last."""
+        moves = []
+        for index, longer in self._ordering.next_lines(prefix).items():
+            first, *others = choice = self._choices[index]
+            is_idle = _does_nothing(first) and not first.closes and not others
+            if is_idle or (first.closes and not follower.has_call(first.thread)):
+                return [(first, longer)]  # It commutes with every other step.
+            # To leave out a call that has no end, it is enough never to take it.
+            moves += [
+                (step, longer)
+                for step in choice
+                if step.end < inf or step.rank in self._required or not _does_nothing(step)
+            ]
+        return moves[::-1]
+
+
+def _does_nothing(step: Step) -> bool:
+    return isinstance(step.event, events.Observe) and step.observed in _NOTHING_SEEN
