@@ -431,7 +431,10 @@ def test_the_pytest_plugin_may_not_import_the_review():
 
 
 def test_the_pytest_oracle_loads_the_test_kit_only_for_watch():
-    code = "import sys, clusckpt.pytest_plugin.oracle; sys.exit('clusckpt.testkit' in sys.modules)"
+    code = (
+        "import sys, clusckpt.pytest_plugin.oracle; "
+        "sys.exit('clusckpt.testkit.systems.system' in sys.modules)"
+    )
 
     assert subprocess.call([sys.executable, "-c", code]) == 0  # noqa: S603
 

@@ -114,6 +114,6 @@ def test_a_pass_is_short_and_shrinks_nothing():
 
 def test_names_of_the_catalogue_stay_inside_a_folder():
     for key, name, _ in catalogue():
-        for part in (key.removeprefix("\\"), name):
+        for part in (key.rpartition("\\")[2], name):
             assert os.path.normpath(os.path.join("/a/b", part)).startswith("/a/b")  # noqa: PTH118
     assert not kinds_of("K", "v", "text") | kinds_of("K", "v", 1)

@@ -14,9 +14,10 @@ The packages are the stages, and each imports only earlier ones:
 ambiguity with a trace, and `api` has the wrappers that `clusckpt` exports.
 
 To see how `check --strict` rejects docs/examples/lost-change.jsonl, read these in turn:
-`decision.whole_trace.decide`, `decision.passes.ordinary_report`, `BaseFollower.follow_all` in
-`following.follower`, `LineApplier.result` in `following.factored.states`, and
-`blame.violations.wrong_observation`.
+`decision.whole_trace.decide`, `decision.passes.take_passes`, `BaseFollower.follow_all` in
+`following.follower`, `LineApplier.result` in `following.factored.states`, `Diagnosis.violation`
+beside it, and `blame.violations.wrong_observation`. Each subclass of the follower wraps `_follow`
+and `_apply`; `following` has a table of them.
 
 Other packages import only from this package and its direct members, never from their modules.
 `replay` checks a trace under one reading, and `judge` under several:

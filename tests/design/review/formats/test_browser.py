@@ -196,7 +196,8 @@ def test_selecting_a_node_shows_effect_of_its_failure(opened: Open) -> None:
     one(driver, "[name=failure][value='1']").click()
 
     assert one(driver, ".outcome").text == (
-        "Group moves: N2/D to N1 or N3. Afterwards, data can be lost in 2 of 3 keys or containers."
+        "Group moves: N2/D to N1 or N3; N2/F cannot fail over. "
+        "Collisions: A and B on N1; C and D on N1 (possible)."
     )
 
 

@@ -26,6 +26,11 @@ WHOLE = r"""# Checkpoint review of `SQL Server with key management`
 
 - **An instance checkpoints a key that all instances on a node share**: `SQL Server (A): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`, `SQL Server (B): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`. An instance that comes online replaces this key for every other instance on the node, even those that do not checkpoint it. With a single instance this is harmless, and Microsoft's key management guide requires this checkpoint. Keep the contents the same for all instances, or use possible owners to keep the instances on different nodes. (SQL Server documentation, set-up of extensible key management with Azure Key Vault (for one instance); MsCS "Checkpointing")
 
+## If nodes fail
+
+- `N1`: moves `SQL Server (A) to N2`; collisions `SQL Server (A) and SQL Server (B) on N2`
+- `N2`: moves `SQL Server (B) to N1`; collisions `SQL Server (A) and SQL Server (B) on N1`
+
 ## No key collision
 
 - `SQL Network Name (A)`

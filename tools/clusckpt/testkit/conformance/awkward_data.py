@@ -41,6 +41,9 @@ _SYNTAX: Final = (
 _UNKNOWN_TYPES: Final = (12, 0x100, 0x10001, 0x80000004, 0xFFFF0012, 0xFFFFFFFF)
 """Just past the named types, past a byte, equal to a named one in the low half, and negative."""
 
+_WIDTH: Final = 30
+"""Entries per key. A limit on sizes is left to the large trees, whose failures shrink better."""
+
 _CONTROLS: Final = "".join(map(chr, (*range(1, 0x20), *range(0x7F, 0xA0))))
 _SYMBOLS: Final = tuple(dict.fromkeys((*punctuation, *TOKENS, *_SYNTAX, _CONTROLS)))
 
@@ -87,10 +90,10 @@ def catalogue() -> tuple[tuple[str, str, WrittenValue], ...]:
     value_names = [*filter(is_value_name, names), "n" * MAX_VALUE_NAME_LENGTH]
     key_names = [name for name in names if is_key_name(name) and len(name) < MAX_KEY_NAME_LENGTH]
     return (
-        *(("", f"Data{number}", value) for number, value in enumerate(data)),
+        *((f"\\Data{n // _WIDTH}", f"v{n}", value) for n, value in enumerate(data)),
         # The numbers differ, so that two names which are taken for one show.
-        *(("\\Names", name, 1000 + number) for number, name in enumerate(value_names)),
-        *((f"\\{name}", "v", 2000 + number) for number, name in enumerate(key_names)),
+        *((f"\\Names{n // _WIDTH}", name, 1000 + n) for n, name in enumerate(value_names)),
+        *((f"\\Keys{n // _WIDTH}\\{name}", "v", 2000 + n) for n, name in enumerate(key_names)),
         (SEPARATOR + "k" * MAX_KEY_NAME_LENGTH, "v", 1),
     )
 
@@ -111,7 +114,7 @@ def catalogue_programs(
     entries = (
         (root.key + below, name, value if own_value is None else own_value)
         for below, name, value in catalogue()
-        if below or own_value is None
+        if own_value is None or not below.startswith("\\Data")
     )
     writes = [events.RegSetValueEx(owner, *e) for e in entries if not is_excluded(exclusions, *e)]
     online = events.OnlineClusterResource(resource.name)
@@ -122,7 +125,7 @@ def catalogue_programs(
         *moves[:1],
         events.OfflineClusterResource(resource.name),
     ]
-    size = MAX_ITEMS - 2 if "large-trees" in exclusions else len(catalogue())
+    size = MAX_ITEMS - 4 if "large-trees" in exclusions else len(catalogue())
     return [
         Program(start, (online, *writes[first : first + size], *end, online))
         for first in range(0, len(writes), size)

@@ -20,6 +20,14 @@ class MemoryCopier(Copier):
     """Keeps each node's registry in memory. Implement only `capture` and `restore`.
 
     Those can use `read_tree`, `delete_key` and `write_tree`. Names keep their case, and ignore it.
+
+    >>> class Replicator(MemoryCopier):
+    ...     def capture(self, node, root):
+    ...         return self.read_tree(node, root)
+    ...
+    ...     def restore(self, node, root, copy):
+    ...         self.delete_key(node, root)
+    ...         self.write_tree(node, copy)
     """
 
     def __init__(self, cluster: Cluster, registry: dict[str, WrittenTree]) -> None:
