@@ -1,7 +1,9 @@
 """An incomplete log gets no false violation for its missing events; real ones are still found."""
 
 import pytest
+from msgspec import structs
 
+from clusckpt import ReferenceCluster, check
 from clusckpt.oracle import Report, VerdictKind, replay
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt_spec.formats.cluster import (
@@ -14,11 +16,12 @@ from clusckpt_spec.formats.cluster import (
 from clusckpt_spec.formats.events import (
     AnyEvent,
     MoveClusterGroup,
+    Observe,
     OfflineClusterResource,
     OnlineClusterResource,
     RegSetValueEx,
 )
-from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Missing, Observation, TraceLine
+from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Missing, Observation, Trace, TraceLine
 
 KEY = "Software\\Acme"
 CLUSTER = Cluster(
@@ -86,3 +89,12 @@ def test_conforming_trace_needs_no_assumed_events() -> None:
 
     assert report.kind is VerdictKind.CONFORMS
     assert report.assumed == ()
+
+
+def test_hundreds_of_missing_writes_are_inferred():
+    """A search from the start for each of them would use up the budget."""
+    start = structs.replace(ReferenceCluster().trace.header, missing=("registry",))
+    seen = (Observation(registry={"N1": {"Software\\Acme": {"v": n}}}) for n in range(300))
+    lines = tuple(TraceLine(n, Observe(), None, each) for n, each in enumerate(seen, 2))
+
+    assert check(Trace(start, lines), other_readings=False).passed

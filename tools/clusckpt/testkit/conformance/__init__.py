@@ -1,8 +1,8 @@
 """Conformance testing: generate programs, run them on a system and check them with the oracle.
 
-Start with `run`, which drives the search. `programs` (Hypothesis) and `swarm` generate programs,
-`quick` runs a fixed suite, `execution` runs one program, and `report` and `text` present the
-result. `__all__` lists the package API.
+Start with `run`, which drives the search. `walk` generates half of the programs, and `programs`
+(Hypothesis), `swarm` and `awkward_data` the others. `quick` runs a fixed suite, `execution` runs
+one program, and `report` and `text` present the result. `__all__` lists the package API.
 
 >>> from clusckpt.testkit.systems.model import ModelSystem
 >>> from clusckpt_spec.readings import MSCS_PAGE

@@ -24,7 +24,6 @@ from clusckpt.oracle.common.candidates import (
 from clusckpt.oracle.following.explicit.line import has_finished
 from clusckpt.oracle.following.factored.cell import CellStates, both_ends
 from clusckpt.oracle.following.factored.layout import Cell
-from clusckpt.oracle.following.factored.move_orders import MoveOrders
 from clusckpt.oracle.following.factored.projection import join
 from clusckpt.oracle.following.factored.reach import affected_cells, cause_of
 from clusckpt.oracle.following.factored.transitions import Context, Precision, Transitions
@@ -35,7 +34,6 @@ from clusckpt_model.steps import Outcome
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
-from clusckpt_spec.formats.trace import Observation
 
 MAX_PRODUCTS: Final = 4096
 MAX_PRODUCTS_PER_CONTROL: Final = 128
@@ -158,7 +156,6 @@ class Component(Struct, frozen=True):
         *,
         with_log: bool = False,
         max_controls: int = MAX_PRODUCTS,
-        seen: Observation | None = None,
     ) -> "Component":
         """Add every state that the cluster service can reach by itself.
 
@@ -168,7 +165,6 @@ class Component(Struct, frozen=True):
             online: resources that were seen online; states in which they are not may be left out.
             with_log: whether states that differ only in their log entries are kept apart.
             max_controls: with more control states than this, `TooManyControls` is raised.
-            seen: the next observation; states of a move that contradict it may be left out.
         """
         if max_controls < MAX_PRODUCTS and self.precision < Precision.SAMPLED:
             weight = max(map(shared_weight, self.products), default=0)
@@ -178,7 +174,6 @@ class Component(Struct, frozen=True):
             return replace(self, products=[*map(self.with_closed_cells, self.products)])
         known: dict[object, list[Product]] = defaultdict(list)
         waiting, count = deque(self.products), 0
-        orders = seen and self._move_orders(seen)
         while waiting:
             product = self.with_closed_cells(waiting.popleft())
             similar = known[candidate_key(product.control, with_log=with_log)]
@@ -187,10 +182,6 @@ class Component(Struct, frozen=True):
             state = product.control.state
             possible = self.model.control_events(state)
             possible = _ample(product, possible, online, self.model.rules) or possible
-            if orders:
-                possible = [*orders.ample(state, possible)]
-                # A state that has to go on is no choice, and the observation will drop it.
-                max_controls += len(possible) == 1 and orders.must_go_on(state)
             # Each subset of the resources that can start or stop leads to another control state.
             starting = sum(isinstance(event, _START | events.TakeOffline) for event in possible)
             if max(len(known), 2**starting) > max_controls:
@@ -212,16 +203,6 @@ class Component(Struct, frozen=True):
                 raise TooManyCandidates
             waiting += successors
         return self.with_products([product for similar in known.values() for product in similar])
-
-    def _move_orders(self, seen: Observation) -> MoveOrders | None:
-        """Return the reduction for the groups that are moving, if there are any."""
-        groups = {
-            name
-            for product in self.products
-            for name, group in product.control.state.groups.items()
-            if group.target is not None
-        }
-        return MoveOrders(groups, seen, _sharing(self.products[0])) if groups else None
 
     def settled(self, event: AnyEvent, *, is_partial: bool) -> "Component":
         """Keep the states in which a call has finished, or all if it cannot finish.

@@ -404,7 +404,6 @@ class LineApplier:
                 online,
                 with_log=self._with_log,
                 max_controls=states.max_controls,
-                seen=self._line.observed,
             )
 
         states = states.mapped(self._route.components, closed)

@@ -1,4 +1,4 @@
-"""The reductions for slow moves change no verdict."""
+"""The reduction for slow moves changes no verdict."""
 
 from random import Random
 from unittest.mock import patch
@@ -6,16 +6,12 @@ from unittest.mock import patch
 import pytest
 from msgspec.structs import replace
 
-from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
+from clusckpt import WINDOWS_OBSERVED_RULES
 from clusckpt.oracle.decision.passes import ordinary_report
-from clusckpt.oracle.following.bounds.follower import FactoredFollower
-from clusckpt.oracle.following.factored.component import Component
 from clusckpt.oracle.following.factored.states import LineApplier
 from clusckpt.oracle.following.ordinary.follower import TraceUnderRules
 from clusckpt_model.steps import step
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import TraceLine
-from tests.support.oracle.factored.comparison import every_state
 from tests.support.oracle.factored.groups import NODES, GroupRun
 
 RULES = WINDOWS_OBSERVED_RULES
@@ -53,24 +49,6 @@ def slow_trace(seed):
     run.patience = 1
     run.do(POLL, [name])
     return run.header, run.lines, run.with_last_value(name, random.choice(values))
-
-
-def states_after(header, lines):
-    """Return every state of the full search after some lines that it accepts."""
-    follower = FactoredFollower(header, RULES, thorough=True)
-
-    assert follower.follow_all(lines).kind is VerdictKind.CONFORMS
-    return follower.inspect(every_state, TraceLine(0, events.CaptureDelayPasses()))
-
-
-@pytest.mark.parametrize("seed", SEEDS)
-def test_the_full_search_loses_no_state(seed):
-    header, lines, _ = slow_trace(seed)
-    lines = lines[: len(lines) - 2 * (seed % 4)]
-    with patch.object(Component, "_move_orders", return_value=None):
-        expected = states_after(header, lines)
-
-    assert states_after(header, lines) == expected
 
 
 @pytest.mark.parametrize("seed", SEEDS)
