@@ -28,11 +28,12 @@ DESIGNS = [
 ]
 
 
-def _outcome(given: ReviewInput) -> tuple[int, list[tuple[str, int]], int]:
+def _outcome(given: ReviewInput) -> tuple[int, list[tuple[str, int]], list[str]]:
     """Return the result of a review without any names."""
     found = document_of(review_design(given, ReviewOptions(rules=MSCS_PAGE_RULES)))
     kinds = sorted((one.severity, len(one.resources)) for one in found.findings)
-    return found.status, kinds, len(found.advice)
+    # A pseudonym hides an unusual spelling too.
+    return found.status, kinds, [one.id for one in found.advice if one.id != "doubtful-key"]
 
 
 @pytest.mark.parametrize("design", DESIGNS, ids=lambda one: one.name)

@@ -62,7 +62,7 @@ def test_unknown_type_error_lists_valid_types() -> None:
 
     assert fault == Fault(
         r'unknown registry type "REG_SZ\u000a"',
-        f"one of {', '.join(RegistryType.__members__)}",
+        f"one of {', '.join(RegistryType.__members__)}, or a 32-bit number",
         "use the name of the type",
     )
 

@@ -286,8 +286,8 @@ def setting_survives(s: State, t: State, r: Term, p: Term, k: Term, d: Term) -> 
     online. It survives any number of moves, crashes and failures, until the key is edited on the
     owner while the resource is running. The data may be `absent`: deletions survive too.
 
-    **What is written while online pending or offline pending may be kept or lost.** It is no
-    setting, and it ends the guarantee for the earlier one.
+    **What is written while online pending or offline pending may be kept or lost.** It is not
+    a setting, and it ends the guarantee for the earlier one.
     """
     e, n = event(s), s.owner(r)
     changed = And(online(s, r), e.edits(n, k), s.registry(n, k) != d)
