@@ -6,7 +6,7 @@ from clusckpt.stateful import CheckpointMachine
 
 class ForgetsSubkeys(Replicator):
     def capture(self, node, root):
-        return {root: self.read_key(node, root)}  # the bug
+        return super().capture(node, root) | {"keys": {}}  # the bug
 
 
 @seed(1)

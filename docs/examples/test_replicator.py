@@ -13,8 +13,8 @@ class ReplicatorMachine(CheckpointMachine):
         return Replicator(cluster, registry)
 
     @invariant()
-    def every_group_has_an_owner(self):
-        assert all(self.system.owner(group) in self.nodes for group in self.groups)
+    def has_one_registry_for_each_node(self):
+        assert self.system.trees.keys() == set(self.cluster.nodes)
 
 
 TestReplicator = ReplicatorMachine.TestCase
