@@ -106,8 +106,10 @@ def test_printed_pass_is_the_text_report_and_names_the_gaps():
     """This also holds for a report that is decoded from JSON."""
     document = clusckpt.conform(Replicator, budget=1)
     loaded = msgspec.json.decode(dump_report(document), type=ConformanceReport)
-    printed = " ".join(str(document).split())
+    printed = " ".join(" ".join(text(document, coverage=True)).split())
 
+    assert "not tested: 1 capture" in str(document)
+    assert "to test more, add wait()" in str(document)
     assert str(loaded) == str(document) == "\n".join(text(document))
     assert "rules not tested: CKPT-CAPTURE-ONLINE" in printed
     assert "dependencies" in printed.partition("features not tested")[2]

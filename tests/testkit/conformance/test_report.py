@@ -224,9 +224,11 @@ def test_a_slow_run_has_counts_and_says_where_the_rules_are_listed() -> None:
     slow = msgspec.structs.replace(report(sound()), programs=2, executions=3, seconds=60.0)
     tested = sum(rule.verdict != "not exercised" for rule in slow.rules)
 
-    assert "  2 programs, 3 executions in 60.0 s; budget 8 programs, seed 0" in text(slow)
+    assert "  2 programs, 3 executions in 60.0 s; budget 8 programs, seed 0" in text(
+        slow, coverage=True
+    )
     assert text(slow)[-1] == f"conforms: 2 programs in 60.0 s, {tested} of 33 rules tested"
-    assert '"clusckpt rules" lists all 33 rules; --coverage lists what was tested' in text(slow)
+    assert '"clusckpt rules" lists all 33 rules' in text(slow, coverage=True)
 
 
 def test_only_a_run_without_a_violation_says_that_it_is_none() -> None:

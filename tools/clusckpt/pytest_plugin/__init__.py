@@ -72,7 +72,10 @@ def __getattr__(name: str) -> object:
     if name not in __all__:
         message = f"module {__name__!r} has no attribute {name!r}"
         raise AttributeError(message)
-    elsewhere = {"SmallCluster": ".clusters", "Unspecified": "..oracle.underspecified"}
+    elsewhere = {
+        "SmallCluster": "..testkit.systems.small_cluster",
+        "Unspecified": "..oracle.decision",
+    }
     return getattr(import_module(elsewhere.get(name, ".oracle"), __name__), name)
 
 

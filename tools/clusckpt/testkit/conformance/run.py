@@ -161,7 +161,7 @@ class _SearchLoop:
     def _search_catalogue(self) -> None:
         """Run the programs of awkward data. They come on top of the budget."""
         session, plan, limit = self.session, self.plan, self.plan.budget.programs
-        if (limit and limit < MIN_BUDGET_FOR_CATALOGUE) or self._must_stop:
+        if (limit and limit < MIN_BUDGET_FOR_CATALOGUE) or not self.programs or self._must_stop:
             return
         own = session.capabilities
         nodes = node_names(own.nodes or 2)

@@ -48,7 +48,11 @@ def text(
         *_details(document),
         *_extent(document),
         *_cases(document),
-        *(_other_readings(document) if coverage or not _has_default_readings(document) else ()),
+        *(
+            _other_readings(document)
+            if coverage or document.suite or not _has_default_readings(document)
+            else ()
+        ),
         *((*_coverage(document), *_pairs(document), *_rules(document)) if coverage else ()),
         "",
         *_not_tested_lines(document),
