@@ -248,7 +248,7 @@ def test_summary_ignores_unrelated_properties() -> None:
 
 UNDECIDED = """
 from clusckpt.oracle import Report, VerdictKind
-from clusckpt.oracle.replay import BaseFollower
+from clusckpt.oracle.following.follower import BaseFollower
 
 def test_undecided(checkpoint_cluster, checkpoint_oracle, monkeypatch):
     checkpoint_oracle.begin(checkpoint_cluster)

@@ -21,7 +21,7 @@ from clusckpt.oracle.following.missing import backtracking, exhaustive
 from clusckpt.testkit.systems import rpc
 from clusckpt_model import names
 from clusckpt_model.registry import tree
-from clusckpt_proofs.queries import bounded
+from clusckpt_proofs.queries import bounded, design
 
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "reference" / "limits.md"
 LIMITS = {
@@ -59,6 +59,8 @@ LIMITS = {
     "Collisions listed for one finding": document.MAX_CONFLICTS,
     "Dependents of a resource in a repair replay": verification.MAX_DEPENDENTS,
     "States in a repair replay": plan_replay.MAX_STATES,
+    "Resources that `prove --design` asks about": design.MAX_SELECTED,
+    "Checkpoints in the record of an HTML report": page.MAX_ROWS,
     "Findings in an HTML report": page.MAX_FINDINGS,
     "Findings in a Markdown report": markdown.MAX_FINDINGS,
     "Results in a SARIF report": sarif.MAX_RESULTS,

@@ -41,7 +41,12 @@ VERDICTS = {
 def keeps_fields(report, name):
     """Return whether a report has all of a stored one, apart from what may change."""
     (then,) = documents(FILES / name)
-    return has_all(without_prose(as_json(report), MAY_CHANGE), without_prose(then, MAY_CHANGE))
+    now = as_json(report)
+    for new, old in zip(now.get("traces", ()), then.get("traces", ()), strict=True):
+        if "rests_on" in old:  # A pass may be found to test more rules, but not fewer.
+            known = old["rests_on"]["rules"]
+            new["rests_on"]["rules"] = [rule for rule in new["rests_on"]["rules"] if rule in known]
+    return has_all(without_prose(now, MAY_CHANGE), without_prose(then, MAY_CHANGE))
 
 
 @in_folder

@@ -16,7 +16,7 @@ static const char CAPABILITIES[] =
     "{\"protocol\": \"clusckpt-adapter/1\", \"implementation\": {\"name\": \"c\"}, \"calls\": ["
     "\"RegSetValueEx\", \"ClusterResourceControl\", \"OnlineClusterResource\", "
     "\"OfflineClusterResource\", \"MoveClusterGroup\", \"list_subkeys\"], "
-    "\"excluded_inputs\": [\"nuls\"], " /* cJSON ends a string at a NUL */
+    "\"excluded_inputs\": [\"nuls\", \"long-names\"], " /* limits of cJSON and of `find` */
     "\"observes\": [\"states\", \"owners\", \"registry\"]}";
 
 static cJSON *seen, *states, *owners, *registry; /* keyed by resource, group and node */
