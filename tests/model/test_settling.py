@@ -4,9 +4,11 @@ import os
 import subprocess
 import sys
 
+from clusckpt import MSCS_PAGE_RULES, ReferenceCluster, step
+from clusckpt.examples import two_nodes
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_model.registry import RegistryKey, Value, put_key
-from clusckpt_model.settling import canonical_text
+from clusckpt_model.settling import canonical_text, settle
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -17,13 +19,14 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.events import (
     CaptureDelayPasses,
+    ClusterResourceControl,
     NodeCrash,
     NodeJoin,
     OfflineClusterResource,
     OnlineClusterResource,
     RegSetValueEx,
 )
-from clusckpt_spec.readings import WINDOWS_OBSERVED
+from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
 
 KEY = "Software\\Acme"
 START = ResetParams(
@@ -140,3 +143,25 @@ print(canonical_text(outcome))
 
     assert "Value 19" in first
     assert first == second
+
+
+def test_a_step_that_turns_out_impossible_is_skipped() -> None:
+    crash = NodeCrash("N1")
+    (crashed,) = step(two_nodes(), crash)
+
+    assert settle(crashed, crash, MSCS_PAGE_RULES, lambda *_: None)[0] == crashed.state
+
+
+def test_roots_of_one_name_in_two_views_are_both_restored() -> None:
+    views = {KEY: {"v": 64}, "Software\\Wow6432Node\\Acme": {"v": 32}}
+    reading = next(one for one in READINGS.values() if one.allows_path_in_both_views)
+    cluster = ReferenceCluster(None, {"N1": views}, resources={"R": []}, reading=reading)
+    for suffix in ("_32BIT", ""):
+        code = f"CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT{suffix}"
+        cluster.perform(ClusterResourceControl("R", code, KEY))
+    cluster.online("R")
+    cluster.wait()
+    cluster.crash("N1")
+
+    assert cluster.state("R") == "Online"
+    assert {key: cluster.read_key("N2", key) for key in views} == views

@@ -13,10 +13,11 @@ from clusckpt_model.registry import (
     find,
     key_from_written,
     observed_matches,
+    put_key,
     tree_from_written,
     value_of,
 )
-from clusckpt_model.registry.serialization import describe_value
+from clusckpt_model.registry.serialization import WholeKey, describe_value
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 
 types = st.sampled_from(RegistryType)
@@ -140,3 +141,12 @@ def test_message_describes_observed_and_actual_key() -> None:
 )
 def test_a_message_shows_the_type_and_the_decoded_data(value: RawValue, expected: str) -> None:
     assert describe_value(value) == expected
+
+
+def test_a_whole_key_matches_only_if_nothing_else_is_there() -> None:
+    key, seen = put_key(key_from_written({"Port": 80}), ("Sub",), EMPTY_KEY), WholeKey(Port=80)
+
+    assert observed_matches(key, seen)
+    assert not observed_matches(key, WholeKey())
+    seen.subkeys = frozenset()
+    assert not observed_matches(key, seen)

@@ -29,10 +29,10 @@ CAPTURE = [
     [
         ("A30 at-move", [events.MoveClusterGroup("G", "N2")], "Other", {False, True}),
         ("A31 eager", CAPTURE, "Other", {False, True}),
-        ("A31 eager", CAPTURE, "App", {True}),
+        ("A31 eager", CAPTURE, "App", {False, True}),
     ],
 )
-def test_only_a_shared_tree_must_reach_the_other_node(choice, calls, other_root, arrives):
+def test_an_early_restore_is_permitted_and_never_required(choice, calls, other_root, arrives):
     rules = varied(
         WINDOWS_OBSERVED_RULES, with_choice(WINDOWS_OBSERVED_RULES.reading, *choice.split())
     )
