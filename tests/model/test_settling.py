@@ -9,6 +9,7 @@ from clusckpt.examples import two_nodes
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_model.registry import RegistryKey, Value, put_key
 from clusckpt_model.settling import canonical_text, settle
+from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -26,7 +27,8 @@ from clusckpt_spec.formats.events import (
     OnlineClusterResource,
     RegSetValueEx,
 )
-from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.support.drive import rules_with
 
 KEY = "Software\\Acme"
 START = ResetParams(
@@ -154,7 +156,7 @@ def test_a_step_that_turns_out_impossible_is_skipped() -> None:
 
 def test_roots_of_one_name_in_two_views_are_both_restored() -> None:
     views = {KEY: {"v": 64}, "Software\\Wow6432Node\\Acme": {"v": 32}}
-    reading = next(one for one in READINGS.values() if one.allows_path_in_both_views)
+    reading = rules_with({AmbiguityID.A10: "native-first-only"}, WINDOWS_OBSERVED).reading
     cluster = ReferenceCluster(None, {"N1": views}, resources={"R": []}, reading=reading)
     for suffix in ("_32BIT", ""):
         code = f"CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT{suffix}"
