@@ -8,10 +8,12 @@ from hypothesis import seed
 from hypothesis.stateful import run_state_machine_as_test
 
 from clusckpt import conform
+from clusckpt.oracle.decision import undecided_by_choices
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.stateful.coverage import take_reports
 from clusckpt.testkit.conformance.awkward_data import catalogue
+from clusckpt.testkit.conformance.own_choices import OwnChoices
 from clusckpt.testkit.exclusions import kinds_of
 from clusckpt_spec.formats.values import RawValue, RegistryType
 from tests.support.machines import bounded
@@ -117,3 +119,12 @@ def test_names_of_the_catalogue_stay_inside_a_folder():
         for part in (key.rpartition("\\")[2], name):
             assert os.path.normpath(os.path.join("/a/b", part)).startswith("/a/b")  # noqa: PTH118
     assert not kinds_of("K", "v", "text") | kinds_of("K", "v", 1)
+
+
+def test_a_program_too_long_for_the_open_choices_is_shrunk_and_decided(monkeypatch):
+    def reconsider(_self, _rules, trace, report):
+        return undecided_by_choices(report) if len(trace.lines) > 100 else report
+
+    monkeypatch.setattr(OwnChoices, "reconsider", reconsider)
+
+    assert conform(with_bug("long_dword"), budget=10).verdict == "violates"

@@ -14,7 +14,7 @@ import msgspec
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.blame import blame_substitutes, reportable_rules
 from clusckpt.testkit.conformance.awkward_data import catalogue_programs, unwritable_kinds
-from clusckpt.testkit.conformance.checked_run import Execution
+from clusckpt.testkit.conformance.checked_run import Execution, is_undecided
 from clusckpt.testkit.conformance.clusters import node_names, walk_cluster, walk_start
 from clusckpt.testkit.conformance.execution import MoreCalls
 from clusckpt.testkit.conformance.manual_programs import select_manual_programs
@@ -308,11 +308,28 @@ class _SearchLoop:
         return rule is known and len(execution.trace.lines) < len(shortest.trace.lines)
 
     def _execute(self, program: Program, more: MoreCalls) -> Execution:
+        before = {*self.session.with_untried_choices}
         try:
-            return self.session.run_program(program, more=more)
+            execution = self.session.run_program(program, more=more)
+            name = min(self.session.with_untried_choices - before, default="")
+            is_open = name and is_undecided(execution) and not self.plan.by_hand
+            return (self._shorter_violation(execution, name) if is_open else None) or execution
         except SystemLost:
             self.shrinker.lost = True
             raise StopSearch from None
+
+    def _shorter_violation(self, execution: Execution, name: str) -> Execution | None:
+        """Shrink a rejected program that was too long to try every open choice, and try again."""
+        again = partial(self.session.run_under_reading, name=name, tries_choices=False)
+        first = again(execution.program)
+        if (rule := broken_rule(first.violation)) is None:
+            return None
+        shrinker = Shrinker(self.plan.max_shrinks, lambda: self._is_late)
+        shrunk = shrinker.shrunk(Finding(rule, (name,), first, steady=True), again)
+        if shrinker.interrupted:
+            raise KeyboardInterrupt
+        short = self.session.run_program(shrunk.execution.program)
+        return short if short.violation else None
 
     def _matters(self, rule: RuleID) -> bool:
         rules, observes = self.plan.rules, self.session.capabilities.observes

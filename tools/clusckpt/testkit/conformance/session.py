@@ -239,13 +239,15 @@ class Session:
                 shown = any(getattr(observation, part) for observation in seen)
                 self._was_observed[part] = self._was_observed.get(part, False) or shown
 
-    def run_under_reading(self, program: Program, name: str) -> Execution:
+    def run_under_reading(
+        self, program: Program, name: str, *, tries_choices: bool = True
+    ) -> Execution:
         """Execute a program under one reading, without recording coverage.
 
         Raises:
             SystemLost: after too many consecutive faults, or if a restart fails.
         """
-        execution = self._execute(program, [self.rulebooks[name]])
+        execution = self._execute(program, [self.rulebooks[name]], tries_choices=tries_choices)
         self.executions += bool(execution.trace.lines)
         self._note_fault(execution)
         return execution
@@ -272,6 +274,7 @@ class Session:
         *,
         reset: bool = True,
         more: MoreCalls = lambda _: (),
+        tries_choices: bool = True,
     ) -> Execution:
         return execute(
             self.system,
@@ -284,7 +287,7 @@ class Session:
             more=more,
             predicates=self.predicates,
             noted_calls=self._noted_calls,
-            reconsider=self._reconsider,
+            reconsider=self._reconsider if tries_choices else None,
         )
 
     def _reconsider(self, rules: Rulebook, trace: Trace, report: Report) -> Rulebook | Report:
