@@ -45,6 +45,8 @@ class ReplicatorMachine(CheckpointMachine):
 
     artifacts = None
     large_trees = False
+    # The bug then shows in its simplest form with every version of Hypothesis.
+    left_out = ("move", "crash", "fail", "add_checkpoint", "remove_checkpoint")
 
     def create_system(
         self, cluster: Cluster, registry: dict[str, WrittenTree]
