@@ -4,7 +4,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
@@ -156,6 +156,7 @@ def assert_views_accept(header, lines, rules):
 )
 @settings(max_examples=12)
 @given(seed=seeds)
+@example(seed=876)  # Under live-pair, a logged capture resends data that a view has forgotten.
 def test_views_accept_legal_traces_of_every_event(name, seed):
     """A view that lacked a real state could report a false violation."""
     random = Random(seed)

@@ -124,7 +124,7 @@ def has_accepted_order(follower, ordering, choices, prefix):
         for step in choices[index]:
             other = follower.fork()
             other.follow(step)
-            assert not other.decisive
+            assert not other.why_undecided
             if not other.has_ended and has_accepted_order(other, ordering, choices, longer):
                 return True
     return not moves

@@ -7,7 +7,7 @@ import msgspec
 import pytest
 
 from clusckpt.testkit.systems.rpc import encode_request
-from clusckpt_spec.formats.adapter import ObserveParams, ResetParams
+from clusckpt_spec.formats.adapter import ListSubkeysParams, ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import (
     Cluster,
     Group,
@@ -47,13 +47,17 @@ NOTHING: dict[str, object] = {
 
 
 def talk(
-    *asked: Event | ObserveParams | ResetParams | str,
+    *asked: Event | ObserveParams | ResetParams | ListSubkeysParams | str,
     here: Cluster = HERE,
     nodes: str = "",
     wildcards: bool = True,
 ) -> tuple[RunResult, list[Any]]:
     """Reset, send the requests and shut down. Return the final state and each result or error."""
-    methods: dict[type, str] = {ObserveParams: "observe", ResetParams: "reset"}
+    methods: dict[type, str] = {
+        ObserveParams: "observe",
+        ResetParams: "reset",
+        ListSubkeysParams: "list_subkeys",
+    }
     requests: list[tuple[str, Any]] = [
         (one, {}) if isinstance(one, str) else (methods.get(type(one), type(one).__name__), one)
         for one in (START, *asked, "shutdown")
@@ -311,6 +315,13 @@ def test_all_nodes_are_up_after_a_reset() -> None:
     assert answers == [{"returned": None}, None]
     assert left.nodes == {"N1": "Up", "N2": "Up"}
     assert left.groups["G [1]"].owner == "N2"
+
+
+def test_a_subkey_that_is_named_like_a_node_keeps_its_name() -> None:
+    write = RegSetValueEx("N2", rf"{KEY}\N1", "Mode", "new")
+    _, answers = talk(write, ListSubkeysParams("N2", KEY), nodes="N2,N1")
+
+    assert answers[-1] == ["N1"]
 
 
 def test_real_node_names_are_not_exposed() -> None:

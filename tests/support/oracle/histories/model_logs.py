@@ -94,10 +94,7 @@ class Simulation:
 
     def apply(self, event):
         """Take the outcome that does least at once, and in which no restore fails."""
-        found = step(self.state, event, RULES)
-        outcome = min(
-            found, key=lambda o: (len(o.logged), len(o.moves), _persistent(o.state), o.status.name)
-        )
+        outcome = min(step(self.state, event, RULES), key=_preference)
         self.state = outcome.state
         for name in self.roots:
             label = self.state.resource_state(name)
@@ -290,8 +287,18 @@ class Simulation:
         yield from self.around_a_move(name, [create], [ev.DeleteClusterResource("NEW")])
 
 
-def _persistent(state):
-    return sum(resource.persistent_online for resource in state.resources.values())
+def _preference(outcome):
+    """The pending work breaks ties, because the order of a set varies between processes."""
+    resources = [resource for _, resource in sorted(outcome.state.resources.items())]
+    return (
+        len(outcome.logged),
+        len(outcome.moves),
+        sum(resource.persistent_online for resource in resources),
+        outcome.status.name,
+        [(r.state.name, sorted(r.dirty), sorted(r.doubtful)) for r in resources],
+        repr([*internal_events(outcome.state, RULES)]),
+        len(outcome.state.copies),
+    )
 
 
 def _header(setup):

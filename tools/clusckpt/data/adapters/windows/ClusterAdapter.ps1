@@ -858,7 +858,9 @@ function ConvertFrom-Line([string] $Line) {
 function Write-Response($Id, [string] $Name, $Content) {
     $response = [ordered] @{ jsonrpc = '2.0'; id = $Id; $Name = $Content }
     $line = ConvertTo-Json -InputObject $response -Compress -Depth 32
-    $Output.WriteLine((Rename-Node $line $NamesOfKit))
+    # A subkey can be named like a node. Requests have it inside a path, which is not translated.
+    if ($method -ne 'list_subkeys') { $line = Rename-Node $line $NamesOfKit }
+    $Output.WriteLine($line)
 }
 
 function Write-Fault($Id, [int] $Code, [string] $Message) {

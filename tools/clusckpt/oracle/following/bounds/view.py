@@ -50,6 +50,7 @@ from clusckpt_spec.formats.events import AnyEvent, KeyEvent
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 _NO_EVENT: Alternatives = [()]
+_Capture = events.CaptureCheckpoint | events.TakeSnapshot | events.StoreSnapshot
 _Request = (
     events.OnlineClusterResource | events.OfflineClusterResource | events.DeleteClusterResource
 )
@@ -244,6 +245,9 @@ class View:
             return ([(event,)], True) if was_accepted(line) else ([(), (event,)], False)
         if isinstance(event, _Request) and fold(event.resource) in self.tied:
             return ([(event,)], True) if was_accepted(line) else ([(), (event,)], False)
+        if self._only and isinstance(event, _Capture):
+            # It may be due to a difference in data that the view has forgotten.
+            return [(), (event,)], False
         if isinstance(event, events.ClusterResourceControl) and not was_accepted(line):
             return [(), (event,)], False
         return [(event,)], True
