@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
 from clusckpt.files.trace_file import trace_file
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
-from clusckpt.oracle.following.bounds.one_value import OneValue
+from clusckpt.oracle.following.bounds.one_value import OneValue, is_reducible
 from clusckpt.oracle.following.bounds.upper_bound import UpperBound, units_of
 from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
@@ -135,7 +135,7 @@ def assert_views_accept(header, lines, rules):
         for key, named in tree.items()
         for name, data in (named or {}).items()
     }
-    if rules.leaves_keys_out or any(isinstance(line.event, events.Hindrance) for line in lines):
+    if not is_reducible(rules, lines):
         values.clear()
     for unit in (unit for number in states.components for unit in units_of(states, number)):
         own = [value for value in values if states.layout.cell_of_key(value[0]).roots & unit.roots]
@@ -156,7 +156,9 @@ def assert_views_accept(header, lines, rules):
 )
 @settings(max_examples=12)
 @given(seed=seeds)
+@example(seed=7)  # A request returns 997 because of a dependent that the view omits.
 @example(seed=876)  # Under live-pair, a logged capture resends data that a view has forgotten.
+@example(seed=350313)  # A change to a forgotten value creates the root on the other node.
 def test_views_accept_legal_traces_of_every_event(name, seed):
     """A view that lacked a real state could report a false violation."""
     random = Random(seed)

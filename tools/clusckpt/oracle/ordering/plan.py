@@ -49,7 +49,8 @@ def plans_for(
     2. Requests take time, and the model replays the restores and captures of the solutions.
     3. As before, in an order of the requests and polls that `search` finds.
     4. Only the data of a refuted root is kept, in case the model has rejected another step first.
-    5. Nothing is refuted, and the model searches by itself.
+    5. As in 3 and 4, but the model finds the restores and captures, which can be slow.
+    6. Nothing is refuted, and the model searches by itself.
     """
     solutions = [*_solutions(history, semantics, accesses_of(history))]
     failures = [(found.refuted, found) for found in solutions if found.refuted]
@@ -80,13 +81,15 @@ def plans_for(
             start = _with_variants(history, plain, slow) if history.header.skew else steps
             controls = searched_controls(history, start, semantics.rules, search)
         steps = _with_variants(history, steps, controls.variants | skipped)
-        for planned in (roots, ()):
-            order = schedule(steps, solutions, planned, controls.chains)
-            yield Plan(order, refuted | controls.refuted)
-    if failures:
-        step, first = min(failures, key=lambda failure: failure[0].begin)
+        refuted = refuted | controls.refuted
+        yield Plan(schedule(steps, solutions, roots, controls.chains), refuted)
+    earliest = sorted(failures, key=lambda failure: failure[0].begin)[:1]
+    for step, first in earliest:
         own = [first.root.isolated(s, is_checked=False) for s in steps]
         yield Plan(schedule(own, [first], roots, controls.chains), {step.rank: step})
+    if search and not is_out_of_work():
+        yield Plan(schedule(steps, solutions, (), controls.chains), refuted)
+    for step, first in earliest:
         own = [first.root.isolated(s, is_checked=s.rank in first.placed) for s in steps]
         yield Plan(schedule(own, [first]), {step.rank: step}, may_reorder=True)
     yield Plan(plain, {}, may_reorder=True)

@@ -11,10 +11,11 @@ from typing import Final
 from clusckpt.oracle.following.factored.cell import valid_value
 from clusckpt_model.names import FoldedPath, fold, join_path
 from clusckpt_model.registry import key_path, value_of
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import ObservedKey, ObservedTree
+from clusckpt_spec.formats.trace import ObservedKey, ObservedTree, TraceLine
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 
 OTHER_DATA: Final = "any other data"
@@ -22,6 +23,15 @@ _SCRATCH_NAME: Final = "\0"
 
 Alternatives = list[Sequence[AnyEvent]]
 """Sequences of events, of which one has the effect that a line had."""
+
+
+def is_reducible(rules: Rulebook, lines: Sequence[TraceLine]) -> bool:
+    """Return whether one value can be followed without the others.
+
+    Handles and filters depend on other keys. Eager replication follows a change to any value.
+    """
+    is_blocked = any(isinstance(line.event, events.Hindrance) for line in lines)
+    return not (is_blocked or rules.leaves_keys_out or rules.spreads_copies)
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,7 +10,7 @@ from typing import Final
 from msgspec import structs
 
 from clusckpt.oracle.common.budget import spend
-from clusckpt.oracle.following.bounds.one_value import OTHER_DATA, OneValue
+from clusckpt.oracle.following.bounds.one_value import OTHER_DATA, OneValue, is_reducible
 from clusckpt.oracle.following.bounds.view import View, projected
 from clusckpt.oracle.following.factored.cell import CellStates
 from clusckpt.oracle.following.factored.component import Component, Product
@@ -75,10 +75,7 @@ class UpperBound:
     ) -> Iterator[OneValue]:
         """Yield each observed value of a unit that the sample cannot explain, even taken alone."""
         seen, platform = line.observed or Observation(), self._header.cluster.platform
-        # Handles and filters depend on keys that the reduction forgets.
-        if self._rules.leaves_keys_out or any(
-            isinstance(other.event, events.Hindrance) for other in (*earlier, line)
-        ):
+        if not is_reducible(self._rules, (*earlier, line)):
             return
         for node, tree in seen.registry.items():
             for key, values in tree.items():

@@ -8,6 +8,7 @@ the view rejects is a violation. What the omitted resources can do to the kept o
 * A dependent makes a resource start. Its persistent state is then taken as either value.
 * A provider that goes offline or fails may take a resource with it.
 * A pending one can make a request fail. A request without a success status may have had no effect.
+* A request can be pending for the sake of an omitted one.
 * A running one delays a move. That needs no allowance, because every step of a move can wait.
 """
 
@@ -19,6 +20,7 @@ from itertools import product as cartesian_product
 
 from msgspec import structs
 
+from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.common.budget import spend
 from clusckpt.oracle.common.candidates import NoLikelyState
 from clusckpt.oracle.following.bounds.one_value import Alternatives, OneValue
@@ -44,6 +46,7 @@ from clusckpt_model.rules import Rulebook
 from clusckpt_model.state import ClusterState
 from clusckpt_model.steps.elementary import set_persistent_state
 from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import AnyEvent, KeyEvent
@@ -244,7 +247,8 @@ class View:
         if isinstance(event, events.MoveClusterGroup):
             return ([(event,)], True) if was_accepted(line) else ([(), (event,)], False)
         if isinstance(event, _Request) and fold(event.resource) in self.tied:
-            return ([(event,)], True) if was_accepted(line) else ([(), (event,)], False)
+            is_exact = not has_status(line, Status.ERROR_IO_PENDING)
+            return ([(event,)], is_exact) if was_accepted(line) else ([(), (event,)], False)
         if self._only and isinstance(event, _Capture):
             # It may be due to a difference in data that the view has forgotten.
             return [(), (event,)], False
