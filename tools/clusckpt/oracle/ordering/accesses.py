@@ -263,7 +263,7 @@ class RootAccesses:
             node: {key: tree[key] for key in tree if lies_under(self.root, key_path(key))}
             for node, tree in (seen.registry.items() if is_checked else ())
         }
-        return replace(step, observed=replace(seen, registry=registry, stored={}))
+        return replace(step, observed=replace(seen, registry=registry, stored={}, containers={}))
 
     def holders(self, path: FoldedPath) -> set[Folded]:
         """Return the nodes that have a key at the start of the trace."""

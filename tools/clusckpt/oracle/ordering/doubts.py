@@ -14,9 +14,10 @@ from clusckpt.oracle.common.calls import resource_of
 from clusckpt.oracle.common.steps import Step, precedes
 from clusckpt.oracle.ordering.accesses import RootAccesses, listed_root
 from clusckpt.oracle.ordering.stays import Interval, Semantics, Stay, Stays
+from clusckpt.oracle.ordering.timeline import Timeline
 from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.polls import group_of
-from clusckpt_model.names import Folded, fold, overlap
+from clusckpt_model.names import Folded, fold, lies_under, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
@@ -62,10 +63,10 @@ TREATMENTS: Final[Mapping[type[events.Event], Treatment]] = {
 
 
 def doubtful_intervals(
-    history: History, root: RootAccesses, hosting: Mapping[Folded, Stays], semantics: Semantics
+    history: History, timeline: Timeline, hosting: Mapping[Folded, Stays], semantics: Semantics
 ) -> Iterator[Interval]:
     """Yield the intervals in which events may affect a root in ways that the search ignores."""
-    steps = history.other_steps
+    steps, root = history.other_steps, timeline.root
     stays = [stay for own in hosting.values() for stay in own.stays]
     groups = {history.groups[name] for name in hosting}
     # In the ordinary run, a restore fails only if a line says so.
@@ -78,7 +79,8 @@ def doubtful_intervals(
                 end = _time_of(events.QuorumChange("online"), steps[position:])
                 is_logged = all(own.is_logged for own in hosting.values())
                 is_full = step.event == events.QuorumChange("full")
-                yield _to_end_of_stays(step.begin, end if is_full or is_logged else inf, stays)
+                end = end if is_full or is_logged else inf
+                yield step.begin, max([end, *_next_changes(end, timeline, hosting)])
             case Treatment.LIST if _is_unclear(step, root, history, semantics):
                 yield step.begin, inf
             case Treatment.LIFECYCLE if group_of(step.event, history.groups) in groups:
@@ -96,6 +98,31 @@ def _time_of(event: events.Event, steps: Sequence[Step]) -> float:
 
 def _to_end_of_stays(begin: float, end: float, stays: Sequence[Stay]) -> Interval:
     return begin, max([end, *(stay.interval[1] for stay in stays if stay.first.begin <= end)])
+
+
+def _next_changes(
+    time: float, timeline: Timeline, hosting: Mapping[Folded, Stays]
+) -> Iterator[float]:
+    """Yield when each checkpoint next needs a capture, or else the end of its stay.
+
+    A capture copies the whole tree, so it makes up for those that failed before `time`.
+    """
+    root = timeline.root
+    for checkpoint in root.checkpoints:
+        for stay in hosting[checkpoint.resource].stays:
+            begin, end = stay.interval
+            if not begin <= time < end:
+                continue
+            changes = (
+                access.step.late
+                for access in timeline.overlapping(stay.node, (time,), (end,))
+                if lies_under(checkpoint.path, access.writes or ())
+                if access.step.begin - access.step.margin > time
+                if root.is_change(access) and not access.action.is_optional
+                if stay.restored and precedes(stay.restored, access.step)
+                if not stay.stop or precedes(access.step, stay.stop)
+            )
+            yield next(changes, end)
 
 
 def _blocked(

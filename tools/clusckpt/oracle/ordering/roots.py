@@ -60,7 +60,7 @@ def solve(
 ) -> Solution:
     """Search for an order of a root's accesses and transfers, given the stays of its resources."""
     timeline = root.cache.get(Timeline) or root.cache.setdefault(Timeline, Timeline(root))
-    doubts = [*doubtful_intervals(history, root, hosting, semantics)]
+    doubts = [*doubtful_intervals(history, timeline, hosting, semantics)]
     doubts += _doubts_of_stays(timeline, hosting, semantics)
     orders = {name: own.stays for name, own in hosting.items()}
     unordered = [

@@ -118,7 +118,8 @@ class Transfers:
         """Mark a step as doubtful, because it overlaps the next use of the copy, or a start."""
         if starting and isinstance(step.event, events.RestoreClusterDatabase):
             # It stops every resource, so a start that is seen complete later was restored later.
-            if starting.restored and precedes(step, starting.restored):
+            last = starting.restored
+            if last and (precedes(step, last) or (last.closes and last.number == step.number)):
                 return
         elif starting and not self._changes(step) and starting.restored:
             window = self._timeline.between(starting.start, step, starting.node)
