@@ -8,7 +8,7 @@ from pathlib import Path
 
 import hypothesis.core
 import pytest
-from hypothesis import Phase, seed, settings
+from hypothesis import Phase, reproduce_failure, seed, settings
 from hypothesis.database import InMemoryExampleDatabase
 from hypothesis.stateful import initialize, precondition, rule, run_state_machine_as_test
 from typer.testing import CliRunner
@@ -161,9 +161,35 @@ def test_an_error_in_close_does_not_replace_a_violation():
     assert "Closing the system failed too: busy" in error.__notes__
 
 
-def test_the_next_run_goes_on_shrinking():
+class DropsOneName(Replicator):
+    """Has a bug that only the catalogue of awkward data reaches early."""
+
+    def set_value(self, node, key, name, value):
+        """Lose the data of one name."""
+        super().set_value(node, key, name, "" if name == "(Default)" else value)
+
+
+def test_a_failure_in_the_catalogue_is_reproduced_from_its_blob():
+    tested, _ = counting(DropsOneName, max_shrinks=0)
+    notes = "\n".join(failure_of(tested).__notes__)
+    version, blob = re.search(r"@reproduce_failure\('(.*?)', b'(.*?)'\)", notes).groups()
+
+    assert "(Default)" in str(failure_of(reproduce_failure(version, blob.encode())(tested)))
+
+
+@pytest.mark.parametrize("system", [NeverSaves, DropsOneName])
+def test_the_next_run_goes_on_shrinking(monkeypatch, system):
     """Hypothesis would take the saved example as fully shrunk."""
-    tested, _ = counting(max_shrinks=1)
+    unseeded = hypothesis.core.get_random_for_wrapped_test
+
+    def seeded(*tests):
+        generator = unseeded(*tests)
+        generator.seed(0)
+        return generator
+
+    # The public ways to set a seed turn the database off.
+    monkeypatch.setattr(hypothesis.core, "get_random_for_wrapped_test", seeded)
+    tested, _ = counting(system, max_shrinks=1)
     how = {"derandomize": False, "database": InMemoryExampleDatabase(), "phases": [*Phase]}
     first = failure_of(tested, steps=30, **how)
     again = how | {"phases": [Phase.reuse, Phase.shrink]}

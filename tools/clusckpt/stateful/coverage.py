@@ -12,8 +12,10 @@ from dataclasses import dataclass, field
 from itertools import permutations
 from typing import Final
 
+from hypothesis import settings
+
 from clusckpt.stateful.failures import Artifacts, Failure
-from clusckpt.stateful.internals import current_draws, current_test
+from clusckpt.stateful.internals import current_draws, current_test, is_final_example
 from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.conformance.subkeys import NOT_CHECKED
@@ -192,14 +194,32 @@ class Examples:
     _latest_swarm: bytes = b""
     _repeats: int = 0
 
-    @property
-    def is_catalogue_due(self) -> bool:
-        """Whether to try the awkward data now.
+    def is_catalogue_due(self, swarm: bytes) -> bool:
+        """Return whether to try the awkward data now, in the example that drew `swarm`.
 
         A bug that affects all data should show first, because a short example shrinks faster.
         """
-        is_late = self.has_run_catalogue or self.coverage.has_failed
-        return self.coverage.examples >= _EXAMPLES_BEFORE_CATALOGUE and not is_late
+        if self.has_run_catalogue or self.coverage.has_failed:
+            return False
+        database = settings().database
+        return (
+            self.coverage.examples >= _EXAMPLES_BEFORE_CATALOGUE
+            or is_final_example()  # `@reproduce_failure` runs no other
+            or (database is not None and swarm in database.fetch(self._catalogue_key))
+        )
+
+    def record_catalogue(self, swarm: bytes, failed: Sequence[events.AnyEvent] | None) -> None:
+        """Keep the calls that failed, if any, and mark their example for the next run.
+
+        The catalogue is not drawn, so the example that Hypothesis saves would pass by itself.
+        """
+        self.has_run_catalogue, self.failed_catalogue = True, failed
+        if (database := settings().database) is not None:
+            (database.delete if failed is None else database.save)(self._catalogue_key, swarm)
+
+    @property
+    def _catalogue_key(self) -> bytes:
+        return f"clusckpt catalogue {self.shrinking.machine}".encode()
 
     def is_mutation(self, swarm: bytes) -> bool:
         """Return whether an example is a mutation of the previous one, before any has failed.

@@ -356,7 +356,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         if examples.failed_catalogue is not None:
             self._make_calls([examples.failed_catalogue])  # Hypothesis is replaying the failure.
             return True
-        if not (examples.is_catalogue_due and self._can_reset()):
+        if not (examples.is_catalogue_due(self._swarm) and self._can_reset()):
             return False
         start = ResetParams(self._simplest, _first_registry(self._simplest))
         excluded = self._excluded if self.large_trees else (*self._excluded, "large-trees")
@@ -367,9 +367,8 @@ class CheckpointMachine(Operations, PrintingMachine):
             self._start(Case(self._simplest, {}, ()))
             self._make_calls([[c for c in program.events if method_of(c) not in self.left_out]])
             if self._failure:
-                examples.failed_catalogue = tuple(self._calls)
                 break
-        examples.has_run_catalogue = True
+        examples.record_catalogue(self._swarm, tuple(self._calls) if self._failure else None)
         return True
 
     def _own_value(self) -> WrittenValue | None:
