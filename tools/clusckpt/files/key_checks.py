@@ -245,14 +245,16 @@ def tree_faults(parent: Location, tree: Tree) -> Iterator[LocatedFault]:
         parent: The location of the tree in the document.
         tree: The keys with their values.
     """
-    yield from duplicate_faults("key", _with_locations(parent, tree))
-    yield from _alias_faults("key", parent, tree, _canonical_key)
+    if len({*map(_canonical_key, tree)}) < len(tree):
+        yield from duplicate_faults("key", _with_locations(parent, tree))
+        yield from _alias_faults("key", parent, tree, _canonical_key)
     for key, values in tree.items():
         if fault := key_fault(key):
             yield (*parent, key), fault
         if values is None:
             continue
-        yield from duplicate_faults("value", _with_locations((*parent, key), values))
+        if len({*map(fold, values)}) < len(values):
+            yield from duplicate_faults("value", _with_locations((*parent, key), values))
         for name, value in values.items():
             if fault := value_name_fault(name) or value_fault(value):
                 yield (*parent, key, name), fault

@@ -16,6 +16,7 @@ from clusckpt.oracle.blame.rules import can_affect
 from clusckpt.oracle.common.candidates import Candidate
 from clusckpt.oracle.explanation.wrong_copies import Host, Slot, WrongCopies
 from clusckpt.oracle.following.factored.follower import ProductFollower
+from clusckpt.oracle.following.factored.provenance import Witness
 from clusckpt.oracle.following.factory import follower_for
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, lies_under
@@ -141,8 +142,8 @@ class RuleCoverage:
             self.rules.add(RuleID.NAMES_CASELESS)
         if has_succeeded(line):
             self._apply(line.event)
-        components: dict[int, list[Candidate]] = {}
-        for found in (found for found, _ in witnesses[0][0] if found):
+        components: dict[int, Sequence[Candidate]] = {}
+        for found in (witness.controls for witness in witnesses[0][0] if witness.controls):
             components.setdefault(id(found[-1].state), found)
         for found in components.values():
             self._note_hosts([candidate.state for candidate in found], line.event)
@@ -300,11 +301,17 @@ class RuleCoverage:
 
     def _observe(self, seen: Observation, *, is_write: bool) -> None:
         self._shown, self._changed = {}, {}
+        # A key that looks as in the last line tests a rule only if a wrong restore would change it.
+        copies = () if is_write else self._wrong.values()
+        differing = {path for wrong in copies if self._last for path in wrong.paths(self.rules)}
         for spelled, tree in seen.registry.items():
             node = fold(spelled)
-            # A key that looks as in the last line can test nothing new until something is restored.
-            last = self._last.get(node, {}) if is_write else {}
-            new = {key: named for key, named in tree.items() if not named or last.get(key) != named}
+            last = self._last.get(node, {})
+            new = {
+                key: named
+                for key, named in tree.items()
+                if key not in last or last[key] != named or key_path(key) in differing
+            }
             self._shown[node] = self._shown_by(tree if seen.whole_tree else new, seen)
             for path, values in self._shown[node].items():
                 if news := [
@@ -319,14 +326,17 @@ class RuleCoverage:
                     self._keys[place], self._changed[place] = keys, keys is None
 
     def _tested(
-        self, line: TraceLine, parts: Iterable[tuple[list[Candidate], TraceLine]], rules: Rulebook
+        self, line: TraceLine, witnesses: Iterable[Witness], rules: Rulebook
     ) -> set[RuleID]:
         """Return the rules that a line tests under one reading."""
         wrong = self._wrong[rules.reading.name]
         found = {*self._evident(line, wrong)}
-        for candidates, part in parts:
+        for witness in witnesses:
+            part, seen = witness.part, witness.part.observed
             keys = [*self._telling_keys(part, wrong)]
-            explained = [{*self._explained(candidate, part, keys)} for candidate in candidates]
+            if seen and not (keys or seen.stored or seen.containers or seen.checkpoints):
+                continue
+            explained = [{*self._explained(run, part, keys)} for run in witness.candidates()]
             found |= set.intersection(*explained) if explained else set()
         tested = {rule for result, rule in found if result in REFUTABLE_BY.get(rule, ())}
         is_early = rules.delays_captures and not self._has_waited

@@ -112,6 +112,12 @@ class WrongCopies:
             for slot in [slot for slot in values if lies_under(root, slot[0])]:
                 del values[slot]
 
+    def paths(self, skip: Collection[RuleID]) -> Iterator[FoldedPath]:
+        """Yield the keys in which a wrong copy can differ, except for some rules."""
+        for by_rule in self._wrong.values():
+            for rule, values in by_rule.items():
+                yield from () if rule in skip else (path for path, _ in values)
+
     def refuted(
         self, resources: Iterable[Folded], shown: Mapping[Slot, object], skip: Collection[RuleID]
     ) -> Iterator[tuple[RuleID, Folded]]:

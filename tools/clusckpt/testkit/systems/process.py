@@ -291,6 +291,7 @@ class ProcessSystem:
         self._grace_s = grace_s
         self._running: RpcClient | None = None
         self._is_waiting = False
+        self._last_observation = Observation()
         self._names = ClusterNames.of(_NO_CLUSTER)
         self.noise: list[Fault] = []
 
@@ -328,7 +329,15 @@ class ProcessSystem:
     def observe(self, wanted: ObserveParams) -> Observation:
         """Request an observation and validate it."""
         observation = self._ask("observe", wanted, Observation)
-        self._check("observe", observation_error(observation, self._names))
+        # Most keys are as in the last observation, whose values were valid.
+        news = {
+            node: {k: None if last.get(k) == values else values for k, values in tree.items()}
+            for node, tree in observation.registry.items()
+            for last in [self._last_observation.registry.get(node, {})]
+        }
+        changed = msgspec.structs.replace(observation, registry=news)
+        self._check("observe", observation_error(changed, self._names))
+        self._last_observation = observation
         return observation
 
     def list_subkeys(self, node: str, key: str) -> list[str]:

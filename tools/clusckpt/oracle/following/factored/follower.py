@@ -23,7 +23,7 @@ from clusckpt.oracle.following.factored.component import Component, Inexact, Ove
 from clusckpt.oracle.following.factored.guesses import with_fewest_persistent, with_one_version
 from clusckpt.oracle.following.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFine
 from clusckpt.oracle.following.factored.look_ahead import UNREAD_BACKUP, LookAhead, backups_read_by
-from clusckpt.oracle.following.factored.provenance import with_history
+from clusckpt.oracle.following.factored.provenance import Witness
 from clusckpt.oracle.following.factored.regrouping import multiplied_out
 from clusckpt.oracle.following.factored.retries import regrouped, with_lower_precision
 from clusckpt.oracle.following.factored.states import FactoredStates, LineApplier, initial_states
@@ -392,11 +392,8 @@ class ProductFollower(BaseFollower[FactoredStates]):
 
         return self._attempt(read, ())
 
-    def witnesses(self, line: TraceLine) -> Iterator[tuple[list[Candidate], TraceLine]]:
-        """Split the line just followed, and yield each part with the provenance that explains it.
-
-        The candidates have control state only. The service has done most in the last one.
-        """
+    def witnesses(self, line: TraceLine) -> Iterator[Witness]:
+        """Split the line just followed, and yield each part with the runs that explain it."""
         states, seen = self._now.states, line.observed or Observation()
         if line is self._now.deferred and not (seen.states or seen.owners):
             return
@@ -418,23 +415,13 @@ class ProductFollower(BaseFollower[FactoredStates]):
                 states.components[number].products,
                 key=lambda product: product.control.provenance.clock,
             )
-            candidates = [product.control for product in products]
-            if cell is not None:
-                if line is self._now.deferred:
-                    continue
-                histories = {
-                    history: None
-                    for product in products
-                    for history in product.cells[cell].rows.values()
-                }
-                candidates = [
-                    with_history(candidates[-1], candidates[-1].state, history)
-                    for history in histories
-                ]
-            yield (
-                candidates,
-                TraceLine(line.number, line.event, None if part else line.returned, part),
-            )
+            controls = [product.control for product in products]
+            own = TraceLine(line.number, line.event, None if part else line.returned, part)
+            if cell is None:
+                yield Witness(own, controls)
+            elif line is not self._now.deferred:
+                rows = (product.cells[cell].rows for product in products)
+                yield Witness(own, controls[-1:], [log for row in rows for log in row.values()])
 
 
 def what_to_observe(

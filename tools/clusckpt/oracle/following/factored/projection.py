@@ -74,8 +74,7 @@ def has_data(state: ClusterState) -> bool:
     return (
         bool(state.copies)
         or any(
-            _without_checkpoint_data(resource) is not resource
-            for resource in state.resources.values()
+            _without_checkpoint_data(resource) != resource for resource in state.resources.values()
         )
         or any(node != _bare_node(node.name, up=node.up) for node in state.nodes.values())
     )
@@ -110,6 +109,7 @@ def contracted(state: ClusterState, names: frozenset[Folded], *, starts: bool) -
     return control
 
 
+@lru_cache(maxsize=4096)
 def _without_checkpoint_data(resource: Resource) -> Resource:
     if not (resource.checkpoints or resource.snapshots or any(_progress(resource))):
         return resource
@@ -189,17 +189,27 @@ def _subtrees(tree: RegistryKey, roots: Collection[FoldedPath]) -> RegistryKey:
 
 
 def _database(source: ClusterState | Backup, cell: Cell) -> Backup:
-    def owns(resource: Folded, name: CheckpointName) -> bool:
-        return checkpoint_id(resource, name.folded) in cell.checkpoints
-
     resources = {}
     for name, resource in source.resources.items():
-        if names := [entry for entry in resource.checkpoints if owns(name, entry)]:
-            data = resource_data(resource, names)
+        if data := _data_in_cell(resource, cell):
             # Restoring a backup discards whatever was in progress.
             resources[name] = enter_state(data, data.state) if isinstance(source, Backup) else data
-    copies = {key: copy for key, copy in source.copies.items() if owns(*key)}
+    copies = {
+        (name, entry): copy
+        for (name, entry), copy in source.copies.items()
+        if checkpoint_id(name, entry.folded) in cell.checkpoints
+    }
     return Backup(HashTrieMap(resources), HashTrieMap(copies))
+
+
+@lru_cache(maxsize=4096)
+def _data_in_cell(resource: Resource, cell: Cell) -> Resource | None:
+    names = [
+        entry
+        for entry in resource.checkpoints
+        if checkpoint_id(resource.name, entry.folded) in cell.checkpoints
+    ]
+    return resource_data(resource, names) if names else None
 
 
 def resource_data(resource: Resource, names: Collection[CheckpointName]) -> Resource:
@@ -296,6 +306,7 @@ def _join_trees(first: RegistryKey, second: RegistryKey) -> RegistryKey:
     return RegistryKey(first.values or second.values, subkeys)
 
 
+@lru_cache(maxsize=4096)
 def _join_resources(resource: Resource, data: Resource) -> Resource:
     flags = {
         flag: getattr(resource, flag) | members

@@ -1,7 +1,8 @@
 """Which rules last changed the data of a cell, so that a violation can name one."""
 
 from collections import defaultdict
-from typing import Final
+from collections.abc import Sequence
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 
@@ -10,6 +11,7 @@ from clusckpt.oracle.common.candidates import NO_PROVENANCE, Candidate
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Change, Part
 from clusckpt_model.state import ClusterState
+from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.register.record import RuleID
 
 DATA: Final = (Part.REGISTRY, Part.CONTAINER, Part.COPY)
@@ -77,3 +79,23 @@ def with_history(control: Candidate, state: ClusterState, history: ChangeLog) ->
     provenance = NO_PROVENANCE.after(history.changes)
     began = max((moment for moment, _, _ in provenance.rules(Part.LOG, fold(""))), default=0)
     return Candidate(state, provenance, control.outcome, began=began)
+
+
+class Witness(NamedTuple):
+    """A part of a line, and the runs that explain it.
+
+    Attributes:
+        controls: their control states. The Cluster service has done most in the last one.
+        histories: the changes to the cell in each run, if the part observes a cell.
+    """
+
+    part: TraceLine
+    controls: Sequence[Candidate]
+    histories: Sequence[ChangeLog] = ()
+
+    def candidates(self) -> Sequence[Candidate]:
+        """Return the control states with the provenance of the observed data."""
+        return [
+            with_history(self.controls[-1], self.controls[-1].state, history)
+            for history in dict.fromkeys(self.histories)
+        ] or self.controls

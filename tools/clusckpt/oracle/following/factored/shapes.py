@@ -184,8 +184,10 @@ class _TreeMapper:
         if path not in self._parents:
             return self._change(key)
         values = key.values and self._change(RegistryKey(key.values)).values
-        subkeys = {
-            folded: (name, self._tree(below, (*path, folded)))
-            for folded, (name, below) in sorted(key.subkeys.items())
-        }
-        return RegistryKey(values, HashTrieMap(subkeys))
+        subkeys = key.subkeys
+        for folded, (name, below) in sorted(subkeys.items()):
+            if (changed := self._tree(below, (*path, folded))) is not below:
+                subkeys = subkeys.insert(folded, (name, changed))
+        # An unchanged key keeps its identity and its hash.
+        is_same = subkeys is key.subkeys and values is key.values
+        return key if is_same else RegistryKey(values, subkeys)

@@ -130,7 +130,12 @@ class Transitions:
         self._intern_tree: Callable[[Any], RegistryKey] = lru_cache(MAX_CANDIDATES)(
             lambda tree: tree
         )
-        self._joined = lru_cache(16)(lambda context, shape: in_context(context.state, shape.state))
+        self._joined = lru_cache(MAX_CANDIDATES)(
+            lambda context, shape: in_context(context.state, shape.state)
+        )
+        self._row_after = lru_cache(MAX_CANDIDATES)(
+            lambda state, cell: self.row(data_after_step(state, cell), cell)
+        )
 
     def row(self, data: ClusterState, cell: Cell) -> tuple[Shape, tuple[RegistryKey, ...]]:
         """Convert the data of a cell to a row."""
@@ -281,7 +286,7 @@ class Transitions:
             )
             label = Label(outcome.status, control, outcome.rule, lists)
             yield (
-                *self.row(data_after_step(outcome.state, cell), cell),
+                *self._row_after(outcome.state, cell),
                 self._intern(ChangeLog(data)),
                 self._intern(label),
             )
@@ -393,6 +398,7 @@ def shared_transitions(
     return Transitions(rules, restores_succeed=restores_succeed)
 
 
+@lru_cache(maxsize=MAX_CANDIDATES)
 def _as_compared(resource: Resource) -> Resource:
     """Return a resource without the fields that `projection.contracted` changes."""
     return replace(resource, dependencies=frozenset(), persistent_online=False)
