@@ -49,7 +49,7 @@ class Adapter:
         if method in self.calls:
             self.calls[method](**params)
             return {}  # Pacemaker has no Windows status to report
-        require(method in {"initialize", "reset", "observe", "shutdown"})
+        require(method in {"initialize", "reset", "observe", "list_subkeys", "shutdown"})
         return getattr(self, method)(**params)
 
     def initialize(self, **_):
@@ -57,7 +57,7 @@ class Adapter:
         return {
             "protocol": "clusckpt-adapter/1",
             "implementation": {"name": f"rsync agent ({self.variant})", "version": version},
-            "calls": list(self.calls),
+            "calls": [*self.calls, "list_subkeys"],
             "observes": ["states", "owners", "registry", "stored"],
             "nodes": len(NODES),
             "platform": "x64",
@@ -90,6 +90,9 @@ class Adapter:
 
     def delete_tree(self, node, key, view="native"):
         self.registry(node, key, view).delete_tree(key)
+
+    def list_subkeys(self, node, key):
+        return self.registry(node, key, "native").subkeys(key)
 
     def with_providers(self, resource):
         return {resource}.union(*map(self.with_providers, self.dependencies[resource]))

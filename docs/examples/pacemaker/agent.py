@@ -75,7 +75,7 @@ class Agent:
         for root in self.roots(resource):
             tree, link = self.registry.path(root), self.stored_copy(resource, root)
             if link.exists():
-                tree.mkdir(parents=True, exist_ok=True)
+                self.registry.make_folders(root)
                 self.rsync(link, tree, *([] if self.variant == "merge" else ["--delete"]))
 
     def start(self, resource):

@@ -57,11 +57,24 @@ class Registry:
 
     def create_key(self, key):
         with self.changing():
-            self.path(key).mkdir(parents=True, exist_ok=True)
+            self.make_folders(key)
+
+    def make_folders(self, key):
+        """Create a key and its parents. A file in each folder has the key's real name."""
+        folder = self.path("")
+        for name in key.split("\\"):
+            folder /= file_name(name)
+            folder.mkdir(parents=True, exist_ok=True)
+            if not (folder / "name").exists():
+                (folder / "name").write_text(json.dumps(name))
+
+    def subkeys(self, key):
+        with self.locked():
+            return [json.loads(file.read_bytes()) for file in self.path(key).glob("*/name")]
 
     def set_value(self, key, name, value):
         with self.changing():
-            self.path(key).mkdir(parents=True, exist_ok=True)
+            self.make_folders(key)
             draft = self.folder / "value.new"  # a crash must not leave half a value
             draft.write_text(json.dumps([name, value]))
             draft.replace(value_file(self.path(key), name))

@@ -33,6 +33,8 @@ adapter = Adapter(Cluster(lab), "correct")
 adapter.handle("RegSetValueEx", {"node": NODES[0], "key": "App", "name": "v", "value": 7})
 seen = adapter.observe(states="ABCD", registry={node: {"APP": ["V"]} for node in NODES})
 print(*seen["states"].values(), *seen["registry"].values())
+adapter.handle("RegCreateKeyEx", {"node": NODES[0], "key": r"App\\a/b\\c"})
+print(adapter.handle("list_subkeys", {"node": NODES[0], "key": "app"}))
 '''
 
 
@@ -40,7 +42,9 @@ def test_adapter_reports_states_and_values(tmp_path):
     command = [sys.executable, "-B", "-c", PROGRAM, tmp_path]
     output = subprocess.check_output(command, cwd=EXAMPLE, encoding="utf-8")  # noqa: S603
 
-    assert output == "Online Failed Offline OfflinePending {'APP': {'V': 7}} {'APP': None}\n"
+    assert (
+        output == "Online Failed Offline OfflinePending {'APP': {'V': 7}} {'APP': None}\n['a/b']\n"
+    )
 
 
 @pytest.mark.parametrize(("process", "status"), [("running", 0), ("gone", 1), ("stopped", 7)])
