@@ -208,3 +208,15 @@ class Slice:
 def format_names(names: Iterable[str]) -> str:
     """Return names as a mismatch lists them."""
     return ", ".join(sorted(names)) or "none"
+
+
+def distance(mismatches: list[Mismatch]) -> tuple[int, int]:
+    """Count a candidate's mismatches: first those in resource states and owners, then all."""
+    return sum(mismatch.part in (Part.STATE, Part.OWNER) for mismatch in mismatches), len(
+        mismatches
+    )
+
+
+def mismatch_sort_key(mismatch: Mismatch) -> tuple[int, str, str]:
+    """Return a sort key that makes the reported mismatch independent of the candidates' order."""
+    return list(Part).index(mismatch.part), mismatch.what, mismatch.allowed

@@ -26,7 +26,14 @@ from clusckpt.oracle.blame.rules import (
 from clusckpt.oracle.common.calls import is_online_trigger
 from clusckpt.oracle.common.candidates import Candidate
 from clusckpt.oracle.common.steps import Step
-from clusckpt.oracle.verdict import NO_COPY, Mismatch, Violation, status_name
+from clusckpt.oracle.verdict import (
+    NO_COPY,
+    Mismatch,
+    Violation,
+    distance,
+    mismatch_sort_key,
+    status_name,
+)
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Part
 from clusckpt_spec.api.status import Status
@@ -101,7 +108,7 @@ def wrong_observation(
         # So is one in which the restore came before a write, and did not overwrite it.
         changes = changes_at(possible[index].provenance, first.part, first.subject, first.where)
         is_late = changes[-2:] == [RuleID.OFFLINE_OVERWRITTEN, RuleID.RESTORE_BEFORE_ONLINE]
-        return remote, is_late, is_untouched, _mismatch_sort_key(first)
+        return remote, is_late, is_untouched, mismatch_sort_key(first)
 
     index = min(range(len(possible)), key=rank)
     mismatch = _primary_mismatch(mismatches[index], line)
@@ -184,24 +191,6 @@ _VIEW_SPECIFIC_ADDS: Final = (RuleID.ADD_REGISTRY_32BIT, RuleID.ADD_REGISTRY_64B
 """If one of these adds captures a wrong tree, it has read the wrong registry view."""
 
 
-def nearest_candidates(
-    possible: list[Candidate], mismatches: list[list[Mismatch]]
-) -> list[Candidate]:
-    """Return the candidates that are nearest to the observation, in a deterministic order."""
-    least = min(map(distance, mismatches))
-    near = [
-        (_mismatch_sort_key(differences[0]), index)
-        for index, differences in enumerate(mismatches)
-        if distance(differences) == least
-    ]
-    return [possible[index] for _, index in sorted(near)]
-
-
-def _mismatch_sort_key(mismatch: Mismatch) -> tuple[int, str, str]:
-    """Return a sort key that makes the reported mismatch independent of the candidates' order."""
-    return list(Part).index(mismatch.part), mismatch.what, mismatch.allowed
-
-
 def _natural_sort_key(text: str) -> list[tuple[int, str]]:
     """Return a sort key that orders the numbers in a text by value, however long they are.
 
@@ -214,13 +203,6 @@ def _natural_sort_key(text: str) -> list[tuple[int, str]]:
     keys = [(0, part) for part in parts]
     keys[1::2] = [(len(number), number) for number in stripped]
     return keys
-
-
-def distance(mismatches: list[Mismatch]) -> tuple[int, int]:
-    """Count a candidate's mismatches: first those in resource states and owners, then all."""
-    return sum(mismatch.part in (Part.STATE, Part.OWNER) for mismatch in mismatches), len(
-        mismatches
-    )
 
 
 def remoteness(candidate: Candidate, mismatches: list[Mismatch]) -> tuple[int, int, int]:

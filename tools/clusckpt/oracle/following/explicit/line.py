@@ -11,7 +11,6 @@ from typing import Final
 from clusckpt.files.trace_line import has_status, status_number
 from clusckpt.oracle.blame.violations import (
     impossible_event,
-    nearest_candidates,
     wrong_observation,
     wrong_status,
 )
@@ -19,7 +18,7 @@ from clusckpt.oracle.common.calls import call_failed
 from clusckpt.oracle.common.candidates import Candidate, apply_event, closure
 from clusckpt.oracle.common.partial_order import observed_online
 from clusckpt.oracle.following.explicit.observation import ObservationComparer
-from clusckpt.oracle.verdict import Violation
+from clusckpt.oracle.verdict import Mismatch, Violation, distance, mismatch_sort_key
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import fold, parse_path
 from clusckpt_model.registry import (
@@ -251,3 +250,16 @@ def status_matches(candidate: Candidate, line: TraceLine) -> bool:
     if line.returned is None or candidate.outcome is None:
         return True
     return candidate.outcome.status.satisfied_by(status_number(line.returned))
+
+
+def nearest_candidates(
+    possible: list[Candidate], mismatches: list[list[Mismatch]]
+) -> list[Candidate]:
+    """Return the candidates that are nearest to the observation, in a deterministic order."""
+    least = min(map(distance, mismatches))
+    near = [
+        (mismatch_sort_key(differences[0]), index)
+        for index, differences in enumerate(mismatches)
+        if distance(differences) == least
+    ]
+    return [possible[index] for _, index in sorted(near)]

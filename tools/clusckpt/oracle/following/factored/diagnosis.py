@@ -10,7 +10,6 @@ from msgspec import structs
 
 from clusckpt.oracle.blame.violations import (
     MAX_ALLOWED_VALUES,
-    distance,
     remoteness,
     wrong_observation,
 )
@@ -22,7 +21,7 @@ from clusckpt.oracle.following.factored.component import Component, Product
 from clusckpt.oracle.following.factored.layout import Cell
 from clusckpt.oracle.following.factored.projection import join
 from clusckpt.oracle.following.factored.provenance import NO_HISTORY, with_history
-from clusckpt.oracle.verdict import Mismatch, Violation
+from clusckpt.oracle.verdict import Mismatch, Violation, distance
 from clusckpt_model.rules import Part
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.states import state_label
