@@ -142,7 +142,7 @@ def test_no_rule_about_data_is_tested_if_no_resource_starts(checkpoint_oracle):
 
 
 @pytest.mark.parametrize(
-    ("quirk", "status"), [("", 0), pytest.param("skip capture", 1, marks=pytest.mark.thorough)]
+    ("quirk", "status"), [("", 0), pytest.param("skip capture", 1, marks=pytest.mark.repeated)]
 )
 def test_the_quick_suite_tests_capture_with_a_failure(quirk, status):
     report = clusckpt.conform(

@@ -23,6 +23,7 @@ from tests.support.selection import case
 @pytest.mark.parametrize(
     "reading", [MSCS_PAGE, case(WINDOWS_OBSERVED, thorough=True)], ids=lambda one: one.name
 )
+@pytest.mark.repeated
 def test_step_theorems_hold_for_every_action(reading: Reading) -> None:
     verdicts = [one.verdict() for one in step_theorem_obligations(CHECKPOINTS, reading)]
 

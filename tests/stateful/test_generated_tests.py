@@ -48,6 +48,7 @@ def test_the_machine_finds_each_bug(bug):
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("bug", [bug for bug in BUGS if bug not in SHRUNK])
+@pytest.mark.repeated
 def test_conform_finds_each_bug(bug):
     assert clusckpt.conform(partial(Replicator, bug=bug), shrink=False).verdict == "violates"
 
@@ -144,16 +145,20 @@ def test_the_quick_suite_shrinks_to_ten_calls(monkeypatch, case, bug):
     assert len(finding.execution.trace.lines) <= 10
 
 
-@pytest.mark.parametrize(
-    "bug", ["slash_in_key", "xor_digest", "shared_debounce", "watch_recreated"]
-)
+DIFF_BUGS = ["slash_in_key", "xor_digest", "shared_debounce", "watch_recreated"]
+
+
+@pytest.mark.parametrize("bug", DIFF_BUGS)
 def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):
-    """Both routes find each, and `conform` shrinks it."""
     factory = partial(diff_replicator.Replicator, bug=bug)
     machine = machine_for(factory)
     machine.cluster = clusters(dependencies=False)
     with pytest.raises(RuleBroken):
         run_state_machine_as_test(machine, settings=SEARCH)
-    (finding,) = clusckpt.conform(factory).findings
+
+
+@pytest.mark.parametrize("bug", sampled(DIFF_BUGS, "watch_recreated"))
+def test_conform_shrinks_bugs_beyond_fixed_pools_and_one_root(bug):
+    (finding,) = clusckpt.conform(partial(diff_replicator.Replicator, bug=bug)).findings
 
     assert len(finding.trace) - 1 <= 12

@@ -165,7 +165,7 @@ def harm(case, result, *, is_race):
 @pytest.mark.thorough
 @pytest.mark.parametrize(
     "pair",
-    sampled([*product(CASES, FAULTS)], ("rename", "move"), ("undo", "stop"), ("container", "stop")),
+    sampled([*product(CASES, FAULTS)], ("rename", "move"), ("container", "stop")),
     ids="-".join,
 )
 def test_no_fault_makes_the_script_lose_data(pair, record_property):

@@ -149,7 +149,7 @@ def test_each_pair_of_choices_conforms(choices):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("seed", sampled([0, 1, 3, 5], 0, 3))
+@pytest.mark.parametrize("seed", sampled([0, 1, 3, 5], 3))
 def test_many_choices_at_once_pass_generated_programs(seed):
     choices = dict(Random(seed).sample(CHOICES, 12))  # noqa: S311 - seeded
     system = ModelSystem(choosing(choices, PRODUCT_READINGS[-1 - seed % 3]), seed=seed)
