@@ -1,7 +1,7 @@
 """A state machine that runs the model through every kind of event, and checks it with monitors.
 
-It covers control codes, key containers and faults. `tests/model/test_seven_rules_machine.py` covers
-the seven rules.
+It covers faults, invalid input and return statuses. `tests/model/test_seven_rules_machine.py`
+covers the seven rules, for trees and key containers.
 """
 
 from collections.abc import Callable, Sequence
@@ -103,11 +103,6 @@ class ModelMachine(RuleBasedStateMachine):
         """Let time pass until every change is captured, and look."""
         self.perform(events.CaptureDelayPasses())
         self.perform(events.Observe())
-
-    @rule(node=picks)
-    def join(self, node: int) -> None:
-        """Restart a node."""
-        self.perform(events.NodeJoin(pick(self.nodes, node)))
 
     @initialize(state=strategies.start_states(), first=strategies.first_checkpoints)
     def start(self, state: ClusterState, first: list[tuple[int, str, bool]]) -> None:
@@ -256,17 +251,6 @@ class ModelMachine(RuleBasedStateMachine):
         name = pick(self._resources(), resource)
         self.perform(events.CryptGenKey(self._owner(name), container, "first", exportable))
         self.perform(events.ClusterResourceControl(name, code.value, container))
-
-    @rule(container=picks, held=st.sampled_from(["other", "third"]), restart=either)
-    def generate_keys(self, container: int, held: str, *, restart: bool) -> None:
-        """Generate new keys in a checkpointed container on its owner."""
-        listed = [(name, entry.given) for name, entry in self._checkpoints() if not entry.root]
-        if listed:
-            name, given = pick(listed, container)
-            self.perform(events.CryptGenKey(self._owner(name), given, held))
-            if restart:
-                self.perform(events.OfflineClusterResource(name))
-                self.perform(events.OnlineClusterResource(name))
 
     @rule(write=strategies.writes(NODES[:2]))
     def write(self, write: events.RegistryWrite) -> None:

@@ -27,7 +27,8 @@ FAULTS = {
 """The page mentions no faults, so `properties/test_gallery.py` covers the bugs that need one."""
 
 NAMED = {rule.id: rule.id for rule in PAGE_RULES} | dict.fromkeys(
-    [RuleID.TREE_REPLACED, RuleID.KB_RESTORE_AT_ONLINE], RuleID.RESTORE_BEFORE_ONLINE
+    [RuleID.TREE_REPLACED, RuleID.KB_RESTORE_AT_ONLINE, RuleID.CRYPTO_CONTAINERS],
+    RuleID.RESTORE_BEFORE_ONLINE,
 )
 """For the rule of a planted bug, the sentence of the page that it breaks."""
 

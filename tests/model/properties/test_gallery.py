@@ -1,4 +1,4 @@
-"""The transition system or a monitor detects every planted bug."""
+"""The transition system, a monitor or the machine of the seven rules detects every planted bug."""
 
 from collections.abc import Callable
 
@@ -13,6 +13,7 @@ from clusckpt_spec.register import RuleID
 from clusckpt_spec.register.record import PREMISES
 from tests.support.machines import RuleBroken, bounded, check_model
 from tests.support.monitors.run import shrink_run, start_run
+from tests.support.seven_rules_bugs import BUGS
 
 pytestmark = pytest.mark.thorough
 
@@ -92,7 +93,9 @@ def test_the_transition_system_disagrees_with_a_bug(name: str) -> None:
 
 
 @pytest.mark.parametrize(
-    "bug", [one for one in GALLERY if one.name not in DISAGREEING], ids=lambda one: one.name
+    "bug",
+    [one for one in GALLERY if one.name not in {*DISAGREEING, *BUGS}],
+    ids=lambda one: one.name,
 )
 def test_monitor_detects_each_remaining_bug(bug: PlantedBug) -> None:
     """The stateful test fails, and its shrunk program violates the rule of the bug."""
