@@ -1,4 +1,4 @@
-"""The machine's uses of Hypothesis's private interface. Each has a fallback in case it changes.
+"""Every use of Hypothesis's private interface. Each has a fallback for a release that changes it.
 
 | Private name | Without it |
 |---|---|

@@ -1,10 +1,9 @@
 """Generate batches of programs with Hypothesis, and parse the budget that limits a run."""
 
 import re
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass
-from importlib import import_module
 from random import Random
 from typing import Final
 
@@ -66,7 +65,7 @@ def search(batch: Batch, broken: ProgramCheck) -> None:
         raise StopSearch
 
     # `find` raises if it finds nothing, which is not an error here.
-    with _without_local_constants(), suppress(StopSearch, NoSuchExample):
+    with suppress(StopSearch, NoSuchExample):
         find(
             programs(batch.calls, batch.focus, nodes=batch.nodes, platform=batch.platform),
             is_found,
@@ -75,21 +74,6 @@ def search(batch: Batch, broken: ProgramCheck) -> None:
         )
     if errors:
         raise errors[0]
-
-
-@contextmanager
-def _without_local_constants() -> Iterator[None]:
-    """Keep Hypothesis from parsing the imported modules for literals, which has no setting.
-
-    That takes seconds in a clone, and lets the programs of a seed depend on what is imported.
-    """
-    with ExitStack() as stack:
-        with suppress(ImportError, AttributeError):  # The names are private.
-            providers = import_module("hypothesis.internal.conjecture.providers")
-            name, none = "_get_local_constants", providers.Constants()
-            stack.callback(setattr, providers, name, getattr(providers, name))
-            setattr(providers, name, lambda: none)
-        yield
 
 
 def simplest_program(batch: Batch) -> Program:
