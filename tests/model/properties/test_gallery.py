@@ -77,7 +77,7 @@ DISAGREEING: dict[str, Callable[[Reading], FiniteScope]] = {
 """The bugs that the transition system disagrees with, each with a small cluster that shows it."""
 
 SEARCH = settings(bounded(1500, 40), phases=(Phase.generate,))
-"""More than twice as many runs as the rarest bug needs; most are found in under fifty."""
+"""Enough runs for the rarest bug with this seed; most need far fewer."""
 
 
 @pytest.mark.parametrize("name", DISAGREEING)

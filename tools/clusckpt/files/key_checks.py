@@ -245,6 +245,7 @@ def tree_faults(parent: Location, tree: Tree) -> Iterator[LocatedFault]:
         parent: The location of the tree in the document.
         tree: The keys with their values.
     """
+    # Locating duplicates is slow, so first count the distinct names.
     if len({*map(_canonical_key, tree)}) < len(tree):
         yield from duplicate_faults("key", _with_locations(parent, tree))
         yield from _alias_faults("key", parent, tree, _canonical_key)

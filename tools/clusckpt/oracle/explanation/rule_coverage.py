@@ -335,7 +335,7 @@ class RuleCoverage:
             part, seen = witness.part, witness.part.observed
             keys = [*self._telling_keys(part, wrong)]
             if seen and not (keys or seen.stored or seen.containers or seen.checkpoints):
-                continue
+                continue  # Nothing here can test a rule, and building the candidates is slow.
             explained = [{*self._explained(run, part, keys)} for run in witness.candidates()]
             found |= set.intersection(*explained) if explained else set()
         tested = {rule for result, rule in found if result in REFUTABLE_BY.get(rule, ())}
