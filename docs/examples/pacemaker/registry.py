@@ -66,7 +66,12 @@ class Registry:
             folder /= file_name(name)
             folder.mkdir(parents=True, exist_ok=True)
             if not (folder / "name").exists():
-                (folder / "name").write_text(json.dumps(name))
+                self.write(folder / "name", name)
+
+    def write(self, file, data):
+        draft = self.folder / "value.new"  # a crash must not leave half a file
+        draft.write_text(json.dumps(data))
+        draft.replace(file)
 
     def subkeys(self, key):
         with self.locked():
@@ -75,9 +80,7 @@ class Registry:
     def set_value(self, key, name, value):
         with self.changing():
             self.make_folders(key)
-            draft = self.folder / "value.new"  # a crash must not leave half a value
-            draft.write_text(json.dumps([name, value]))
-            draft.replace(value_file(self.path(key), name))
+            self.write(value_file(self.path(key), name), [name, value])
 
     def delete_value(self, key, name):
         with self.changing():

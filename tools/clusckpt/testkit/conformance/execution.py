@@ -5,7 +5,6 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
-from itertools import islice
 
 import msgspec
 
@@ -97,7 +96,7 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
             run.show_progress = run.show_progress if sparing else progress_lines()
             extend_run(system, capabilities, run, confined.events, names, sparing=sparing)
             for calls in () if run.has_ended else more(run):
-                extend_run(system, capabilities, run, sandbox.calls(calls), names, in_walk=True)
+                extend_run(system, capabilities, run, sandbox.calls(calls), names)
                 if run.has_ended:
                     break
     except SystemFault as error:
@@ -119,19 +118,15 @@ def extend_run(
     *,
     sparing: bool = False,
     in_burst: bool = False,
-    in_walk: bool = False,
 ) -> None:
     """Append confined calls to a run's program, and make them until the run ends.
 
-    With `in_burst`, more writes follow, so nothing is observed yet. With `in_walk`, a write
-    or a wait is followed by a read of the latest written key only.
+    With `in_burst`, more writes follow, so nothing is observed yet.
     """
     calls = [*calls_without((*capabilities.excluded_inputs, *run.predicates), calls)]
     run.program = Program(run.program.start, (*run.program.events, *calls))
     asked = ObserveParams() if in_burst else observation_request(run.program, capabilities.observes)
-    for line in _make_calls(
-        system, capabilities, run, calls, asked, names, sparing=sparing, in_walk=in_walk
-    ):
+    for line in _make_calls(system, capabilities, run, calls, asked, names, sparing=sparing):
         run.follow(line)
         if run.has_ended:
             break
@@ -193,7 +188,6 @@ def _make_calls(
     names: ClusterNames,
     *,
     sparing: bool = False,
-    in_walk: bool = False,
 ) -> Iterator[TraceLine]:
     """Make each confined call that can happen, observe, and yield a line for the run to follow."""
     answered: list[tuple[AnyEvent, Answer]] = []
@@ -217,10 +211,7 @@ def _make_calls(
         number, beside = len(run.lines) + 2, _observation_after(last, asked)
         if sparing:
             beside = decisive_parts(run, TraceLine(number, last, answer.returned), beside)
-        if in_walk and isinstance(last, events.RegSetValueEx | events.CaptureDelayPasses):
-            seen = system.observe(_only_written_key(beside, run.sent))
-        else:
-            seen = observe_trees(system, capabilities, run.program, beside)
+        seen = observe_trees(system, capabilities, run.program, beside)
         yield _with_valid_keys(
             partial(_validated_line, number, last, answer, names=names), seen, run
         )
@@ -244,17 +235,6 @@ def _observation_after(event: AnyEvent, asked: ObserveParams) -> ObserveParams:
         return asked
     others = tuple(name for name in asked.checkpoints if fold(name) != fold(event.resource))
     return msgspec.structs.replace(asked, checkpoints=others)
-
-
-def _only_written_key(asked: ObserveParams, sent: Sequence[AnyEvent]) -> ObserveParams:
-    """Leave out the other keys. The next call that can restore or delete reads them all."""
-    writes = (event for event in reversed(sent) if isinstance(event, events.RegSetValueEx))
-    registry = {
-        write.node: {write.key: keys[write.key]}
-        for write in islice(writes, 1)
-        if write.key in (keys := asked.registry.get(write.node, {}))
-    }
-    return msgspec.structs.replace(asked, registry=registry)
 
 
 def _with_valid_keys(
