@@ -2,6 +2,8 @@
 
 import re
 import runpy
+from contextlib import nullcontext
+from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -10,12 +12,16 @@ import hypothesis.reporting
 import hypothesis.stateful
 import pytest
 from hypothesis import Phase, settings
+from hypothesis.internal.conjecture import providers
 from hypothesis.internal.conjecture.shrinker import Shrinker
 from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
 
 import clusckpt
-from clusckpt.stateful import RuleBroken, internals, machine
+from clusckpt.files.trace_line import CALLS
+from clusckpt.stateful import RuleBroken, machine
 from clusckpt.stateful.coverage import UNREPORTED
+from clusckpt.testkit import hypothesis_internals as internals
+from clusckpt.testkit.conformance.search import Batch, search
 from tests.support.machines import bounded
 from tests.support.stateful.drawn_clusters import check_own_rules, drawing
 from tests.support.stateful.replicators import NeverSaves, Replicator
@@ -134,3 +140,22 @@ def test_every_private_name_resolves():
     assert "own text" in failure.value.__notes__
     assert internals.has_one_rule(Machine)
     assert Shrinker.explain.__qualname__ == "Shrinker.explain"
+
+
+def test_programs_do_not_depend_on_imported_modules(monkeypatch):
+    """Hypothesis would mix the literals of local modules into its draws."""
+
+    def generated():
+        found = []
+        search(Batch(tuple(CALLS), None, seed=0, programs=10), found.append)
+        return found
+
+    first = generated()
+    literals = partial(providers.Constants, integers={1, 2, 3}, strings={"literal"})
+    monkeypatch.setattr(providers, "_get_local_constants", literals)
+    monkeypatch.setattr(providers, "CONSTANTS_CACHE", {})
+
+    assert generated() == first
+    assert providers._get_local_constants is literals  # noqa: SLF001
+    monkeypatch.setattr("clusckpt.testkit.conformance.search.without_local_constants", nullcontext)
+    assert generated() != first

@@ -30,15 +30,18 @@ def value_of(name: str, written: WrittenValue) -> Value:
     >>> value_of("Port", 80).content
     b'P\x00\x00\x00'
     """
+    return Value(name, *_type_and_content(written))
+
+
+def _type_and_content(written: WrittenValue) -> tuple[int, bytes]:
     if isinstance(written, str):
-        content = (written + "\0").encode("utf-16-le", "surrogatepass")
-        return Value(name, RegistryType.REG_SZ, content)
+        return RegistryType.REG_SZ, (written + "\0").encode("utf-16-le", "surrogatepass")
     if isinstance(written, RawValue):
-        return Value(name, _type_number(written.type), bytes.fromhex(written.hex))
+        return _type_number(written.type), bytes.fromhex(written.hex)
     if not 0 <= written < 1 << 32:
         message = f"{written} does not fit a REG_DWORD; expected 0 to {(1 << 32) - 1}"
         raise ValueError(message)
-    return Value(name, RegistryType.REG_DWORD, written.to_bytes(_DWORD_BYTES, "little"))
+    return RegistryType.REG_DWORD, written.to_bytes(_DWORD_BYTES, "little")
 
 
 def key_from_written(written: WrittenKey) -> RegistryKey:
@@ -161,8 +164,8 @@ def observed_matches(key: RegistryKey | None, seen: ObservedKey) -> bool:
             if value is not None:
                 return False
             continue
-        expected = value_of(name, written)
-        if value is None or (value.type, value.content) != (expected.type, expected.content):
+        expected = _type_and_content(written)
+        if value is None or (value.type, value.content) != expected:
             return False
     return not isinstance(seen, WholeKey) or seen.has_all_of(key)
 

@@ -15,10 +15,10 @@ from typing import Final
 from hypothesis import settings
 
 from clusckpt.stateful.failures import Artifacts, Failure
-from clusckpt.stateful.internals import current_draws, current_test, is_final_example
 from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.conformance.subkeys import NOT_CHECKED
+from clusckpt.testkit.hypothesis_internals import current_draws, current_test, is_final_example
 from clusckpt.testkit.systems.objects import OPERATIONS, method_of
 from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats import events

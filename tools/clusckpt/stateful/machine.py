@@ -30,15 +30,6 @@ from clusckpt.stateful.coverage import (
     started_examples,
 )
 from clusckpt.stateful.failures import Artifacts, Failure
-from clusckpt.stateful.internals import (
-    NO_CALL,
-    Engine,
-    PrintingMachine,
-    has_one_rule,
-    is_final_example,
-    postpone_initializers,
-    withheld_output,
-)
 from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree, large_tree
 from clusckpt.stateful.operations import Operations
 from clusckpt.stateful.printing import call_text, cluster_notes, event_text
@@ -62,6 +53,15 @@ from clusckpt.testkit.exclusions import (
     own_predicates,
     predicates_in,
     start_without,
+)
+from clusckpt.testkit.hypothesis_internals import (
+    NO_CALL,
+    Engine,
+    PrintingMachine,
+    has_one_rule,
+    is_final_example,
+    postpone_initializers,
+    withheld_output,
 )
 from clusckpt.testkit.systems.objects import (
     OPERATIONS,

@@ -16,9 +16,9 @@ from clusckpt.files.messages import counted, printable
 from clusckpt.oracle.decision import Unspecified
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.failures import Artifacts, Failure
-from clusckpt.stateful.internals import Engine
 from clusckpt.stateful.printing import print_uncaptured
 from clusckpt.stateful.reduction import Case, reduce_case
+from clusckpt.testkit.hypothesis_internals import Engine
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.values import WrittenValue
 

@@ -3,7 +3,8 @@
 Start with `api.conform`. `conformance` generates and checks test programs, and `systems` runs them
 on an implementation. `vectors` generates the test vectors. `planted` defines deliberately incorrect
 models, and `gallery` checks that a conformance run detects them. `predictions` has the verdicts
-for the bundled traces, and `rule_table` lists what tests each rule.
+for the bundled traces, and `rule_table` lists what tests each rule. `hypothesis_internals`
+has every use of private names of Hypothesis.
 """
 
 from typing import Final

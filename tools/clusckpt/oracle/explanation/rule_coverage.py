@@ -328,7 +328,7 @@ class RuleCoverage:
     def _tested(
         self, line: TraceLine, witnesses: Iterable[Witness], rules: Rulebook
     ) -> set[RuleID]:
-        """Return the rules that a line tests under one reading."""
+        """Return the rules that a line tests under one reading. Known ones may be left out."""
         wrong = self._wrong[rules.reading.name]
         found = {*self._evident(line, wrong)}
         for witness in witnesses:
@@ -336,8 +336,10 @@ class RuleCoverage:
             keys = [*self._telling_keys(part, wrong)]
             if seen and not (keys or seen.stored or seen.containers or seen.checkpoints):
                 continue  # Nothing here can test a rule, and building the candidates is slow.
-            explained = [{*self._explained(run, part, keys)} for run in witness.candidates()]
-            found |= set.intersection(*explained) if explained else set()
+            explained = ({*self._explained(run, part, keys)} for run in witness.candidates())
+            # The other runs can only take rules away, so they matter only if one is new.
+            if new := {pair for pair in next(explained, ()) if pair[1] not in self.rules}:
+                found |= new.intersection(*explained)
         tested = {rule for result, rule in found if result in REFUTABLE_BY.get(rule, ())}
         is_early = rules.delays_captures and not self._has_waited
         return tested - {RuleID.ROOT_DELETED} if is_early else tested

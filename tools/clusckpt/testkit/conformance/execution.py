@@ -10,7 +10,7 @@ import msgspec
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults
-from clusckpt.files.trace_line import parse_line
+from clusckpt.files.trace_line import line_of
 from clusckpt.oracle.decision import Reconsider
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution
 from clusckpt.testkit.conformance.observations import decisive_parts, observation_request
@@ -275,7 +275,7 @@ def _validated_line(
     fields |= {"returned": answer.returned, "observed": observed}
     method = type(event).__name__
     try:
-        return parse_line(msgspec.json.encode(fields).decode(), method, number, names)
+        return line_of(msgspec.json.decode(msgspec.json.encode(fields)), method, number, names)
     except UnusableInput as error:
         detail = f"{error.came}; expected {error.allowed}"
         raise SystemFault(Fault(FaultKind.WRONG_ANSWER, method, detail, error.advice)) from error

@@ -96,7 +96,7 @@ def _watched_keys(program: Program) -> WatchedKeys:
         if isinstance(event, events.RegSetValueEx | events.RegDeleteValue)
     )
     keys: dict[FoldedPath, tuple[Path, dict[str, str]]] = {}
-    for text, view, names in _named_keys(program):
+    for text, view, names in dict.fromkeys(_named_keys(program)):
         try:
             path = canonical(parse_path(text), view, platform=platform)
         except InvalidPath:
@@ -111,9 +111,9 @@ def _watched_keys(program: Program) -> WatchedKeys:
     return {place: (path, tuple(names.values())) for place, (path, names) in keys.items()}
 
 
-def _named_keys(program: Program) -> Iterator[tuple[str, View, Iterable[str]]]:
+def _named_keys(program: Program) -> Iterator[tuple[str, View, tuple[str, ...]]]:
     for tree in program.start.registry.values():
-        yield from ((key, "native", values) for key, values in tree.items())
+        yield from ((key, "native", (*values,)) for key, values in tree.items())
     for resource in program.start.cluster.resources:
         yield from ((root.key, root.view, ()) for root in resource.registry_checkpoints)
     for event in program.events:

@@ -13,6 +13,7 @@ from hypothesis.errors import NoSuchExample
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.programs import programs
 from clusckpt.testkit.conformance.scenarios import Scenario
+from clusckpt.testkit.hypothesis_internals import without_local_constants
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.register import RuleID
 
@@ -65,7 +66,7 @@ def search(batch: Batch, broken: ProgramCheck) -> None:
         raise StopSearch
 
     # `find` raises if it finds nothing, which is not an error here.
-    with suppress(StopSearch, NoSuchExample):
+    with without_local_constants(), suppress(StopSearch, NoSuchExample):
         find(
             programs(batch.calls, batch.focus, nodes=batch.nodes, platform=batch.platform),
             is_found,

@@ -153,12 +153,11 @@ class AdapterProcess:
             deadline: a value of `time.monotonic()`.
         """
         while (left := deadline - time.monotonic()) > 0:
-            ended = self._process.poll() is not None
-            taken = self._lines.take(_DRAIN_S if ended else min(left, _POLL_S))
-            if taken is not None:
+            if (taken := self._lines.take(min(left, _POLL_S))) is not None:
                 return taken
-            if ended:
-                return EndOfLines.CLOSED
+            if self._process.poll() is not None:  # A child may still hold the pipe open.
+                taken = self._lines.take(_DRAIN_S)
+                return EndOfLines.CLOSED if taken is None else taken
         return None
 
     def exit_status(self, wait_s: float) -> int | None:

@@ -52,6 +52,8 @@ from clusckpt_spec.formats.values import WrittenValue
 
 T = TypeVar("T")
 
+_field_names = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
+
 
 class InvalidResult(ValueError):
     """The result in a response does not match the schema for its method."""
@@ -74,7 +76,7 @@ def decode_result(response: Response, kind: type[T]) -> T:
         raise InvalidResult(message)
     try:
         result = msgspec.json.decode(raw, type=kind)
-        fields = msgspec.json.decode(raw)
+        fields = _field_names(raw) if isinstance(result, msgspec.Struct) else {}
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise InvalidResult(cut(str(error))) from error
     if isinstance(result, msgspec.Struct) and (wrong := _misspelled_field(fields, result)):
@@ -82,7 +84,7 @@ def decode_result(response: Response, kind: type[T]) -> T:
     return result
 
 
-def _misspelled_field(fields: dict[str, object], result: msgspec.Struct) -> str | None:
+def _misspelled_field(fields: dict[str, msgspec.Raw], result: msgspec.Struct) -> str | None:
     """Describe an unknown field that resembles a known one. Other unknown fields are ignored."""
     known = result.__struct_fields__
     for name in fields.keys() - set(known):

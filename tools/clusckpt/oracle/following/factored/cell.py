@@ -357,22 +357,28 @@ class CellStates:
 
     def _matching_key(self, rows: Rows, place: Place, key: ObservedKey) -> Rows:
         spend(10 + len(rows))
-        kept: Rows = {}
+        # Most keys agree with every row, so rows are hashed only if one of them changes.
+        results: list[Mapping[Tree, Tree] | None] = []
         known: dict[tuple[Tree, int], Mapping[Tree, Tree] | None] = {}
-        for row, history in rows.items():
-            spot = self.model.locate(row[0], place)
+        for shape, trees in rows:
+            spot = self.model.locate(shape, place)
             if spot is None:
                 # An absent tree (A6) counts as a copy whose keys are not compared.
-                if copy_of(row[0].state, place.owner, place.root or "") is not None:
-                    kept[row] = history
+                has_copy = copy_of(shape.state, place.owner, place.root or "") is not None
+                results.append({} if has_copy else None)
                 continue
             number, depth = spot
-            tree = EMPTY_KEY if number is None else row[1][number]
-            if (tree, depth) not in known:
-                known[tree, depth] = _match(tree, place.path[depth:], key)
-            if (substitution := known[tree, depth]) is not None:
-                kept[self.model.substituted(row, substitution) if substitution else row] = history
-        return kept
+            tree = EMPTY_KEY if number is None else trees[number]
+            if (result := known.get((tree, depth), ...)) is ...:
+                result = known[tree, depth] = _match(tree, place.path[depth:], key)
+            results.append(result)
+        if results.count({}) == len(rows):
+            return rows
+        return {
+            self.model.substituted(row, substitution) if substitution else row: history
+            for (row, history), substitution in zip(rows.items(), results, strict=True)
+            if substitution is not None
+        }
 
 
 def _match(tree: Tree, path: FoldedPath, key: ObservedKey) -> Mapping[Tree, Tree] | None:

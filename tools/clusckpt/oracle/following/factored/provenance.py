@@ -1,7 +1,7 @@
 """Which rules last changed the data of a cell, so that a violation can name one."""
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from msgspec import Struct
@@ -93,9 +93,11 @@ class Witness(NamedTuple):
     controls: Sequence[Candidate]
     histories: Sequence[ChangeLog] = ()
 
-    def candidates(self) -> Sequence[Candidate]:
+    def candidates(self) -> Iterable[Candidate]:
         """Return the control states with the provenance of the observed data."""
-        return [
+        if not self.histories:
+            return self.controls
+        return (
             with_history(self.controls[-1], self.controls[-1].state, history)
             for history in dict.fromkeys(self.histories)
-        ] or self.controls
+        )

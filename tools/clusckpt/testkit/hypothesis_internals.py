@@ -11,6 +11,7 @@
 | `ConjectureRunner.test_function`, `exit_with`, `ExitReason` | Hypothesis shrinks first, slowly. |
 | `generate_mutations_from` | Mutations are drawn before they are skipped, which is slower. |
 | `Shrinker.explain` | With a subclass's own rules, shrinking always runs to its limit. |
+| `_get_local_constants`, `CONSTANTS_CACHE` | `conform` depends on which modules are imported. |
 
 `tests/stateful/test_internals.py` checks that each name resolves.
 """
@@ -94,6 +95,23 @@ def withheld_output() -> Iterator[list[str]]:
         with suppress(Exception):
             stack.enter_context(sys.modules["hypothesis.reporting"].with_reporter(lines.append))
         yield lines
+
+
+@contextmanager
+def without_local_constants() -> Iterator[None]:
+    """Keep Hypothesis from drawing the literals of imported modules, which has no setting.
+
+    Parsing those modules takes seconds, and a seed would give other programs after an edit.
+    """
+    with ExitStack() as stack:
+        with suppress(Exception):
+            providers = sys.modules["hypothesis.internal.conjecture.providers"]
+            none = providers.Constants()
+            # Other tests in this process keep their own cache, which has those literals.
+            for name, value in (("_get_local_constants", lambda: none), ("CONSTANTS_CACHE", {})):
+                stack.callback(setattr, providers, name, getattr(providers, name))
+                setattr(providers, name, value)
+        yield
 
 
 class Engine:
