@@ -124,7 +124,7 @@ def test_a_line_that_the_follower_was_not_told_of_is_undecided(tmp_path):
     follower.follow_all(earlier)
     follower.follow(last)
 
-    assert follower.report().kind is VerdictKind.UNDECIDED
+    assert follower.result().kind is VerdictKind.UNDECIDED
 
 
 def _after_a_crash(seen_later, count=40):

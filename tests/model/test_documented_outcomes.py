@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 import clusckpt
 from clusckpt.files.trace_file import parse_trace
-from clusckpt.oracle.following.bounds.follower import replay
+from clusckpt.oracle.decision.judgement import replay
 from clusckpt.oracle.following.follower import Follower
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES

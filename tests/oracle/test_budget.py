@@ -12,6 +12,7 @@ import pytest
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
 from clusckpt.explain.traces import incident_in_trace
 from clusckpt.oracle import JudgementKind, judge, with_open_choices
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common.budget import (
     BASE_LINES,
     BASE_UNITS,
@@ -43,7 +44,7 @@ SMALL = Shape(1, 1, 8, states=True)
 
 def check(trace, follower=FactoredFollower):
     """Return the report of the full search."""
-    return follower(trace.header, WINDOWS_OBSERVED_RULES).follow_all(trace.lines)
+    return report_of(follower(trace.header, WINDOWS_OBSERVED_RULES).follow_all(trace.lines))
 
 
 def within(units, work):

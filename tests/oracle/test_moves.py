@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, check
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.factored.pace import Unfinished
 from clusckpt.oracle.following.follower import Follower
@@ -172,7 +173,7 @@ WRONG = {
 @pytest.mark.parametrize("name", WRONG)
 def test_no_move_explains(name):
     checked = trace(*WRONG[name])
-    report = Follower(checked.header, RULES).follow_all(checked.lines)
+    report = report_of(Follower(checked.header, RULES).follow_all(checked.lines))
 
     assert verdict(checked) == VIOLATES
     assert verdict(checked, strict=True) == VIOLATES
@@ -183,7 +184,7 @@ def test_no_move_explains(name):
 @pytest.mark.parametrize("seen", [OLD, {"state": "OfflinePending"}])
 def test_only_997_leaves_the_group_on_the_old_node(returned, seen):
     checked, is_allowed = trace(move(returned, **seen)), returned == 997
-    explicit = Follower(checked.header, RULES).follow_all(checked.lines)
+    explicit = report_of(Follower(checked.header, RULES).follow_all(checked.lines))
 
     assert verdict(checked) == (OUTRIGHT if is_allowed else VIOLATES)
     assert (explicit.kind is VerdictKind.CONFORMS) is is_allowed
@@ -193,7 +194,9 @@ def test_only_997_leaves_the_group_on_the_old_node(returned, seen):
 @pytest.mark.parametrize("settled", [False, True])
 def test_a_settled_move_has_left_the_old_node(settled):
     checked = trace(move(**OLD))
-    report = FactoredFollower(checked.header, RULES, settled=settled).follow_all(checked.lines)
+    report = report_of(
+        FactoredFollower(checked.header, RULES, settled=settled).follow_all(checked.lines)
+    )
 
     assert report.kind is (VerdictKind.VIOLATES if settled else VerdictKind.CONFORMS)
 

@@ -3,6 +3,7 @@
 import pytest
 
 from clusckpt.oracle import Report, VerdictKind, replay
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common import candidates
 from clusckpt.oracle.common.candidates import NO_PROVENANCE, Candidate, closure
 from clusckpt.oracle.following.follower import Follower
@@ -214,8 +215,10 @@ def test_allowed_values_are_sorted_and_truncated() -> None:
 def test_too_many_states_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
     """The advice suggests shorter steps or fewer resources."""
     monkeypatch.setattr(candidates, "MAX_CANDIDATES", 2)
-    report = Follower(_header(KEY, "Software\\Other"), MSCS_PAGE_RULES).follow_all(
-        [TraceLine(2, OnlineClusterResource("A"))]
+    report = report_of(
+        Follower(_header(KEY, "Software\\Other"), MSCS_PAGE_RULES).follow_all(
+            [TraceLine(2, OnlineClusterResource("A"))]
+        )
     )
 
     assert report.kind is VerdictKind.UNDECIDED

@@ -279,7 +279,7 @@ def test_no_modules_import_each_other() -> None:
 
 
 ORACLE_STAGES = (
-    *("common", "verdict", "preparation", "ordering", "blame", "following", "decision"),
+    *("common", "verdict", "preparation", "ordering", "following", "blame", "decision"),
     *("explanation", "evidence", "api"),
 )
 
@@ -297,7 +297,6 @@ def test_oracle_stages_import_one_way_and_hide_their_modules() -> None:
                 is_allowed = not rest or ".".join(rest) in getattr(package, "__all__", rest)
             else:
                 is_allowed = stage in ORACLE_STAGES[: ORACLE_STAGES.index(*own) + 1]
-                is_allowed &= (own, stage) != (["following"], "blame") or rest[0] == "violations"
             faults += [] if is_allowed else [f"{module.name} imports {found.name}"]
 
     assert faults == []

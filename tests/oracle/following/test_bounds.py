@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
 from clusckpt.files.trace_file import trace_file
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.bounds.one_value import OneValue, is_reducible
 from clusckpt.oracle.following.bounds.upper_bound import UpperBound, units_of
@@ -31,7 +32,7 @@ seeds = st.integers(0, 2**32)
 
 def verdict(header, lines, **options):
     """Return the report of the follower that commands use."""
-    return FactoredFollower(header, RULES, **options).follow_all(lines)
+    return report_of(FactoredFollower(header, RULES, **options).follow_all(lines))
 
 
 @pytest.mark.parametrize(
@@ -103,7 +104,7 @@ def test_exact_states_are_recovered_after_sampling():
     partly = TraceLine(99, events.CaptureDelayPasses(), None, Observation(groups={"G": "Failed"}))
     follower = FactoredFollower(run.header, RULES)
 
-    assert follower.follow_all([*run.lines, partly]).violation.line == 99
+    assert report_of(follower.follow_all([*run.lines, partly])).violation.line == 99
     assert not any(part.is_sample for part in follower._now.states.components.values())  # noqa: SLF001
 
 
@@ -126,7 +127,7 @@ def test_undecided_advice_names_a_missing_observation(shows, advice):
 def assert_views_accept(header, lines, rules):
     """No view of any resource, or of any observed value, rejects a line of a legal trace."""
     follower = FactoredFollower(header, rules, thorough=True)
-    lines = lines[: follower.follow_all(iter(lines)).explained]
+    lines = lines[: report_of(follower.follow_all(iter(lines))).explained]
     states, platform = follower._now.states, header.cluster.platform  # noqa: SLF001
     values = {
         (key_path(key), name, data)
@@ -194,7 +195,7 @@ def test_only_the_progress_record_changes_as_a_follower_reads():
     trace = trace_file(TRACES / min(path.name for path in TRACES.glob("*.jsonl")))
     follower = FactoredFollower(trace.header, RULES)
     before = dict(vars(follower))
-    report = follower.follow_all(trace.lines)
+    report = report_of(follower.follow_all(trace.lines))
 
     assert report.explained
     assert {name for name, value in vars(follower).items() if before.get(name) is not value} <= {

@@ -5,6 +5,7 @@ from unittest.mock import patch
 import pytest
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.factored.transitions import Transitions, shared_transitions
 from clusckpt_spec.formats import events
@@ -20,7 +21,9 @@ def cell_steps(roots, lines):
     with patch.object(
         Transitions, "outcomes", autospec=True, side_effect=Transitions.outcomes
     ) as outcomes:
-        report = FactoredFollower(header(roots), WINDOWS_OBSERVED_RULES).follow_all(lines)
+        report = report_of(
+            FactoredFollower(header(roots), WINDOWS_OBSERVED_RULES).follow_all(lines)
+        )
     assert report.kind is VerdictKind.CONFORMS
     return outcomes.call_count
 

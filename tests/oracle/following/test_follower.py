@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from msgspec import structs
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common import candidates
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
@@ -118,9 +119,9 @@ def test_same_verdict_with_clock_skew(random):
         structs.replace(line, at=line.number // 2 * 5.0, clock=random.choice(("N1", "N2")))
         for line in lines
     ]
-    reference = Follower(header, rules).follow_all(lines)
+    reference = report_of(Follower(header, rules).follow_all(lines))
     assume(reference.kind is not VerdictKind.UNDECIDED)
-    found = FactoredFollower(header, rules).follow_all(lines)
+    found = report_of(FactoredFollower(header, rules).follow_all(lines))
 
     assert (found.kind, found.explained) == (reference.kind, reference.explained)
 
@@ -130,9 +131,9 @@ def test_same_verdict_with_clock_skew(random):
 def test_a_lower_precision_never_gives_a_wrong_verdict(random, limit):
     """Past the state limit the verdict is the exact one, or undecided."""
     header, lines = random_trace(random, WINDOWS_OBSERVED_RULES)
-    exact = FactoredFollower(header, WINDOWS_OBSERVED_RULES).follow_all(lines)
+    exact = report_of(FactoredFollower(header, WINDOWS_OBSERVED_RULES).follow_all(lines))
     with patch.multiple(cell, MAX_ROWS=limit, SAMPLE_ROWS=2):
-        found = FactoredFollower(header, WINDOWS_OBSERVED_RULES).follow_all(lines)
+        found = report_of(FactoredFollower(header, WINDOWS_OBSERVED_RULES).follow_all(lines))
 
     assert VerdictKind.UNDECIDED in {found.kind, exact.kind} or (found.kind, found.explained) == (
         exact.kind,

@@ -6,6 +6,7 @@ from random import Random
 import pytest
 
 from clusckpt.files.trace_file import load_trace
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.follower import Follower
 from clusckpt.oracle.verdict import Report, VerdictKind
@@ -124,12 +125,12 @@ def test_verdict_matches_the_reference_replay(reading: Reading) -> None:
         chance = Random(seed)  # noqa: S311 - the same traces every time
         start = header(chance.choice(CLUSTERS), nodes=chance.choice((NODES, NODES[:1])))
         lines = [*_trace(chance, start, rules, 10), *[WRONG] * (seed % 2)]
-        expected = Follower(start, rules).follow_all(lines)
+        expected = report_of(Follower(start, rules).follow_all(lines))
         kinds.add(expected.kind)
 
         if expected.kind is not VerdictKind.UNDECIDED:
             assert _verdict_summary(
-                FactoredFollower(start, rules).follow_all(lines)
+                report_of(FactoredFollower(start, rules).follow_all(lines))
             ) == _verdict_summary(expected)
     assert kinds >= {VerdictKind.CONFORMS, VerdictKind.VIOLATES}
 
@@ -149,4 +150,4 @@ def test_trace_with_copies_from_any_write_is_decided(tmp_path: Path) -> None:
         parts.follow(one)
 
         assert parts.breadth <= 64
-    assert parts.report().kind is VerdictKind.CONFORMS
+    assert parts.result().kind is VerdictKind.CONFORMS

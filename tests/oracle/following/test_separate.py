@@ -3,6 +3,7 @@
 from msgspec.structs import replace
 
 from clusckpt.oracle import VerdictKind
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.cluster import (
@@ -60,7 +61,7 @@ def test_independent_resources_are_checked_separately() -> None:
     follower = FactoredFollower(HEADER, WINDOWS_OBSERVED_RULES)
     for number, name in enumerate(NAMES, 2):
         follower.follow_window((_not_restored(number, name),))
-    report = follower.report()
+    report = report_of(follower.result())
 
     assert (report.kind, report.explained) == (VerdictKind.CONFORMS, 12)
     assert [one.line for one in report.assumed] == list(range(2, 14))
@@ -72,7 +73,7 @@ def test_unordered_lines_are_checked_per_component() -> None:
     follower = FactoredFollower(replace(HEADER, skew=9.0), WINDOWS_OBSERVED_RULES)
     follower.follow_window(window)
 
-    assert follower.report().kind is VerdictKind.CONFORMS
+    assert follower.result().kind is VerdictKind.CONFORMS
 
 
 def test_line_about_several_components_merges_them() -> None:
@@ -83,7 +84,7 @@ def test_line_about_several_components_merges_them() -> None:
     for number, name in enumerate(("R0", "R1"), 4):
         seen = Observation(states={name: "Online"}, owners={f"G{name}": "N2"})
         follower.follow_window((TraceLine(number, NodeJoin("N1"), None, seen),))
-    report = follower.report()
+    report = report_of(follower.result())
 
     assert (report.kind, report.explained) == (VerdictKind.VIOLATES, 3)
     assert [one.line for one in report.violations] == [5]
@@ -94,4 +95,4 @@ def test_log_entry_about_another_component_violates() -> None:
     follower = FactoredFollower(FEW, WINDOWS_OBSERVED_RULES)
     follower.follow_window((_not_restored(2, "R0", about="R1"),))
 
-    assert follower.report().kind is VerdictKind.VIOLATES
+    assert follower.result().kind is VerdictKind.VIOLATES

@@ -123,7 +123,7 @@ def test_the_model_accepts_no_order_of_a_refuted_history(reading, is_ordinary):
             follower = (OrdinaryFollower if is_ordinary else follower_for)(trace.header, rules)
             follower._prepare_search(history)  # noqa: SLF001
             unplanned = OrderSearch(history, Plan([*history.steps], {}, may_reorder=True), follower)
-            assert unplanned.result().has_violations, seed
+            assert unplanned.result().has_rejections, seed
     assert refuted >= 5
 
 

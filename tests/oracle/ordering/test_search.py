@@ -12,6 +12,7 @@ from clusckpt.checking.decision import decision_for
 from clusckpt.checking.options import CheckOptions
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle import VerdictKind
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common.budget import work_budget
 from clusckpt.oracle.common.steps import Ordering, precedes
 from clusckpt.oracle.decision.whole_trace import BudgetedLines
@@ -144,7 +145,7 @@ def test_search_agrees_with_every_order_of_the_lines():
         trace, rules = small_history(seed, lasting_requests=False), RULEBOOKS[seed % 3]
         plain = structs.replace(trace.header, skew=None)
         is_possible = any(
-            not follower_for(plain, rules).follow_all(order).violation
+            not report_of(follower_for(plain, rules).follow_all(order)).violation
             for order in every_order(trace)
         )
         kinds.append(follower_for(trace.header, rules).follow_all(trace.lines).kind)
@@ -174,7 +175,7 @@ def test_search_agrees_with_every_order_of_the_steps(create, seeds):
         is_possible = has_accepted_order(
             create(trace.header, rules), ordering, choices, ordering.start
         )
-        report = create(trace.header, rules).follow_all(trace.lines)
+        report = report_of(create(trace.header, rules).follow_all(trace.lines))
 
         assert report.kind is (VerdictKind.CONFORMS if is_possible else VerdictKind.VIOLATES), seed
         ranks = sorted(step.rank for step in report.run if not step.planned)
@@ -225,7 +226,9 @@ def test_stale_copy_violates_however_the_logs_are_merged(shape):
 def spent(trace):
     """Return the ordinary run's verdict, and its work in units of the budget."""
     with work_budget(10**9) as budget:
-        report = OrdinaryFollower(trace.header, WINDOWS_OBSERVED_RULES).follow_all(trace.lines)
+        report = report_of(
+            OrdinaryFollower(trace.header, WINDOWS_OBSERVED_RULES).follow_all(trace.lines)
+        )
     return report.kind, budget.spent
 
 

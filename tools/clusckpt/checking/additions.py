@@ -11,6 +11,7 @@ from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.messages import quoted
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, Violation, evidence, judge
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common import Step, resource_of, rulebook_for, with_choice
 from clusckpt.oracle.decision import count_checkpoints, ordinary_report
 from clusckpt.oracle.following import TraceUnderRules, longest_delay
@@ -107,7 +108,9 @@ def _steps_to_slice(
         has_bound = header.capture_delay is not None and not checked.is_strict
         timed = [*WithCaptureDelay(subset, longest_delay(header))] if has_bound else subset
         plain = _plain_run(timed)
-        own = checked.follower(exact_header(header), checked.rules).follow_all(plain).violation
+        own = report_of(
+            checked.follower(exact_header(header), checked.rules).follow_all(plain)
+        ).violation
         if own and own.line == plain[-1].number and own.rule in rules:
             return timed, own
     last = _plain_run(steps)[-1]

@@ -45,7 +45,7 @@ def _why_no_vector(result: CheckedTrace, found: Slice) -> str:
     trace = found.trace
     if (
         result.is_strict
-        and not follower_for(trace.header, result.rules).follow_all(trace.lines).violation
+        and not follower_for(trace.header, result.rules).follow_all(trace.lines).rejection
     ):
         return "no vector: the rules allow these lines outside the ordinary run"
     return ""

@@ -17,6 +17,7 @@ from clusckpt.explain.facts import Facts, Names, Then
 from clusckpt.explain.scenarios import setting_of
 from clusckpt.explain.topology import locate
 from clusckpt.oracle import Report, VerdictKind
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common import Run, rulebook_for
 from clusckpt.oracle.following import (
     FollowerFactory,
@@ -116,9 +117,9 @@ def incident_in_trace(
     if history := history_of(header, first) and history_of(header, [*first, *rest]):
         # The first lines in time can be anywhere in the file.
         history = replace(history, steps=history.steps[: limit + 1])
-        report = follower_for(header, rules, keep_going=True).follow_all(history)
+        report = report_of(follower_for(header, rules, keep_going=True).follow_all(history))
     elif header.missing:
-        report = follower_for(header, rules, keep_going=True).follow_all(first)
+        report = report_of(follower_for(header, rules, keep_going=True).follow_all(first))
     return incident_in_run(header, first, rules, report, limit)
 
 
@@ -139,7 +140,9 @@ def incident_in_run(
         else set()
     )
     watcher = _LossWatcher(header, rules, limit, assumed)
-    found = follow_watched(create(header, rules, keep_going=True), run, [watcher]).violation
+    found = report_of(
+        follow_watched(create(header, rules, keep_going=True), run, [watcher])
+    ).violation
     if report is not None and found is not None:
         reported = {(violation.line, violation.rule) for violation in report.violations}
         if (found.line, found.rule) not in reported:
@@ -176,7 +179,7 @@ class _LossWatcher:
 
     def after(self, position: Position) -> None:
         """Find the values that are gone."""
-        self._accepted += not position.follower.has_violations
+        self._accepted += not position.follower.has_rejections
         if self._losses is not None:
             self._losses.after(position)
 
@@ -369,7 +372,7 @@ class _Losses:
     def _report(
         self, write: _Write, before: ClusterState, after: ClusterState, line: TraceLine
     ) -> None:
-        violations = self._follower.report().violations
+        violations = report_of(self._follower.result()).violations
         violated = violations[-1].rule if violations else None
         owner = after.nodes[after.owner_of(write.resource)]
         moved = fold(owner.name) != write.before.owner_of(write.resource)

@@ -5,19 +5,19 @@ The packages are the stages, and each imports only earlier ones:
 
 1. `preparation` rewrites the lines as plain events.
 2. `ordering` proposes an order for calls that overlap.
-3. `following` applies each line to every possible state. For a line that leaves none, it has
-   `blame` describe the violation.
-4. `decision` runs those stages under a policy, and gives the verdict.
-5. `explanation` shortens a violating trace, and finds what a pass has tested.
+3. `following` applies each line to every possible state, and rejects a line that leaves none.
+4. `blame` chooses the rule that a rejected line violates.
+5. `decision` runs those stages under a policy, and gives the verdict.
+6. `explanation` shortens a violating trace, and finds what a pass has tested.
 
 `common` and `verdict` have the types that they share. `evidence` compares the choices of an
 ambiguity with a trace, and `api` has the wrappers that `clusckpt` exports.
 
 To see how `check --strict` rejects docs/examples/lost-change.jsonl, read these in turn:
 `decision.whole_trace.decide`, `decision.passes.take_passes`, `BaseFollower.follow_all` in
-`following.follower`, `LineApplier.result` in `following.factored.states`, `Diagnosis.violation`
-beside it, and `blame.violations.wrong_observation`. Each subclass of the follower wraps `_follow`
-and `_apply`; `following` has a table of them.
+`following.follower`, `LineApplier.result` in `following.factored.states`, `Diagnosis.rejection`
+beside it, `following.rejection.wrong_observation`, and `blame.violations.report_of`. Each subclass
+of the follower wraps `_follow` and `_apply`; `following` has a table of them.
 
 Other packages import only from this package and its direct members, never from their modules.
 `replay` checks a trace under one reading, and `judge` under several:
@@ -46,10 +46,10 @@ from clusckpt.oracle.decision.judgement import (
     JudgementKind,
     OpenChoice,
     judge,
+    replay,
 )
 from clusckpt.oracle.decision.open_choices import with_open_choices
 from clusckpt.oracle.evidence import Evidence, evidence
-from clusckpt.oracle.following.bounds.follower import replay
 from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
 
 __all__ = [

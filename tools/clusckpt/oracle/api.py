@@ -8,7 +8,6 @@ Code inside the project calls the unchecked functions directly.
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
-from functools import partial
 from itertools import chain, islice, takewhile, tee
 from typing import Any, Final, cast
 
@@ -21,10 +20,10 @@ from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import header_of
 from clusckpt.files.trace_line import LINE_CALLS, event_of, is_extended, line_of, orders_by_time
 from clusckpt.oracle.common.policy import Policy, is_settled, rulebook_for
+from clusckpt.oracle.decision.judgement import replay as unchecked_replay
 from clusckpt.oracle.decision.live import LiveCheck
 from clusckpt.oracle.decision.passes import counted_report
-from clusckpt.oracle.following.bounds.follower import is_standard
-from clusckpt.oracle.following.bounds.follower import replay as unchecked_replay
+from clusckpt.oracle.following.factory import follower_for_any_rules, is_standard
 from clusckpt.oracle.preparation.capture_delay import with_stated_delay
 from clusckpt.oracle.preparation.history import history_of
 from clusckpt.oracle.preparation.refused_writes import without_refused_writes
@@ -197,7 +196,7 @@ def _replay_own_clauses(
         lines = chain(first, again)
     every = tuple(without_refused_writes(header, tuple(lines)))
     timed = with_stated_delay(header, history_of(header, every) or every)
-    return counted_report(partial(unchecked_replay, header, rules=rules), timed)
+    return counted_report(follower_for_any_rules(header, rules), timed)
 
 
 def rulebook(reading: Reading) -> Rulebook:

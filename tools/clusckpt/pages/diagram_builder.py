@@ -7,6 +7,7 @@ from typing import Final
 
 from clusckpt.files.messages import shortened
 from clusckpt.oracle import Violation
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common import (
     Candidate,
     OutOfWork,
@@ -91,9 +92,9 @@ def replay_lines(
         if _has_ended(follower):
             yield ReplayedLine(line, is_followed=False)
             continue
-        before, known = () if is_sample else possible, len(follower.report().violations)
+        before, known = () if is_sample else possible, len(follower.result().rejections)
         follower.follow(line)
-        violations = follower.report().violations[known:]
+        violations = report_of(follower.result()).violations[known:]
         possible, is_sample = _possible_states(follower)
         if violations:
             allowed = () if is_sample else _nearest_allowed(before, line, rules)

@@ -7,6 +7,7 @@ from unittest.mock import patch
 from rpds import HashTrieMap
 
 from clusckpt import VerdictKind
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common import candidates
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
@@ -55,8 +56,8 @@ def random_rules(random, name):
 
 def compare(header, lines, rules):
     """Assert equal verdicts, and equal states after the lines that the reference accepts."""
-    reference = Follower(header, rules).follow_all(lines)
-    found = FactoredFollower(header, rules, keep_going=True).follow_all(lines)
+    reference = report_of(Follower(header, rules).follow_all(lines))
+    found = report_of(FactoredFollower(header, rules, keep_going=True).follow_all(lines))
     accepted = lines[: reference.explained]
     plain, factored = Follower(header, rules), FactoredFollower(header, rules, thorough=True)
 
@@ -65,7 +66,7 @@ def compare(header, lines, rules):
         return reference, found
     assert (found.kind, found.explained) == (reference.kind, reference.explained)
     # With an iterator it cannot look ahead, so it keeps every backup.
-    assert factored.follow_all(iter(accepted)) == plain.follow_all(accepted)
+    assert report_of(factored.follow_all(iter(accepted))) == report_of(plain.follow_all(accepted))
     with patch.object(candidates, "MAX_CANDIDATES", 4096):
         expected = {relaxed(known.state) for known in candidates.closure(plain.candidates, rules)}
     assert factored.inspect(every_state, TraceLine(0, CaptureDelayPasses())) == expected

@@ -8,15 +8,13 @@ reported first if the restore evidently took place: the node has data that it di
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from clusckpt.oracle.blame.rules import can_affect, changes_at
 from clusckpt.oracle.common.calls import is_online_trigger
-from clusckpt.oracle.common.candidates import Candidate
+from clusckpt.oracle.common.candidates import Candidate, can_affect, changes_at
 from clusckpt.oracle.verdict import Mismatch, OtherRule
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import RegistryKey, find, key_path, observed_matches, value_of
 from clusckpt_model.rules import Part
-from clusckpt_model.rules.clause import Where
-from clusckpt_model.state import Checkpoint, ClusterState
+from clusckpt_model.state import Checkpoint
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, ObservedKey, TraceLine
@@ -68,29 +66,6 @@ def _has_started(candidate: Candidate, name: Folded) -> bool:
         rule is not RuleID.DELETED_WITH_RESOURCE  # the rule of its creation
         for rule in changes_at(candidate.provenance, Part.STATE, name, None)
     )
-
-
-def is_unrestored(state: ClusterState, mismatch: Mismatch) -> bool:
-    """Return whether a wrong key or container belongs to a resource that has yet to restore it."""
-    if mismatch.part not in (Part.REGISTRY, Part.CONTAINER):
-        return False
-    for resource in state.resources.values():
-        group = state.groups[resource.group]
-        is_coming = group.target == mismatch.subject or not state.nodes[group.owner].up
-        is_stopped = group.owner == mismatch.subject and resource.state is not ResourceState.ONLINE
-        if any(
-            is_coming or (is_stopped and entry.name not in resource.restored)
-            for entry in resource.checkpoints.values()
-            if _may_write(entry, mismatch.where)
-        ):
-            return True
-    return False
-
-
-def _may_write(entry: Checkpoint, where: Where) -> bool:
-    if isinstance(where, tuple):
-        return bool(entry.root) and overlap(entry.folded_root, where)
-    return not entry.root
 
 
 class WrongKey:

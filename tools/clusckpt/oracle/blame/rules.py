@@ -10,10 +10,10 @@ from types import MappingProxyType
 from typing import Final
 
 from clusckpt.oracle.common.calls import is_online_trigger
-from clusckpt.oracle.common.candidates import Candidate, Provenance
+from clusckpt.oracle.common.candidates import Candidate, Provenance, can_affect, changes_at
 from clusckpt.oracle.verdict import Mismatch
 from clusckpt_model.containers import container_id
-from clusckpt_model.names import Folded, fold, fold_path, lies_under, overlap, parse_path
+from clusckpt_model.names import Folded, fold, fold_path, lies_under, parse_path
 from clusckpt_model.registry import canonical
 from clusckpt_model.rules import Part
 from clusckpt_model.rules.clause import Where
@@ -115,12 +115,6 @@ def rule_of_mismatch(
     if restored_over and RuleID.OFFLINE_OVERWRITTEN in rules[-2:]:
         return RuleID.OFFLINE_OVERWRITTEN
     return rules[-1]
-
-
-def changes_at(provenance: Provenance, part: Part, subject: Folded, where: Where) -> list[RuleID]:
-    """Return the rules of the recorded changes that can be visible at a place, oldest first."""
-    changes = sorted(provenance.rules(part, subject), key=lambda change: change[0])
-    return [rule for _, changed, rule in changes if can_affect(changed, where)]
 
 
 def rule_of_removal(provenance: Provenance, mismatch: Mismatch) -> RuleID | None:
@@ -266,15 +260,6 @@ def _rule_of_copy(event: events.Event | None, where: Where) -> RuleID | None:
         is_gone = f"{where.folded}\\".startswith(f"{fold(event.key)}\\")
         return RuleID.ROOT_DELETED if is_gone else None
     return _UNCHANGED_COPY_RULES.get(type(event))
-
-
-def can_affect(changed: Where, seen: Where) -> bool:
-    """Return whether a change at one location can be visible at another."""
-    if changed is None or seen is None:
-        return True
-    if isinstance(changed, tuple) and isinstance(seen, tuple):
-        return overlap(changed, seen)
-    return changed == seen
 
 
 _SUBSTITUTES: Final[Mapping[RuleID, RuleID]] = MappingProxyType(

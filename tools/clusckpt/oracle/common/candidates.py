@@ -11,7 +11,7 @@ from rpds import HashTrieMap
 
 from clusckpt.oracle.common.budget import spend
 from clusckpt.oracle.common.partial_order import ample_steps
-from clusckpt_model.names import Folded
+from clusckpt_model.names import Folded, overlap
 from clusckpt_model.registry import RegistryKey
 from clusckpt_model.rules import Change, LogEntry, Part, Rulebook
 from clusckpt_model.rules.clause import Where
@@ -223,3 +223,18 @@ def _outcome_sort_key(outcome: Outcome) -> tuple[int, str, str, list[Folded]]:
         for move in outcome.moves
     ]
     return outcome.status.value, repr(moves), repr(outcome.changes), persistent_names(outcome.state)
+
+
+def changes_at(provenance: Provenance, part: Part, subject: Folded, where: Where) -> list[RuleID]:
+    """Return the rules of the recorded changes that can be visible at a place, oldest first."""
+    changes = sorted(provenance.rules(part, subject), key=lambda change: change[0])
+    return [rule for _, changed, rule in changes if can_affect(changed, where)]
+
+
+def can_affect(changed: Where, seen: Where) -> bool:
+    """Return whether a change at one location can be visible at another."""
+    if changed is None or seen is None:
+        return True
+    if isinstance(changed, tuple) and isinstance(seen, tuple):
+        return overlap(changed, seen)
+    return changed == seen

@@ -5,8 +5,9 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
 
+from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.policy import rulebook_for
-from clusckpt.oracle.following.factory import follower_for
+from clusckpt.oracle.following.factory import follower_for, follower_for_any_rules
 from clusckpt.oracle.preparation.history import history_of
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.rules import Rulebook
@@ -160,10 +161,18 @@ def reports_by_reading(
     }
     history = history_of(header, lines)
     if history or len(followers) == 1:
-        return {name: follower.follow_all(history or lines) for name, follower in followers.items()}
+        return {
+            name: report_of(follower.follow_all(history or lines))
+            for name, follower in followers.items()
+        }
     for line in lines if followers else ():
         for follower in followers.values():
             follower.follow(line)
         if all(follower.has_ended for follower in followers.values()):
             break
-    return {name: follower.report() for name, follower in followers.items()}
+    return {name: report_of(follower.result()) for name, follower in followers.items()}
+
+
+def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Report:
+    """Check a trace until its end, its first violation, or a limit that leaves it undecided."""
+    return report_of(follower_for_any_rules(header, rules).follow_all(lines))

@@ -5,6 +5,7 @@ from contextlib import nullcontext, suppress
 from dataclasses import replace
 
 from clusckpt.files.trace_line import is_extended
+from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.common.policy import Policy
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind
@@ -62,7 +63,7 @@ class LiveCheck:
     def is_rejected(self) -> bool:
         """Whether no run explains the lines under any rulebook, whatever comes later."""
         followers = self.followers.values()
-        return not self.is_history and all(follower.has_violations for follower in followers)
+        return not self.is_history and all(follower.has_rejections for follower in followers)
 
     def follow(self, line: TraceLine) -> None:
         """Append a line to the trace and check it."""
@@ -106,9 +107,9 @@ class LiveCheck:
 
     def _adopt_choices(self, reconsider: Reconsider) -> None:
         for name, follower in self.followers.items():
-            if not follower.has_violations or name in self._verdicts:
+            if not follower.has_rejections or name in self._verdicts:
                 continue
-            other = reconsider(self.rulebooks[name], self.trace, follower.report())
+            other = reconsider(self.rulebooks[name], self.trace, report_of(follower.result()))
             if isinstance(other, Report):
                 self._verdicts[name] = other
                 continue
@@ -131,7 +132,7 @@ class LiveCheck:
     @property
     def judgement(self) -> Judgement:
         """The verdict on the lines so far."""
-        reports = {name: follower.report() for name, follower in self.followers.items()}
+        reports = {name: report_of(follower.result()) for name, follower in self.followers.items()}
         found, policy = Judgement(reports | self._verdicts, tuple(reports)), self.policy
         # The followers know neither the ordinary run nor the times of lines.
         if not (self.is_history or policy.strict) and self.header.capture_delay is None:

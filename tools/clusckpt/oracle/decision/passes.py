@@ -14,9 +14,12 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
+from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.policy import is_settled
 from clusckpt.oracle.common.steps import Run
+from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factory import FollowerFactory, follower_for
+from clusckpt.oracle.following.follower import Follower
 from clusckpt.oracle.following.ordinary.follower import (
     OrdinaryFollower,
     TraceUnderRules,
@@ -130,7 +133,7 @@ def _full(found: Findings) -> None:
     if (found.is_strict and ordinary.violation) or binds_every_run(run, ordinary):
         return
     lines = with_stated_delay(run.header, run.lines)
-    report = counted_report(follower_for(run.header, run.rules, keep_going=True).follow_all, lines)
+    report = counted_report(follower_for(run.header, run.rules, keep_going=True), lines)
     if report.violation or not found.is_strict:
         found.full, found.follower = report, follower_for
     if is_ordinary:
@@ -190,17 +193,15 @@ def ordinary_report(run: TraceUnderRules) -> Report:
 
 
 def _report(follower: OrdinaryFollower, run: TraceUnderRules) -> Report:
-    return counted_report(follower.follow_all, run.lines)
+    return counted_report(follower, run.lines)
 
 
-def counted_report(
-    follow: Callable[[Iterable[TraceLine]], Report], lines: Iterable[TraceLine]
-) -> Report:
+def counted_report(follower: Follower | ProductFollower, lines: Iterable[TraceLine]) -> Report:
     """Return a follower's report, in which inserted lines are not counted."""
     if isinstance(lines, History | Run):
-        return follow(lines)
+        return report_of(follower.follow_all(lines))
     counted = _Counted(lines)
-    return counted.recounted(follow(counted))
+    return counted.recounted(report_of(follower.follow_all(counted)))
 
 
 def shared_quick_pass(runs: Sequence[TraceUnderRules]) -> dict[str, Report]:
@@ -216,7 +217,7 @@ def shared_quick_pass(runs: Sequence[TraceUnderRules]) -> dict[str, Report]:
             follower.follow(line)
         if line.observed and all(follower.has_ended for follower in followers):
             break
-    reports = [follower.report() for follower in followers]
+    reports = [report_of(follower.result()) for follower in followers]
     return {
         report.reading: lines.recounted(report)
         for report in reports

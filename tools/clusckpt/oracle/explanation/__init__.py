@@ -1,4 +1,4 @@
-"""Stage 5: add to a verdict what a report shows. No earlier stage imports this one.
+"""Stage 6: add to a verdict what a report shows. No earlier stage imports this one.
 
 `minimization` reduces a violating trace to the lines that matter. `rule_coverage` and `basis` find
 what a pass has tested.

@@ -7,6 +7,7 @@ from typing import Final
 
 from msgspec import structs
 
+from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.explanation.rule_coverage import RuleCoverage, has_service_status
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factory import (
@@ -69,7 +70,9 @@ def verdict_basis(
         create: creates the follower that accepted them.
     """
     watcher = _BasisWatcher(header, rules)
-    report = follow_watched(create(structs.replace(header, missing=()), rules), lines, [watcher])
+    report = report_of(
+        follow_watched(create(structs.replace(header, missing=()), rules), lines, [watcher])
+    )
     return None if report.violation else watcher.basis(lines)
 
 
@@ -112,7 +115,7 @@ class _BasisWatcher:
         if line.observed is not None:
             self._unread = _still_unread(self._unread, line.observed)
         self._coverage.add(line, [(follower, self._rules)])
-        self.is_done = follower.has_violations
+        self.is_done = follower.has_rejections
 
     def finish(self, follower: ProductFollower) -> None:
         """Note that every line was examined."""

@@ -12,8 +12,8 @@ from itertools import chain
 from typing import Final
 
 from clusckpt.files.trace_line import has_succeeded
-from clusckpt.oracle.blame.rules import can_affect
-from clusckpt.oracle.common.candidates import Candidate
+from clusckpt.oracle.blame.violations import report_of
+from clusckpt.oracle.common.candidates import Candidate, can_affect
 from clusckpt.oracle.explanation.wrong_copies import Host, Slot, WrongCopies
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factored.provenance import Witness
@@ -480,7 +480,7 @@ def rules_tested(trace: Trace, rules: Rulebook) -> frozenset[RuleID]:
         if follower.has_ended or follower.is_undecided:
             break
         coverage.add(line, [(follower, rules)])
-    violation = follower.report().violation
+    violation = report_of(follower.result()).violation
     return frozenset(coverage.rules if violation is None else coverage.rules | {violation.rule})
 
 

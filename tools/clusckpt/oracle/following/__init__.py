@@ -1,6 +1,6 @@
 """Stage 3: follow the lines on the model, and keep every state that explains them.
 
-A *follower* consumes a trace line by line. A line that leaves it no state is a violation. Start
+A *follower* consumes a trace line by line, and *rejects* a line that leaves it no state. Start
 with `follower`, which has the loop, and `explicit.line`, which applies a line to listed states.
 
 | Class | Module | Follows |
@@ -11,6 +11,7 @@ with `follower`, which has the loop, and `explicit.line`, which applies a line t
 | `OrdinaryFollower` | `ordinary.follower` | only the ordinary run |
 
 `missing` extends them to logs that omit events, and `factory` chooses one for a trace.
+`rejection` has what they return: the observed and the allowed values, but no rule.
 """
 
 from clusckpt.oracle.following.bounds.follower import FactoredFollower

@@ -5,6 +5,7 @@ because reading the states applies deferred writes early, which can cost precisi
 """
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from typing import Protocol
 
 from clusckpt.files.secondary_output import secondary_output
@@ -12,9 +13,9 @@ from clusckpt.oracle.common.policy import is_settled
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.factored.follower import ProductFollower
-from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
-from clusckpt.oracle.verdict import Report
-from clusckpt_model.rules import Rulebook
+from clusckpt.oracle.following.follower import UNDECIDED_ERRORS, Follower
+from clusckpt.oracle.following.rejection import FollowerResult
+from clusckpt_model.rules import Rulebook, rulebook
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats.events import (
     OfflineClusterResource,
@@ -37,6 +38,18 @@ class FollowerFactory(Protocol):
 def follower_for(header: Header, rules: Rulebook, *, keep_going: bool = False) -> FactoredFollower:
     """Return a follower that knows whether the header guarantees that no resource is pending."""
     return FactoredFollower(header, rules, keep_going=keep_going, settled=is_settled(header))
+
+
+def is_standard(rules: Rulebook) -> bool:
+    """Return whether a rulebook has only the clauses of its reading."""
+    return replace(rules, of_product=False, may_skip_early_restores=False) == rulebook(
+        rules.reading
+    )
+
+
+def follower_for_any_rules(header: Header, rules: Rulebook) -> Follower | FactoredFollower:
+    """Like `follower_for`. A rulebook with clauses of its own cannot be followed root by root."""
+    return follower_for(header, rules) if is_standard(rules) else Follower(header, rules)
 
 
 class Position:
@@ -93,24 +106,24 @@ class Watcher(Protocol):
 
 def follow_watched(
     follower: ProductFollower, lines: Iterable[TraceLine], watchers: Sequence[Watcher]
-) -> Report:
-    """Replay lines of known order until the watchers are done; return the report so far."""
+) -> FollowerResult:
+    """Replay lines of known order until the watchers are done; return the result so far."""
     follower.can_reread(lines)
     rest, position = iter(lines), None
     while watchers := [watcher for watcher in watchers if not watcher.is_done]:
         line = next(rest, None)
         if line is None:
             _notify(watchers, "finish", follower)
-            return follower.report()
+            return follower.result()
         _notify(watchers, "before", Position(follower, line, position))
         follower.follow(line)
         if follower.has_ended:
-            return follower.report()
+            return follower.result()
         if follower.is_undecided:
             break
         position = Position(follower, line)
         _notify(watchers, "after", position)
-    return follower.report()
+    return follower.result()
 
 
 def _notify(watchers: Sequence[Watcher], method: str, argument: object) -> None:

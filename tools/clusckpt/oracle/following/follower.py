@@ -17,7 +17,6 @@ from typing import Any, Final, Generic, Self, TypeVar, cast
 
 from msgspec.structs import replace
 
-from clusckpt.oracle.blame.violations import overlapping_lifetimes
 from clusckpt.oracle.common import steps
 from clusckpt.oracle.common.budget import OutOfWork, is_out_of_work, out_of_work_message
 from clusckpt.oracle.common.candidates import (
@@ -39,11 +38,12 @@ from clusckpt.oracle.following.missing.run import (
     apply_with_inference,
     assumptions_of,
 )
+from clusckpt.oracle.following.rejection import FollowerResult, Rejection, overlapping_lifetimes
 from clusckpt.oracle.ordering.plan import Plan, plans_for
 from clusckpt.oracle.ordering.search import OrderSearch
 from clusckpt.oracle.ordering.stays import Semantics
 from clusckpt.oracle.preparation.history import History, history_of
-from clusckpt.oracle.verdict import Report, VerdictKind, Violation
+from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded
 from clusckpt_model.rules import Rulebook
@@ -79,7 +79,7 @@ class Progress(Generic[States]):
     states: States
     log: IncompleteLog
     explained: int = 0
-    violations: tuple[Violation, ...] = ()
+    rejections: tuple[Rejection, ...] = ()
     why_undecided: str = ""
     last_observation: Observation | None = None
     calls: Mapping[int, Folded] = field(default_factory=dict)
@@ -101,26 +101,26 @@ class BaseFollower(ABC, Generic[States]):
     ) -> None:
         """Start with the cluster of the header."""
         self._header, self._rules = header, rules
-        self._max_violations = MAX_VIOLATIONS if keep_going else 1
+        self._max_rejections = MAX_VIOLATIONS if keep_going else 1
         self._now = now
 
     @property
     def has_ended(self) -> bool:
-        """Whether the report is final: it is undecided or has reached the violation limit."""
-        return bool(self._now.why_undecided) or len(self._now.violations) >= self._max_violations
+        """Whether the result is final: it is undecided or has reached the violation limit."""
+        return bool(self._now.why_undecided) or len(self._now.rejections) >= self._max_rejections
 
     @property
-    def has_violations(self) -> bool:
+    def has_rejections(self) -> bool:
         """Whether any line so far violates a rule."""
-        return bool(self._now.violations)
+        return bool(self._now.rejections)
 
     @property
     def breadth(self) -> int:
         """The size of the state set, as a measure of the work that one more line takes."""
         return self._now.states.breadth
 
-    def violation_if_next(self, line: TraceLine) -> Violation | None:
-        """Return the violation that a line would cause if it came next, without consuming it.
+    def rejection_if_next(self, line: TraceLine) -> Rejection | None:
+        """Return the rejection that a line would cause if it came next, without consuming it.
 
         Raises:
             TooManyCandidates: if the number of possible states exceeds the limit.
@@ -129,10 +129,10 @@ class BaseFollower(ABC, Generic[States]):
         return self._apply(line)[1]
 
     def follow(self, line: TraceLine) -> None:
-        """Check one more line or step, unless the report is final."""
+        """Check one more line or step, unless the result is final."""
         if isinstance(line, steps.Step) and line.overlap and not self.has_ended:
-            self._now.violations += (overlapping_lifetimes(line),)
-            self._max_violations = 1  # No state of the model is near such a cluster.
+            self._now.rejections += (overlapping_lifetimes(line),)
+            self._max_rejections = 1  # No state of the model is near such a cluster.
         if isinstance(line, steps.Step) and (line.opens or line.closes):
             calls = self._now.calls = dict(self._now.calls)
             if line.opens:
@@ -148,24 +148,24 @@ class BaseFollower(ABC, Generic[States]):
             self.follow_window((line,))
             return
         try:
-            states, violation = self._apply(line)
+            states, rejection = self._apply(line)
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
             return
         self._now.states, self._now.last_observation = states, line.observed
-        if violation is not None:
-            self._now.violations += (violation,)
-        self._now.explained += not self._now.violations
+        if rejection is not None:
+            self._now.rejections += (rejection,)
+        self._now.explained += not self._now.rejections
 
-    def _apply(self, line: TraceLine) -> tuple[States, Violation | None]:
+    def _apply(self, line: TraceLine) -> tuple[States, Rejection | None]:
         return self._attempt(partial(self._after, line), [line])
 
-    def _after(self, line: TraceLine, states: States) -> tuple[States, Violation | None]:
-        """Return the states after a line, and the violation if none matches."""
+    def _after(self, line: TraceLine, states: States) -> tuple[States, Rejection | None]:
+        """Return the states after a line, and the rejection if none matches."""
         return states.after(line, self._now.last_observation)
 
-    def follow_all(self, lines: Iterable[TraceLine]) -> Report:
-        """Check a trace until its report is final, and return the report."""
+    def follow_all(self, lines: Iterable[TraceLine]) -> FollowerResult:
+        """Check a trace until its result is final, and return the result."""
         history = self._history_of(lines)
         if history and self._header.missing:
             return self._follow_incomplete(history)
@@ -179,14 +179,14 @@ class BaseFollower(ABC, Generic[States]):
                 search = OrderSearch(history, plan, self)
                 if last := search.result():
                     self._now = last._now  # noqa: SLF001
-                    return self.report().of_run(search.order)
+                    return self.result().of_run(search.order)
         lines = steps.Run(history) if history else lines
         self.can_reread(lines)
         for line in lines:
             self.follow(line)
             if self.has_ended:
                 break
-        return self.report().of_run(lines) if isinstance(lines, steps.Run) else self.report()
+        return self.result().of_run(lines) if isinstance(lines, steps.Run) else self.result()
 
     def _history_of(self, lines: Iterable[TraceLine]) -> History | None:
         return history_of(self._header, lines)
@@ -200,11 +200,11 @@ class BaseFollower(ABC, Generic[States]):
     def _accepted_order(self, part: History) -> tuple[Sequence[steps.Step], steps.Step | None]:
         """Search the orders of a part of a history; see `ModelSearch`."""
         start = self.trial()
-        start._max_violations = 1  # noqa: SLF001
+        start._max_rejections = 1  # noqa: SLF001
         search = OrderSearch(part, Plan([*part.steps], {}, may_reorder=True), start)
-        report = (search.result() or start).report()
-        count = report.explained
-        return search.order[:count], search.order[count] if report.violation else None
+        result = (search.result() or start).result()
+        count = result.explained
+        return search.order[:count], search.order[count] if result.rejection else None
 
     def _prepare_search(self, history: History) -> None:
         """Get ready to be forked, and to follow the steps of a history in any order."""
@@ -215,9 +215,9 @@ class BaseFollower(ABC, Generic[States]):
         return self._now.why_undecided
 
     @property
-    def rejections(self) -> int:
+    def unaccepted(self) -> int:
         """How many lines were not accepted."""
-        return len(self._now.violations) + bool(self._now.why_undecided)
+        return len(self._now.rejections) + bool(self._now.why_undecided)
 
     def fork(self) -> Self:
         """Return a follower that continues from here without affecting this one."""
@@ -238,24 +238,24 @@ class BaseFollower(ABC, Generic[States]):
         """Remember the states at a place of a search, and return whether any is new there."""
 
     def leave_undecided(self, why_undecided: str) -> None:
-        """Turn the last violation into a part of the reason for an undecided verdict."""
-        *earlier, last = self._now.violations
-        self._now.violations = tuple(earlier)
+        """Turn the last rejection into a part of the reason for an undecided verdict."""
+        *earlier, last = self._now.rejections
+        self._now.rejections = tuple(earlier)
         self._now.why_undecided = (
             f"{why_undecided}; in one order, line {last.line} {last.comparison}"
         )
 
-    def _follow_incomplete(self, history: History) -> Report:
+    def _follow_incomplete(self, history: History) -> FollowerResult:
         """Check a history with missing events. Each call takes effect, and does so at once."""
         taken = [step for step in history.steps if not step.closes]
         for window in steps.windows(taken):
             self.follow_window(window)
-        if history.variants and self._now.violations:
-            self._now.why_undecided = VARIANTS_WITH_MISSING.format(self._now.violations[0].line)
-            self._now.violations = ()
+        if history.variants and self._now.rejections:
+            self._now.why_undecided = VARIANTS_WITH_MISSING.format(self._now.rejections[0].line)
+            self._now.rejections = ()
         log = self._now.log
         places = dict.fromkeys([*(step.index for step in log.run), *range(len(taken))])
-        return self.report().of_run([taken[place] for place in places])
+        return self.result().of_run([taken[place] for place in places])
 
     def follow_window(self, window: Sequence[TraceLine]) -> None:
         """Check lines of unknown order in a log with missing events; see `missing`."""
@@ -272,7 +272,7 @@ class BaseFollower(ABC, Generic[States]):
             if found is not None:
                 self._now.states, self._now.last_observation = found[0], line.observed
                 log.run.append(found[1])
-                self._now.explained += not self._now.violations
+                self._now.explained += not self._now.rejections
             elif self._recover(index) or self.has_ended:
                 return
 
@@ -285,18 +285,18 @@ class BaseFollower(ABC, Generic[States]):
     def _recover(self, index: int) -> bool:
         """Handle a line that the run rejects. Return whether another run explains every line."""
         log, line = self._now.log, self._now.log.lines[index]
-        violation = None
+        rejection = None
         with suppress(*UNDECIDED_ERRORS):
             # A subclass may have accepted lines on its own, and then the log is not whole.
-            if self._now.explained == index or self._now.violations:
-                violation = log.impossible_observation(log.lines[index:], self.violation_if_next)
-            if not violation and self._now.explained == index and not self._now.violations:
-                is_explained, violation = self._search(index)
+            if self._now.explained == index or self._now.rejections:
+                rejection = log.impossible_observation(log.lines[index:], self.rejection_if_next)
+            if not rejection and self._now.explained == index and not self._now.rejections:
+                is_explained, rejection = self._search(index)
                 if is_explained:
                     return True
-        if violation is not None:
-            self._now.violations += (violation,)
-            if violation.line == line.number:
+        if rejection is not None:
+            self._now.rejections += (rejection,)
+            if rejection.line == line.number:
                 with suppress(*UNDECIDED_ERRORS):
                     self._now.states, self._now.last_observation = (
                         self._apply(line)[0],
@@ -309,22 +309,22 @@ class BaseFollower(ABC, Generic[States]):
         )
         return False
 
-    def _search(self, index: int) -> tuple[bool, Violation | None]:
+    def _search(self, index: int) -> tuple[bool, Rejection | None]:
         """Search from the start. Return whether a run was found, or else a proven violation."""
         log, header = self._now.log, self._header
         if not log.start_search():
             return False, None
-        if violation := log.control_violation(
+        if rejection := log.control_rejection(
             lambda bare, lines: self._restarted(bare).follow_all(lines)
         ):
-            return False, violation
+            return False, rejection
         if self._backtrack(lambda start: backtrack(start, header, log.lines, log.run, index)):
             return True, None
         if not can_enumerate(header, log.lines):
             return False, None
         run = shortest_run(header, log.lines, self._rules)
         if run is None:
-            return False, self.violation_if_next(log.lines[index])
+            return False, self.rejection_if_next(log.lines[index])
         return self._replace_run(lambda start: log.replayed(start, run)), None
 
     def _backtrack(self, search: RunSearch[States]) -> bool:
@@ -344,7 +344,7 @@ class BaseFollower(ABC, Generic[States]):
     def _restarted(self, header: Header) -> Self:
         """Return a follower of the same kind at the start of a trace."""
         create = cast("Callable[..., Self]", type(self))
-        return create(header, self._rules, keep_going=self._max_violations > 1)
+        return create(header, self._rules, keep_going=self._max_rejections > 1)
 
     def _attempt(self, operation: Callable[[States], _T], _lines: Sequence[TraceLine], /) -> _T:
         """Run an operation that applies some lines to the current states."""
@@ -362,15 +362,15 @@ class BaseFollower(ABC, Generic[States]):
     def _would_decide(self, reason: Exception, line: TraceLine, /) -> str:
         """Return advice on how to get a verdict for a trace that is undecided at a line."""
 
-    def report(self) -> Report:
+    def result(self) -> FollowerResult:
         """Return the verdict on the lines so far."""
         kind = VerdictKind.UNDECIDED if self._now.why_undecided else VerdictKind.CONFORMS
-        return Report(
+        return FollowerResult(
             self._rules.reading.name,
-            VerdictKind.VIOLATES if self._now.violations else kind,
+            VerdictKind.VIOLATES if self._now.rejections else kind,
             self._now.explained,
-            self._now.violations,
-            "" if self._now.violations else self._now.why_undecided,
+            self._now.rejections,
+            "" if self._now.rejections else self._now.why_undecided,
             tuple(
                 sorted(
                     assumptions_of(self._now.log.run, self._now.log.lines), key=attrgetter("line")
@@ -415,7 +415,7 @@ class Follower(BaseFollower[ExplicitStates]):
         ]
         states = {**dict.fromkeys(unseen, ONLINE), **seen.states}
         try:
-            self.violation_if_next(replace(line, observed=replace(seen, states=states)))
+            self.rejection_if_next(replace(line, observed=replace(seen, states=states)))
         except UNDECIDED_ERRORS:
             return too_many_states_message(line)
         return too_many_states_message(line, unseen)

@@ -43,7 +43,7 @@ class StepFollower(Protocol):
         """Why the verdict is undecided, if it is."""
 
     @property
-    def rejections(self) -> int:
+    def unaccepted(self) -> int:
         """How many lines were not accepted."""
 
     def follow(self, line: TraceLine) -> None:
@@ -85,18 +85,18 @@ class OrderSearch(Generic[_F]):
         """Return the follower after the step that ends its report; None to try the next plan."""
         order = self.order
         position, follower = self._restart()
-        rejections, saved_at = follower.rejections, position
+        unaccepted, saved_at = follower.unaccepted, position
         while position < len(order):
             step = order[position]
             if refuted := step if step.overlap else self._plan.refuted.get(step.rank):
                 # The report ends here, because what follows would depend on the order.
                 (last := follower.fork()).follow(refuted)
-                if last.rejections > rejections:
+                if last.unaccepted > unaccepted:
                     order[position] = refuted
                     return last
             follower.follow(step)
             position += 1
-            if follower.rejections == rejections:
+            if follower.unaccepted == unaccepted:
                 # A copy between writes includes their whole burst, so those get ever rarer.
                 is_local = step.event.traits.origin == "application"
                 distance = _SAVE_EVERY + is_local * position // _MAX_SAVED
@@ -113,8 +113,8 @@ class OrderSearch(Generic[_F]):
                 # The violation is a fact from now on, and so is the order before it.
                 self._saved = [(position, follower)]
             position, follower = self._restart()
-            rejections, saved_at = follower.rejections, position
-        return None if self._plan.refuted and not follower.rejections else follower
+            unaccepted, saved_at = follower.unaccepted, position
+        return None if self._plan.refuted and not follower.unaccepted else follower
 
     def _restart(self) -> tuple[int, _F]:
         position, follower = self._saved[-1]
@@ -229,12 +229,12 @@ class _DepthFirst:
 
     def _accepts(self, follower: StepFollower, step: Step) -> bool:
         spend(10)
-        rejections = follower.rejections
+        unaccepted = follower.unaccepted
         follower.follow(step)
         if is_out_of_work():
             raise OutOfWork
         self.doubt = self.doubt or follower.why_undecided
-        return follower.rejections == rejections
+        return follower.unaccepted == unaccepted
 
     def _moves(self, follower: StepFollower, prefix: Prefix) -> list[tuple[Step, Prefix]]:
         """Return the steps that can come next, the most likely last."""

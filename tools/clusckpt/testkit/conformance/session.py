@@ -15,6 +15,7 @@ from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
+from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following import FactoredFollower
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution, is_undecided
 from clusckpt.testkit.conformance.execution import (
@@ -180,7 +181,7 @@ class Session:
     def replay(self, trace: Trace, rules: Rulebook) -> Report:
         """Check a recorded trace of this system against a rulebook."""
         follower = FactoredFollower(trace.header, rules, settled=True)
-        return follower.without_snapshots().follow_all(trace.lines)
+        return report_of(follower.without_snapshots().follow_all(trace.lines))
 
     def own_choices(self, reading: Reading) -> dict[AmbiguityID, str]:
         """Return the open choices in which the system has differed from a reading."""

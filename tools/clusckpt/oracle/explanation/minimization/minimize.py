@@ -26,7 +26,7 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.oracle.blame.key_differences import EXCERPT
+from clusckpt.oracle.blame.violations import report_of, violation_of
 from clusckpt.oracle.common.budget import is_out_of_work
 from clusckpt.oracle.decision.open_choices import count_checkpoints
 from clusckpt.oracle.explanation.minimization.dependencies import Subtrace, connected_subtraces
@@ -50,6 +50,7 @@ from clusckpt.oracle.explanation.minimization.trials import (
 from clusckpt.oracle.explanation.observation_text import describe_observation
 from clusckpt.oracle.following.factory import FollowerFactory, follower_for
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
+from clusckpt.oracle.following.key_differences import EXCERPT
 from clusckpt.oracle.verdict import Slice, VerdictKind, Violation
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Rulebook
@@ -245,7 +246,7 @@ def minimize_trace(
 
 
 def _violation(header: Header, lines: Lines, trials: TrialRunner) -> Violation | None:
-    return trials.follower(header, trials.rules).follow_all(lines).violation
+    return report_of(trials.follower(header, trials.rules).follow_all(lines)).violation
 
 
 def _related_trace(header: Header, trace: Iterable[TraceLine], trials: TrialRunner) -> Trace | None:
@@ -356,9 +357,8 @@ class _Slicer:
 
         def still_violates(kept: Iterable[ResultPath]) -> bool:
             with suppress(*UNDECIDED_ERRORS):
-                return wanted.is_reproduced_by(
-                    follower.violation_if_next(keep_results(last, [*kept]))
-                )
+                rejection = follower.rejection_if_next(keep_results(last, [*kept]))
+                return wanted.is_reproduced_by(rejection and violation_of(rejection))
             return False
 
         if follower.has_ended or not still_violates(result_paths(last)):

@@ -17,6 +17,7 @@ from clusckpt.files.trace_checks import (
     header_faults,
     observation_faults,
 )
+from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import is_out_of_work
 from clusckpt.oracle.decision.open_choices import count_checkpoints
 from clusckpt.oracle.following.factory import FollowerFactory, follower_for
@@ -212,7 +213,7 @@ class TrialRunner:
                 break
         if is_out_of_work():
             raise BudgetExhausted
-        report = follower.report()
+        report = report_of(follower.result())
         return TrialResult(report.kind, report.violation)
 
     def leave_one_out(

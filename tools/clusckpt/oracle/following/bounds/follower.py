@@ -25,16 +25,15 @@ from clusckpt.oracle.common.budget import (
     spend,
 )
 from clusckpt.oracle.common.candidates import NoLikelyState
-from clusckpt.oracle.common.policy import is_settled
 from clusckpt.oracle.following.bounds.upper_bound import UpperBound
 from clusckpt.oracle.following.factored.component import MAX_PRODUCTS, Inexact
 from clusckpt.oracle.following.factored.follower import FactoredProgress, ProductFollower
 from clusckpt.oracle.following.factored.states import FactoredStates, LineApplier
-from clusckpt.oracle.following.follower import UNDECIDED_ERRORS, Follower, RunSearch
+from clusckpt.oracle.following.follower import UNDECIDED_ERRORS, RunSearch
 from clusckpt.oracle.following.missing.impossible import TraceFacts
+from clusckpt.oracle.following.rejection import FollowerResult, Rejection
 from clusckpt.oracle.preparation.history import History
-from clusckpt.oracle.verdict import Report, Violation
-from clusckpt_model.rules import Rulebook, rulebook
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 QUICK_CONTROLS: Final = 24
@@ -55,7 +54,7 @@ class BoundedProgress(FactoredProgress):
 
     Attributes:
         source, count, lines: the lines so far are the first `count` of `source`, or else `lines`.
-        undecided: the report at the first line that was between the bounds.
+        undecided: the result at the first line that was between the bounds.
     """
 
     upper_bound: UpperBound = field(init=False)
@@ -63,7 +62,7 @@ class BoundedProgress(FactoredProgress):
     source: Iterable[TraceLine] | None = None
     count: int = 0
     lines: list[TraceLine] = field(default_factory=list)
-    undecided: Report | None = None
+    undecided: FollowerResult | None = None
 
 
 class FactoredFollower(ProductFollower):
@@ -95,14 +94,14 @@ class FactoredFollower(ProductFollower):
     @property
     def is_undecided(self) -> bool:
         """Whether some line is neither known to be possible, nor known to be a violation."""
-        return bool(self._now.undecided or self._now.why_undecided) and not self._now.violations
+        return bool(self._now.undecided or self._now.why_undecided) and not self._now.rejections
 
-    def report(self) -> Report:
+    def result(self) -> FollowerResult:
         """Return the verdict on the lines so far."""
         return (
             self._now.undecided
-            if self._now.undecided and not self._now.violations
-            else super().report()
+            if self._now.undecided and not self._now.rejections
+            else super().result()
         )
 
     def can_reread(self, lines: Iterable[TraceLine]) -> None:
@@ -130,12 +129,14 @@ class FactoredFollower(ProductFollower):
         self._now.count += 1
         if self._now.source is None:
             self._now.lines.append(line)
-        if self._now.violations and self._now.why_undecided:
+        if self._now.rejections and self._now.why_undecided:
             self._become_thorough()  # to list the later violations
         if self._now.undecided and self._now.why_undecided and is_out_of_work():
-            advice = f"{self._now.undecided.decisive}; also, {out_of_work_message(line.number)}"
-            self._now.undecided = replace(self._now.undecided, decisive=advice)
-        if self._now.undecided or self._now.violations:
+            advice = (
+                f"{self._now.undecided.why_undecided}; also, {out_of_work_message(line.number)}"
+            )
+            self._now.undecided = replace(self._now.undecided, why_undecided=advice)
+        if self._now.undecided or self._now.rejections:
             return
         if self._now.why_undecided and not self._become_thorough():
             self._continue_undecided(line)
@@ -153,8 +154,8 @@ class FactoredFollower(ProductFollower):
             other = self._followed_again()
             if is_out_of_work() and self._now.why_undecided:
                 self._now.why_undecided = other._now.why_undecided or self._now.why_undecided  # noqa: SLF001
-        if is_better := not other.is_undecided and len(other.report().violations) >= len(
-            self._now.violations
+        if is_better := not other.is_undecided and len(other.result().rejections) >= len(
+            self._now.rejections
         ):
             self._now = other._now  # noqa: SLF001
         return is_better
@@ -187,19 +188,19 @@ class FactoredFollower(ProductFollower):
         return True
 
     def _continue_undecided(self, line: TraceLine) -> None:
-        self._now.undecided = super().report()
+        self._now.undecided = super().result()
         with suppress(*UNDECIDED_ERRORS):
             self._now.states = self._nearest(line)[0]
             self._now.why_undecided, self._now.last_observation = "", line.observed
             self._now.explained += 1
 
-    def _nearest(self, line: TraceLine) -> tuple[FactoredStates, Violation | None]:
+    def _nearest(self, line: TraceLine) -> tuple[FactoredStates, Rejection | None]:
         """Change the nearest states to match a rejected line. They may not be real states."""
 
-        def forced(states: FactoredStates) -> tuple[FactoredStates, Violation | None]:
+        def forced(states: FactoredStates) -> tuple[FactoredStates, Rejection | None]:
             applier = LineApplier(replace(states, keeps_going=True), line, states.route(line))
-            nearest, violation = applier.result(self._now.last_observation, trusts_sample=True)
-            return replace(nearest, keeps_going=states.keeps_going), violation
+            nearest, rejection = applier.result(self._now.last_observation, trusts_sample=True)
+            return replace(nearest, keeps_going=states.keeps_going), rejection
 
         return self._attempt(forced, [line])
 
@@ -219,7 +220,7 @@ class FactoredFollower(ProductFollower):
                         )
                         del self._now.lost_at[number]
 
-    def _apply(self, line: TraceLine) -> tuple[FactoredStates, Violation | None]:
+    def _apply(self, line: TraceLine) -> tuple[FactoredStates, Rejection | None]:
         try:
             return super()._apply(line)
         except Inexact as reason:
@@ -229,56 +230,38 @@ class FactoredFollower(ProductFollower):
             if self._header.missing:  # `missing` has its own arguments
                 raise
             bound, earlier = self._now.upper_bound, self._earlier_lines()
-            violation = (
-                bound.violation(self._now.states, reason.component, earlier, line)
+            rejection = (
+                bound.rejection(self._now.states, reason.component, earlier, line)
                 if self._has_bounds
                 else None
             ) or self._impossible_observation([*earlier, line])
-            if violation is None and not (self._now.undecided and bound.has_budget):
+            if rejection is None and not (self._now.undecided and bound.has_budget):
                 raise
-        return self._nearest(line)[0], violation
+        return self._nearest(line)[0], rejection
 
-    def _impossible_observation(self, lines: Sequence[TraceLine]) -> Violation | None:
-        """Return a violation if the last line observes a value that no line has written."""
+    def _impossible_observation(self, lines: Sequence[TraceLine]) -> Rejection | None:
+        """Return a rejection if the last line observes a value that no line has written."""
         spend(500 + 3 * len(lines))
         line = lines[-1]
         if part := TraceFacts(self._header, lines, self._rules).impossible_part(line):
-            violation = self._nearest(structs.replace(line, returned=None, observed=part))[1]
-            if violation is not None:
-                allowed = (*violation.allowed, "possibly others; too many states remain to list")
-                return replace(violation, allowed=allowed, has_unlisted=True)
+            rejection = self._nearest(structs.replace(line, returned=None, observed=part))[1]
+            if rejection is not None:
+                allowed = (*rejection.allowed, "possibly others; too many states remain to list")
+                return replace(rejection, allowed=allowed, has_unlisted=True)
         return None
 
-    def violation_if_next(self, line: TraceLine) -> Violation | None:
-        """Return the violation that a line would cause if it came next, without consuming it.
+    def rejection_if_next(self, line: TraceLine) -> Rejection | None:
+        """Return the rejection that a line would cause if it came next, without consuming it.
 
         Raises:
             TooManyCandidates, TooManyOrders, NoLikelyState: if that is undecided.
         """
         try:
-            violation = super().violation_if_next(line)
+            rejection = super().rejection_if_next(line)
         except Inexact:
             if not self._become_thorough():
                 raise
-            return self.violation_if_next(line)
-        if violation is None and self._now.undecided:
+            return self.rejection_if_next(line)
+        if rejection is None and self._now.undecided:
             raise NoLikelyState
-        return violation
-
-
-def is_standard(rules: Rulebook) -> bool:
-    """Return whether a rulebook has only the clauses of its reading."""
-    return replace(rules, of_product=False, may_skip_early_restores=False) == rulebook(
-        rules.reading
-    )
-
-
-def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Report:
-    """Check a trace until its end, its first violation, or a limit that leaves it undecided.
-
-    Factoring is valid for the clauses of readings. A rulebook with clauses of its own uses the
-    reference follower.
-    """
-    if not is_standard(rules):
-        return Follower(header, rules).follow_all(lines)
-    return FactoredFollower(header, rules, settled=is_settled(header)).follow_all(lines)
+        return rejection

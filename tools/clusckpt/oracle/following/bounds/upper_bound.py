@@ -18,7 +18,7 @@ from clusckpt.oracle.following.factored.layout import Cell, LayoutTooFine, union
 from clusckpt.oracle.following.factored.states import FactoredStates, LineApplier
 from clusckpt.oracle.following.factored.transitions import Precision
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
-from clusckpt.oracle.verdict import Violation
+from clusckpt.oracle.following.rejection import Rejection
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.registry import key_path
@@ -44,10 +44,10 @@ class UpperBound:
         """Whether another line or value may be examined."""
         return self._questions < MAX_QUESTIONS
 
-    def violation(
+    def rejection(
         self, sample: FactoredStates, number: int, earlier: Sequence[TraceLine], line: TraceLine
-    ) -> Violation | None:
-        """Return the violation that a line is in some view of a component, if any.
+    ) -> Rejection | None:
+        """Return the rejection that a line is in some view of a component, if any.
 
         A view has every sampled state. It is therefore not asked what the sample can explain.
         """
@@ -66,8 +66,8 @@ class UpperBound:
                     unit, only, earlier, line, is_coarse=is_coarse, settled=sample.settled
                 )
                 with suppress(*UNDECIDED_ERRORS):
-                    if view and (violation := view.copy().follow(line)):
-                        return _with_readable_data(violation)
+                    if view and (rejection := view.copy().follow(line)):
+                        return _with_readable_data(rejection)
         return None
 
     def _values(
@@ -215,6 +215,6 @@ def _has_all_states(product: Product, view: View, unit: Cell) -> bool:
     return cells <= view.states.layout.cells.keys()
 
 
-def _with_readable_data(violation: Violation) -> Violation:
-    allowed = (text.replace(f"= {OTHER_DATA!r}", "has other data") for text in violation.allowed)
-    return replace(violation, allowed=tuple(allowed))
+def _with_readable_data(rejection: Rejection) -> Rejection:
+    allowed = (text.replace(f"= {OTHER_DATA!r}", "has other data") for text in rejection.allowed)
+    return replace(rejection, allowed=tuple(allowed))

@@ -37,7 +37,7 @@ from clusckpt.oracle.following.factored.states import (
     initial_states,
 )
 from clusckpt.oracle.following.factored.transitions import transitions_for
-from clusckpt.oracle.verdict import Violation
+from clusckpt.oracle.following.rejection import Rejection
 from clusckpt_model.containers import container_id
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded, fold, lies_under, overlap
@@ -170,8 +170,8 @@ class View:
     def _has_key(self, key: str) -> bool:
         return any(overlap(root, key_path(key)) for root in self._unit.roots)
 
-    def follow(self, line: TraceLine) -> Violation | None:
-        """Apply a line, and return the violation that it is in every real state, if any.
+    def follow(self, line: TraceLine) -> Rejection | None:
+        """Apply a line, and return the rejection that it is in every real state, if any.
 
         Raises:
             TooManyCandidates, TooManyOrders, NoLikelyState: if the view is too large itself.
@@ -189,18 +189,18 @@ class View:
         seen = self._own_part(line.observed or Observation(), shown)
         alternatives, is_exact = self._alternatives(line)
         relaxation = self._others_may_fail, [*map(self._persistent_states, self.tied)]
-        violation = None
+        rejection = None
         if alternatives != _NO_EVENT or seen != Observation() or relaxation != self._relaxation:
             own = TraceLine(line.number, line.event, line.returned if is_exact else None, seen)
             slow_move = is_pending_move(line) and not self._is_settled
-            violation = self._apply(own, alternatives, slow_move=slow_move)
+            rejection = self._apply(own, alternatives, slow_move=slow_move)
             self._relaxation, self._earlier = relaxation, seen
         outline.end_line(line, shown)
-        return violation
+        return rejection
 
     def _apply(
         self, line: TraceLine, alternatives: Alternatives, *, slow_move: bool
-    ) -> Violation | None:
+    ) -> Rejection | None:
         request = None
         while True:
             try:
@@ -208,7 +208,7 @@ class View:
                     self.states, request = regrouped(self.states, request), None
                 relaxed = self._relaxed(self.states)
                 applier = _Applier(self, relaxed, line, alternatives, slow_move=slow_move)
-                self.states, violation = applier.result(self._earlier)
+                self.states, rejection = applier.result(self._earlier)
             except LayoutTooFine as needed:
                 request = needed
             except Overflow as overflow:
@@ -216,7 +216,7 @@ class View:
                 if any(component.is_sample for component in self.states.components.values()):
                     raise  # a sample cannot reject a line
             else:
-                return violation
+                return rejection
 
     def _own_part(self, seen: Observation, states: dict[Folded, str]) -> Observation:
         part = structs.replace(

@@ -9,16 +9,17 @@ from dataclasses import replace
 from typing import Final
 
 from clusckpt.files.trace_line import has_status, status_number
-from clusckpt.oracle.blame.violations import (
-    impossible_event,
-    wrong_observation,
-    wrong_status,
-)
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt.oracle.common.candidates import Candidate, apply_event, closure
 from clusckpt.oracle.common.partial_order import observed_online
 from clusckpt.oracle.following.explicit.observation import ObservationComparer
-from clusckpt.oracle.verdict import Mismatch, Violation, distance, mismatch_sort_key
+from clusckpt.oracle.following.rejection import (
+    Rejection,
+    impossible_event,
+    wrong_observation,
+    wrong_status,
+)
+from clusckpt.oracle.verdict import Mismatch, distance, mismatch_sort_key
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import fold, parse_path
 from clusckpt_model.registry import (
@@ -165,8 +166,8 @@ def apply_line(
     earlier: Observation | None = None,
     *,
     settled: bool = False,
-) -> tuple[list[Candidate], Violation | None]:
-    """Return the candidates after a line, and the violation if no candidate matches it.
+) -> tuple[list[Candidate], Rejection | None]:
+    """Return the candidates after a line, and the rejection if no candidate matches it.
 
     After a violation, the returned candidates are the nearest ones, forced to match.
 

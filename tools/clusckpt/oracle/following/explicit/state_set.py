@@ -5,7 +5,7 @@ from typing import Protocol, Self, TypeVar
 
 from clusckpt.oracle.common.candidates import Candidate
 from clusckpt.oracle.following.explicit.line import apply_line
-from clusckpt.oracle.verdict import Violation
+from clusckpt.oracle.following.rejection import Rejection
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
@@ -19,8 +19,8 @@ class StateSet(Protocol):
 
     def after(
         self, line: TraceLine, earlier: Observation | None = None
-    ) -> tuple[Self, Violation | None]:
-        """Return the states after a line; if there are none, the nearest ones and the violation."""
+    ) -> tuple[Self, Rejection | None]:
+        """Return the states after a line; if there are none, the nearest ones and the rejection."""
 
     def samples(self, line: TraceLine, /) -> list[Candidate]:
         """Return some of the states, complete in everything that a line mentions."""
@@ -44,12 +44,12 @@ class ExplicitStates:
 
     def after(
         self, line: TraceLine, earlier: Observation | None = None
-    ) -> tuple[Self, Violation | None]:
-        """Return the states after a line; if there are none, the nearest ones and the violation."""
-        candidates, violation = apply_line(
+    ) -> tuple[Self, Rejection | None]:
+        """Return the states after a line; if there are none, the nearest ones and the rejection."""
+        candidates, rejection = apply_line(
             self.candidates, line, self.rules, earlier, settled=self.settled
         )
-        return replace(self, candidates=candidates), violation
+        return replace(self, candidates=candidates), rejection
 
     def samples(self, _line: TraceLine, /) -> list[Candidate]:
         """Return all states."""

@@ -8,11 +8,6 @@ from typing import Any, Final
 
 from msgspec import structs
 
-from clusckpt.oracle.blame.violations import (
-    MAX_ALLOWED_VALUES,
-    remoteness,
-    wrong_observation,
-)
 from clusckpt.oracle.common.candidates import Candidate
 from clusckpt.oracle.following.explicit.line import adopt_observation
 from clusckpt.oracle.following.explicit.observation import mismatches
@@ -21,7 +16,13 @@ from clusckpt.oracle.following.factored.component import Component, Product
 from clusckpt.oracle.following.factored.layout import Cell
 from clusckpt.oracle.following.factored.projection import join
 from clusckpt.oracle.following.factored.provenance import NO_HISTORY, with_history
-from clusckpt.oracle.verdict import Mismatch, Violation, distance
+from clusckpt.oracle.following.rejection import (
+    MAX_ALLOWED_VALUES,
+    Rejection,
+    remoteness,
+    wrong_observation,
+)
+from clusckpt.oracle.verdict import Mismatch, distance
 from clusckpt_model.rules import Part
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.states import state_label
@@ -123,7 +124,7 @@ class Diagnosis:
         """Where the first mismatch is in the observation."""
         return self._position(self._nearest_mismatches(self._described)[0])
 
-    def violation(self, before: Component, earlier: Observation | None) -> Violation:
+    def rejection(self, before: Component, earlier: Observation | None) -> Rejection:
         """Describe the first mismatch, given the states and the observation before the line."""
         nearest = self._described
         first = self._nearest_mismatches(nearest)[0]
@@ -141,7 +142,7 @@ class Diagnosis:
                 else [case.candidate for case in self._cases(_without_history(product, cell), cell)]
             )
         )
-        violation = wrong_observation(
+        rejection = wrong_observation(
             previous,
             [case.candidate for case in cases],
             [case.wrong for case in cases],
@@ -150,9 +151,9 @@ class Diagnosis:
         )
         if is_truncated:
             more = f"{first.what}: other values from earlier writes"
-            allowed = (*violation.allowed[:MAX_ALLOWED_VALUES], more)
-            return replace(violation, allowed=allowed, has_unlisted=True)
-        return violation
+            allowed = (*rejection.allowed[:MAX_ALLOWED_VALUES], more)
+            return replace(rejection, allowed=allowed, has_unlisted=True)
+        return rejection
 
     def forced(self) -> Component:
         """Return the nearest states, changed to agree with the observation."""

@@ -35,8 +35,8 @@ from clusckpt.oracle.following.follower import (
     Progress,
 )
 from clusckpt.oracle.following.missing.log import IncompleteLog
+from clusckpt.oracle.following.rejection import Rejection
 from clusckpt.oracle.preparation.history import History
-from clusckpt.oracle.verdict import Violation
 from clusckpt_model.backups import has_file_name
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded, fold
@@ -120,7 +120,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
     @property
     def is_undecided(self) -> bool:
         """Whether some line is neither known to be possible, nor known to be a violation."""
-        return bool(self._now.why_undecided) and not self._now.violations
+        return bool(self._now.why_undecided) and not self._now.rejections
 
     @property
     def has_shared_data(self) -> bool:
@@ -201,14 +201,14 @@ class ProductFollower(BaseFollower[FactoredStates]):
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
 
-    def _apply(self, line: TraceLine) -> tuple[FactoredStates, Violation | None]:
+    def _apply(self, line: TraceLine) -> tuple[FactoredStates, Rejection | None]:
         later, index = self._now.later, self._now.explained
         if later and not all(later.reads_backup(path, index) for path in backups_read_by(line)):
             raise NoLikelyState  # `can_reread` did not name this line, so the backup may be gone
-        states, violation = super()._apply(line)
-        if violation and self._now.has_guessed:
+        states, rejection = super()._apply(line)
+        if rejection and self._now.has_guessed:
             raise NoLikelyState
-        return states, violation
+        return states, rejection
 
     def _follow(self, line: TraceLine) -> None:
         if not self._defers(line) and not (self._guesses(line) and self._defers(line)):
@@ -217,7 +217,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
     def _guesses(self, line: TraceLine) -> bool:
         """Drop states that would make a line slow; return whether any were. See `guesses`."""
         now, later, event = self._now, self._now.later, line.event
-        if not (later and later.is_ordered) or self.rejections:
+        if not (later and later.is_ordered) or self.unaccepted:
             return False
         changes: list[Callable[[Component], Component | None]] = [
             partial(with_fewest_persistent, tolerated=1 if now.has_guessed else 2)
@@ -249,7 +249,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
         if self.has_ended or self._header.missing or not now.bursts.defer(now.states, line):
             return False
         now.last_observation, now.deferred = line.observed, line
-        now.explained += not now.violations
+        now.explained += not now.rejections
         return True
 
     def follow_window(self, window: Sequence[TraceLine]) -> None:

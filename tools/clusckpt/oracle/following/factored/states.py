@@ -11,7 +11,6 @@ from msgspec import structs
 from rpds import HashTrieMap
 
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle.blame.violations import impossible_event, wrong_status
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates
 from clusckpt.oracle.common.partial_order import observed_online
@@ -44,7 +43,7 @@ from clusckpt.oracle.following.factored.routing import Checks, Route, Router
 from clusckpt.oracle.following.factored.sampling import sampled
 from clusckpt.oracle.following.factored.shapes import Place
 from clusckpt.oracle.following.factored.transitions import Precision, Transitions
-from clusckpt.oracle.verdict import Violation
+from clusckpt.oracle.following.rejection import Rejection, impossible_event, wrong_status
 from clusckpt_model.names import fold, join_path
 from clusckpt_model.registry import EMPTY_KEY, find, put_key
 from clusckpt_model.state import ClusterState
@@ -122,8 +121,8 @@ class FactoredStates:
 
     def after(
         self, line: TraceLine, earlier: Observation | None = None
-    ) -> tuple["FactoredStates", Violation | None]:
-        """Return the states after a line; if there are none, the nearest ones and the violation."""
+    ) -> tuple["FactoredStates", Rejection | None]:
+        """Return the states after a line; if there are none, the nearest ones and the rejection."""
         is_refuted = isinstance(line, Step) and line.is_refuted
         return LineApplier(self, line, self.route(line)).result(earlier, trusts_sample=is_refuted)
 
@@ -277,8 +276,8 @@ class LineApplier:
 
     def result(
         self, earlier: Observation | None, *, trusts_sample: bool = False
-    ) -> tuple[FactoredStates, Violation | None]:
-        """Return the states after the line; if there are none, the nearest ones and the violation.
+    ) -> tuple[FactoredStates, Rejection | None]:
+        """Return the states after the line; if there are none, the nearest ones and the rejection.
 
         Raises:
             Inexact: if only a sample rejects the line, unless `trusts_sample` is set.
@@ -317,12 +316,12 @@ class LineApplier:
         finish = partial(self._advanced, pace=states.pace, moment=Moment.AFTER_OBSERVATION)
         return states.mapped(self._route.components, finish)
 
-    def _rejected(self, earlier: Observation | None) -> tuple[FactoredStates, Violation | None]:
-        """Return the nearest states and the violation."""
+    def _rejected(self, earlier: Observation | None) -> tuple[FactoredStates, Rejection | None]:
+        """Return the nearest states and the rejection."""
         states, line = self._after_event(self._status), self._line
-        violation = None
+        rejection = None
         if failing := self._exact(self._empty_components(states)):
-            states, violation = self._wrong_result(failing[0])
+            states, rejection = self._wrong_result(failing[0])
         else:
             states = self._closed(states)
         for stage in self._stages():
@@ -332,19 +331,19 @@ class LineApplier:
                 number: Diagnosis(unfiltered.components[number], checks[number], line, extra)
                 for number in self._empty_components(states)
             }
-            if diagnoses and violation is None:
+            if diagnoses and rejection is None:
                 _, first = min(
                     (diagnoses[number].position, number) for number in self._exact(diagnoses)
                 )
-                violation = diagnoses[first].violation(self._before.components[first], earlier)
-            if violation and not states.keeps_going:
-                return unfiltered, violation
+                rejection = diagnoses[first].rejection(self._before.components[first], earlier)
+            if rejection and not states.keeps_going:
+                return unfiltered, rejection
             states = states.with_components(
                 {number: diagnosis.forced() for number, diagnosis in diagnoses.items()}
             )
-        return states, violation
+        return states, rejection
 
-    def _wrong_result(self, number: int) -> tuple[FactoredStates, Violation]:
+    def _wrong_result(self, number: int) -> tuple[FactoredStates, Rejection]:
         every, line = self._after_event(None), self._line
         if outcomes := [product.control for product in every.components[number].products]:
             return self._before if call_failed(line) else every, wrong_status(outcomes, line)

@@ -124,9 +124,9 @@ def assume_missing_events(
         kinds: the kinds of events that the log lacks.
     """
     unobserved = replace(line, observed=None)
-    after, violation = states.after(unobserved)
+    after, rejection = states.after(unobserved)
     for assumed in assumptions(after.samples(line)[:_MAX_SAMPLES], line, kinds):
-        if violation is not None and not assumed.before:
+        if rejection is not None and not assumed.before:
             continue
         result = _apply_assumption(assumed, states, after, line)
         if result is not None:
@@ -145,8 +145,8 @@ def _apply_assumption(
         steps[-1] = replace(steps[-1], observed=line.observed)
     states = before if assumed.before else after
     for step in steps:
-        states, violation = states.after(step)
-        if violation is not None:
+        states, rejection = states.after(step)
+        if rejection is not None:
             return None
     return states
 

@@ -10,7 +10,7 @@ from clusckpt.oracle.common.budget import spend
 from clusckpt.oracle.following.explicit.state_set import States
 from clusckpt.oracle.following.missing.impossible import TraceFacts
 from clusckpt.oracle.following.missing.run import ExplainedLine, apply_lines, expanded
-from clusckpt.oracle.verdict import Report, Violation
+from clusckpt.oracle.following.rejection import FollowerResult, Rejection
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.events import CaptureDelayPasses
@@ -53,9 +53,9 @@ class IncompleteLog:
     def impossible_observation(
         self,
         unexplained: Sequence[TraceLine],
-        violation_of: Callable[[TraceLine], Violation | None],
-    ) -> Violation | None:
-        """Return the violation for the first event or observation that nothing missing explains.
+        rejection_of: Callable[[TraceLine], Rejection | None],
+    ) -> Rejection | None:
+        """Return the rejection for the first event or observation that nothing missing explains.
 
         It describes only that part of the line, because missing events may explain the rest.
         """
@@ -63,25 +63,25 @@ class IncompleteLog:
         facts = TraceFacts(self._header, self.lines, self._rules)
         for line in unexplained:
             if facts.is_never_enabled(line.event):
-                return _of_line(violation_of(TraceLine(line.number, line.event)), line)
+                return _of_line(rejection_of(TraceLine(line.number, line.event)), line)
             if (part := facts.impossible_part(line)) is not None:
                 bare = TraceLine(line.number, line.event)
-                if violation_of(bare) is not None:
+                if rejection_of(bare) is not None:
                     bare = TraceLine(line.number, CaptureDelayPasses())
-                return _of_line(violation_of(replace(bare, observed=part)), line)
+                return _of_line(rejection_of(replace(bare, observed=part)), line)
         return None
 
-    def control_violation(
-        self, check: Callable[[Header, Sequence[TraceLine]], Report]
-    ) -> Violation | None:
-        """Return a violation in states, owners or statuses that missing writes cannot explain."""
+    def control_rejection(
+        self, check: Callable[[Header, Sequence[TraceLine]], FollowerResult]
+    ) -> Rejection | None:
+        """Return a rejection in states, owners or statuses that missing writes cannot explain."""
         if "registry" not in self._header.missing:
             return None
         trace = TraceFacts(self._header, self.lines, self._rules).without_data()
-        violation = None if trace is None else check(*trace).violation
-        if violation is None:
+        rejection = None if trace is None else check(*trace).rejection
+        if rejection is None:
             return None
-        return _of_line(violation, next(x for x in self.lines if x.number == violation.line))
+        return _of_line(rejection, next(x for x in self.lines if x.number == rejection.line))
 
     def advice(self, rejected: int) -> str:
         """Return the message for a line that was neither explained nor shown to be a violation."""
@@ -107,5 +107,5 @@ class IncompleteLog:
                     yield f"the state of {resource.name} at line {line.number}"
 
 
-def _of_line(violation: Violation | None, line: TraceLine) -> Violation | None:
-    return violation and dataclasses.replace(violation, event=type(line.event).__name__)
+def _of_line(rejection: Rejection | None, line: TraceLine) -> Rejection | None:
+    return rejection and dataclasses.replace(rejection, event=type(line.event).__name__)

@@ -28,10 +28,10 @@ def apply_lines(states: States, lines: Iterable[TraceLine]) -> States | None:
     """Return the states after some lines, or None if no tracked state accepts them."""
     for line in lines:
         try:
-            states, violation = states.after(line)
+            states, rejection = states.after(line)
         except NoLikelyState:
             return None
-        if violation is not None:
+        if rejection is not None:
             return None
     return states
 

@@ -17,12 +17,12 @@ from clusckpt.oracle.following.factored.pace import LineTiming, Unfinished
 from clusckpt.oracle.following.factored.states import FactoredStates
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
 from clusckpt.oracle.following.ordinary.deadlines import Deadlines
+from clusckpt.oracle.following.rejection import Rejection
 from clusckpt.oracle.ordering.plan import Plan, plans_for
 from clusckpt.oracle.ordering.stays import Semantics
 from clusckpt.oracle.preparation.accepted_run import exact_header
 from clusckpt.oracle.preparation.capture_delay import may_show_capture
 from clusckpt.oracle.preparation.history import History, history_of
-from clusckpt.oracle.verdict import Violation
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats import events
@@ -188,10 +188,10 @@ class OrdinaryFollower(ProductFollower):
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
 
-    def violation_if_next(self, line: TraceLine) -> Violation | None:
-        """Advance the clock to a line, and return the violation that the line would cause."""
+    def rejection_if_next(self, line: TraceLine) -> Rejection | None:
+        """Advance the clock to a line, and return the rejection that the line would cause."""
         self._advance_time(line)
-        return super().violation_if_next(line)
+        return super().rejection_if_next(line)
 
     def _advance_time(self, line: TraceLine) -> None:
         """Drop the states that a line could show to have a late capture."""
