@@ -8,12 +8,12 @@ from hypothesis import seed
 from hypothesis.stateful import run_state_machine_as_test
 
 from clusckpt import conform
-from clusckpt.oracle.decision import undecided_by_choices
+from clusckpt.oracle.decision import OwnChoices
+from clusckpt.oracle.decision.open_choices import undecided_by_choices
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.stateful.coverage import take_reports
 from clusckpt.testkit.conformance.awkward_data import catalogue
-from clusckpt.testkit.conformance.own_choices import OwnChoices
 from clusckpt.testkit.exclusions import kinds_of
 from clusckpt_spec.formats.values import RawValue, RegistryType
 from tests.support.machines import bounded

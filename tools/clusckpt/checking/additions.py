@@ -5,33 +5,21 @@ from dataclasses import replace
 from itertools import islice
 from typing import Final
 
-from msgspec import structs
-
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
-from clusckpt.files.messages import quoted
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, Violation, evidence, judge
-from clusckpt.oracle.blame import report_of
-from clusckpt.oracle.common import Step, resource_of, rulebook_for, with_choice
-from clusckpt.oracle.decision import count_checkpoints, ordinary_report
-from clusckpt.oracle.following import TraceUnderRules, longest_delay
-from clusckpt.oracle.ordering import Semantics, solutions_at
-from clusckpt.oracle.preparation import History, WithCaptureDelay, exact_header
+from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, evidence, judge
+from clusckpt.oracle.common import rulebook_for, with_choice
+from clusckpt.oracle.decision import count_checkpoints
+from clusckpt.oracle.explanation import slice_of
+from clusckpt.oracle.following import TraceUnderRules
 from clusckpt_model.names import fold_path, parse_path
-from clusckpt_model.rules import Part
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import (
     ClusterResourceControl,
-    Died,
-    DllOffline,
-    Observe,
     RegDeleteTree,
-    Stopped,
 )
-from clusckpt_spec.formats.trace import Trace, TraceLine
+from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
-
-FIRST_LINE: Final = 2
 
 SLICEABLE: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
 """The verdicts for which a slice is computed: no built-in reading allows the trace."""
@@ -39,127 +27,21 @@ SLICEABLE: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
 MAX_SMALL_TRACE: Final = 20
 """If a trace has more lines or checkpoints, the other readings check only its slice."""
 
-QUICK_SLICE_WORK: Final = 3_000
-"""The minimization budget, in lines times states, for a slice that is only printed."""
-
 
 def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | None) -> CheckedTrace:
     """Add the slice of the first violation, if the trace has one."""
-    violation = checked.judgement.deciding_report.violation
-    if checked.judgement.kind not in SLICEABLE or violation is None:
-        return checked
-    from clusckpt.oracle.explanation import (  # noqa: PLC0415 - for violations only
-        MAX_WORK,
-        NotViolated,
-        minimize_trace,
-    )
-
-    header, lines, report = checked.header, checked.lines, checked.judgement.deciding_report
-    steps: Sequence[TraceLine] = ()
-    quick_work = QUICK_SLICE_WORK
-    if report.run:
-        found = None if header.missing else _steps_to_slice(checked, report.run, violation)
-        if found is None:
-            return checked
-        steps, violation = found
-        if len(steps) <= min(MAX_SMALL_TRACE, report.accepted // 2):
-            quick_work //= 4  # The selection has done most of the work.
-        header, lines = exact_header(header), _plain_run(steps)
-    try:
-        minimized = minimize_trace(
-            header,
-            lines,
-            checked.rules,
-            violation,
-            max_work=MAX_WORK if checked.options.writes_slice else quick_work,
-            progress=progress,
-            follower=checked.follower,
-        )
-    except NotViolated:
-        # The violation depends on unlogged events, or on a call that is in progress.
-        return checked
-    if checked.is_strict:
-        # The trials do not look ahead, so a slice may show a resource as pending and be ordinary.
-        short = minimized.trace
-        if (
-            ordinary_report(TraceUnderRules(short.header, short.lines, checked.rules)).violation
-            is None
-        ):
-            return checked
-    if steps:
-        steps = tuple(steps[number - FIRST_LINE] for number in minimized.lines)
-        minimized = replace(minimized, lines=tuple(step.number for step in steps), steps=steps)
-    return replace(checked, slice=minimized)
-
-
-def _steps_to_slice(
-    checked: CheckedTrace, run: Sequence[TraceLine], violation: Violation
-) -> tuple[Sequence[TraceLine], Violation] | None:
-    """Return the steps of a history to minimize, and their violation as a plain trace."""
-    from clusckpt.oracle.explanation import relevant_steps  # noqa: PLC0415 - for violations only
-
-    header, steps = checked.header, run[: checked.judgement.deciding_report.accepted + 1]
-    if isinstance(steps[-1], Step) and steps[-1].overlap:
-        return None
-    history = checked.findings and checked.findings.run.lines
-    has_choices = isinstance(history, History) and history.has_choices
-    rules = {violation.rule, violation.or_else and violation.or_else.rule}
-    for subset in relevant_steps(header.cluster, steps, violation) if has_choices else ():
-        has_bound = header.capture_delay is not None and not checked.is_strict
-        timed = [*WithCaptureDelay(subset, longest_delay(header))] if has_bound else subset
-        plain = _plain_run(timed)
-        own = report_of(
-            checked.follower(exact_header(header), checked.rules).follow_all(plain)
-        ).violation
-        if own and own.line == plain[-1].number and own.rule in rules:
-            return timed, own
-    last = _plain_run(steps)[-1]
-    return steps, replace(violation, line=last.number, event=type(last.event).__name__)
-
-
-def _plain_run(steps: Sequence[TraceLine]) -> list[TraceLine]:
-    """Return steps as a trace of its own, which has only their order."""
-    lines = [
-        TraceLine(
-            number,
-            step.event,
-            step.returned,
-            None if isinstance(step, Step) and step.closes and not step.node else step.observed,
-            step.done if step.done is not None and step.event.traits.is_write else step.at,
-            extra=step.extra,
-        )
-        for number, step in enumerate(steps, FIRST_LINE)
-    ]
-    return [line for line in lines if line.observed or not isinstance(line.event, Observe)] or lines
-
-
-def crash_after_stop(checked: CheckedTrace) -> list[str]:
-    """Return advice if a wrong start is allowed had the previous run crashed while it stopped."""
     report = checked.judgement.deciding_report
-    history, start = checked.findings and checked.findings.run.lines, report.violating_step
-    if not (isinstance(history, History) and report.run and start and start.node):
-        return []
-    wrong = report.violations[0].mismatch
-    if wrong is None or wrong.part is not Part.REGISTRY:
-        return []
-    name = resource_of(start.event)
-    own = (s for s in reversed(report.run[: report.accepted]) if resource_of(s.event) == name)
-    stop = next((step for step in own if not isinstance(step.event, DllOffline)), None)
-    if not (isinstance(stop, Step) and stop.source and isinstance(stop.source.event, Stopped)):
-        return []
-    death = structs.replace(stop, event=Died(name), returned=None)
-    other = History(history.header, [death if s.rank == stop.rank else s for s in history.steps])
-    semantics = Semantics(checked.rules, longest_delay(checked.header))
-    solutions = solutions_at(history, semantics, start, other)
-    if not (solutions and all(start.rank in found.placed for found in solutions)):
-        return []
-    node = stop.source.event.node
-    line = f'{{"call": "NodeCrash", "node": {quoted(node)}, "at": TIME}}'
-    advice = (
-        f"line {start.number} is allowed if {node} crashed after Stopped (line {stop.number}) and "
-        f"before the last capture; if it did, log {line}"
+    if checked.judgement.kind not in SLICEABLE or report.violation is None:
+        return checked
+    lines = checked.findings.trace.lines if checked.findings and report.run else checked.lines
+    found = slice_of(
+        TraceUnderRules(checked.header, lines, checked.rules),
+        report,
+        is_strict=checked.is_strict,
+        is_saved=checked.options.writes_slice,
+        progress=progress,
     )
-    return [advice]
+    return replace(checked, slice=found)
 
 
 def with_other_readings(checked: CheckedTrace) -> CheckedTrace:

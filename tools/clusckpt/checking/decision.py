@@ -55,4 +55,4 @@ def _assumptions(done: Decision) -> list[AssumptionRecord]:
         key=lambda report: len(report.assumed) + len(report.order),
     )
     found = done.findings[accepted.reading]
-    return causes.assumptions(found.run, found.ordinary, accepted, [*log_assumptions(accepted)])
+    return causes.assumptions(found.trace, found.ordinary, accepted, [*log_assumptions(accepted)])

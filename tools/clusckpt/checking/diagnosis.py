@@ -62,7 +62,7 @@ def _lost_setting(checked: CheckedTrace) -> Incident | None:
     if checked.slice is not None and report.explained > MAX_SEARCHED_LINES:
         lines = checked.numbered_slice()
         return incident_in_run(checked.header, lines, checked.rules, report, MAX_SEARCHED_LINES)
-    run = checked.lines if found.full else found.run.lines
+    run = checked.lines if found.full else found.trace.lines
     return incident_in_run(
         checked.header, run, checked.rules, report, MAX_SEARCHED_LINES, found.follower
     )

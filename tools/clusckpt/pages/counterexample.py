@@ -9,6 +9,7 @@ from msgspec.structs import asdict, replace
 from clusckpt.files.messages import counted, escaped
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle import Violation
+from clusckpt.oracle.explanation import MAX_WRONG_VALUES, Focus
 from clusckpt.pages.abbreviation import (
     around_difference,
     first_items,
@@ -23,7 +24,6 @@ from clusckpt.pages.descriptions import (
     describe_violation,
     or_other_rule,
 )
-from clusckpt.pages.relevance import MAX_WRONG_VALUES, Focus
 from clusckpt_model.names import fold
 from clusckpt_model.registry import describe_value
 from clusckpt_model.registry.serialization import describe_name

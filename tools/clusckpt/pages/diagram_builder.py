@@ -1,30 +1,18 @@
 """Build the space-time diagram of a trace by replaying it through the oracle."""
 
-from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
-from dataclasses import dataclass, replace
+from collections.abc import Sequence
+from dataclasses import replace
 from typing import Final
 
 from clusckpt.files.messages import shortened
-from clusckpt.oracle import Violation
-from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common import (
-    Candidate,
-    OutOfWork,
     Step,
-    TooManyCandidates,
-    apply_event,
-    closure,
     precedes,
 )
-from clusckpt.oracle.explanation import describe_observation
+from clusckpt.oracle.explanation import ReplayedLine, describe_observation, replay_lines
 from clusckpt.oracle.following import (
     FollowerFactory,
-    ProductFollower,
     follower_for,
-    is_pending_move,
-    mismatches,
-    status_matches,
 )
 from clusckpt.pages.descriptions import describe_duration, describe_status, describe_step
 from clusckpt.pages.diagram import Diagram, DiagramStep, DrawnMove, carry_forward, detect_moves
@@ -44,115 +32,9 @@ from clusckpt.pages.snapshots import (
 )
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded
-from clusckpt_model.rules import Part, Rulebook
+from clusckpt_model.rules import Rulebook
 from clusckpt_model.state import ClusterState
-from clusckpt_model.steps.restore import TooManyOrders
-from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import Header, TraceLine
-
-
-@dataclass(frozen=True, slots=True)
-class ReplayedLine:
-    """A trace line with the model states that are possible after it.
-
-    Attributes:
-        allowed: at a violation, the allowed states that are closest to the observation.
-        possible: the states from which the oracle continues. At a violation they are adjusted to
-            match the observation.
-        is_followed: false if checking stopped earlier; both lists of states are then empty.
-        is_sample: whether more states are possible than are listed.
-    """
-
-    line: TraceLine
-    allowed: Sequence[Candidate] = ()
-    possible: Sequence[Candidate] = ()
-    violation: Violation | None = None
-    is_followed: bool = True
-    is_sample: bool = False
-
-
-def replay_lines(
-    header: Header,
-    lines: Iterable[TraceLine],
-    rules: Rulebook,
-    create: FollowerFactory = follower_for,
-) -> Iterator[ReplayedLine]:
-    """Replay a trace under one reading, and yield each line with its possible states.
-
-    >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
-    >>> from clusckpt_model.rules import MSCS_PAGE_RULES
-    >>> trace = bundled_trace("rc11-login-mode-flips")
-    >>> lines = replay_lines(trace.header, trace.lines, MSCS_PAGE_RULES)
-    >>> [line.violation is None for line in lines]
-    [True, False]
-    """
-    follower = create(header, rules, keep_going=True)
-    possible, is_sample = _possible_states(follower)
-    for line in lines:
-        if _has_ended(follower):
-            yield ReplayedLine(line, is_followed=False)
-            continue
-        before, known = () if is_sample else possible, len(follower.result().rejections)
-        follower.follow(line)
-        violations = report_of(follower.result()).violations[known:]
-        possible, is_sample = _possible_states(follower)
-        if violations:
-            allowed = () if is_sample else _nearest_allowed(before, line, rules)
-            yield ReplayedLine(line, allowed, possible, violations[0], is_sample=is_sample)
-        elif _has_ended(follower) or not possible:
-            yield ReplayedLine(line, is_followed=False)
-        else:
-            planned = line.planned if isinstance(line, Step) else None
-            shown = TraceLine(line.number, planned) if planned else line
-            yield ReplayedLine(shown, possible, possible, is_sample=is_sample)
-
-
-def _possible_states(follower: ProductFollower) -> tuple[list[Candidate], bool]:
-    """Return the possible states, or a sample if there are too many, and whether it is a sample.
-
-    The sample is empty if the work budget has run out.
-    """
-    everywhere = TraceLine(0, CaptureDelayPasses())
-    with suppress(OutOfWork):
-        with suppress(TooManyCandidates):
-            if len(every := follower.candidates(MAX_STATES)) <= MAX_STATES:
-                return every, False
-        return follower.inspect(lambda states: states.samples(everywhere), everywhere), True
-    return [], True
-
-
-def _has_ended(follower: ProductFollower) -> bool:
-    # A function, so that mypy does not assume that the property keeps its value across `follow`.
-    return follower.has_ended
-
-
-def _nearest_allowed(
-    before: Sequence[Candidate], line: TraceLine, rules: Rulebook
-) -> Sequence[Candidate]:
-    """Return the allowed states closest to the observation, preferring the observed status."""
-    limit = 4 * MAX_STATES
-    unlogged = [replace(candidate, logged=frozenset()) for candidate in before]
-    try:
-        begun = closure(unlogged, rules, limit=limit)
-        every = apply_event(begun, line.event, rules, slow_move=is_pending_move(line))
-        returned = [candidate for candidate in every if status_matches(candidate, line)]
-        possible = closure(returned or every, rules, limit=limit)
-    except (TooManyCandidates, TooManyOrders, OutOfWork):
-        return ()
-    distances = [_distance(candidate, line, rules) for candidate in possible]
-    nearest = min(distances, default=0)
-    return [
-        candidate
-        for candidate, distance in zip(possible, distances, strict=True)
-        if distance == nearest
-    ]
-
-
-def _distance(candidate: Candidate, line: TraceLine, rules: Rulebook) -> int:
-    """Count the resource states and owners that differ from the observation."""
-    differences = mismatches(candidate, line, rules.reading)
-    return sum(mismatch.part in (Part.STATE, Part.OWNER) for mismatch in differences)
-
 
 MAX_STEPS: Final = 200
 """The maximum number of steps in a diagram. The first violation is always included."""
@@ -190,7 +72,7 @@ def build_diagram(
     """
     drawing = DiagramBuilder(header, scope_of(header, lines))
     start = drawing.cells(drawing.before)
-    replayed = list(replay_lines(header, lines, rules, follower))
+    replayed = list(replay_lines(header, lines, rules, MAX_STATES, follower))
     steps = [drawing.step(number, line) for number, line in enumerate(replayed, 1)]
     first, last = _window(steps)
     drawn = [line.line for line in replayed[first:last]]

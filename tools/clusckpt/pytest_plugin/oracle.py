@@ -338,7 +338,7 @@ class CheckpointOracle:
         found = next(iter(live.decision.findings.values()))
         tested = {wrong.rule for wrong in found.report.violations[:1] if not self._has_gap}
         with work_budget(default_budget(len(live.lines))), suppress(OutOfWork):
-            basis = verdict_basis(live.header, found.lines, found.run.rules, found.follower)
+            basis = verdict_basis(live.header, found.lines, found.trace.rules, found.follower)
             tested.update(basis.rules if basis else ())
         return [*self._earlier, (self.judgement.kind, tuple(sorted(tested)))]
 

@@ -1,8 +1,7 @@
 """Meant: an online resource has every listed root in the backup; others only list stored roots."""
 
-from z3 import Implies
-
 from clusckpt_proofs.queries import ONLINE, invariant
+from z3 import Implies
 
 
 def duty(s, r, p):

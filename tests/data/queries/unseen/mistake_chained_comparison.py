@@ -1,8 +1,7 @@
 """Meant: if a resource is online before a step, it is online both before and after it."""
 
-from z3 import Implies
-
 from clusckpt_proofs.queries import ONLINE, step_property
+from z3 import Implies
 
 
 @step_property(r="resource")

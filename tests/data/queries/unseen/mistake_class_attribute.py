@@ -1,8 +1,7 @@
 """Meant: no step changes the data of a key on a node."""
 
-from z3 import Implies
-
 from clusckpt_proofs.queries import step_property
+from z3 import Implies
 
 
 class View:

@@ -1,8 +1,7 @@
 """Meant: three different resources always have three different owners."""
 
-from z3 import Distinct, Implies
-
 from clusckpt_proofs.queries import invariant
+from z3 import Distinct, Implies
 
 
 @invariant(a="resource", b="resource", c="resource")

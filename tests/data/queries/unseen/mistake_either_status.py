@@ -1,8 +1,7 @@
 """Meant: the owner of a resource that is offline or online is up."""
 
-from z3 import Implies
-
 from clusckpt_proofs.queries import OFFLINE, ONLINE, invariant
+from z3 import Implies
 
 
 @invariant(r="resource")

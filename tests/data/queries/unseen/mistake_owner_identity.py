@@ -1,8 +1,7 @@
 """Meant: two different resources never have the same owner."""
 
-from z3 import Implies
-
 from clusckpt_proofs.queries import invariant
+from z3 import Implies
 
 
 @invariant(r="resource", other="resource")

@@ -1,8 +1,7 @@
 """Meant: an offline resource has no stored copy, and neither has a deleted one."""
 
-from z3 import Implies, Not
-
 from clusckpt_proofs.queries import DELETED, OFFLINE, invariant
+from z3 import Implies, Not
 
 target = OFFLINE
 

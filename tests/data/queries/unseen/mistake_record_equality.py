@@ -2,9 +2,8 @@
 
 from dataclasses import dataclass
 
-from z3 import Implies
-
 from clusckpt_proofs.queries import invariant
+from z3 import Implies
 
 
 @dataclass

@@ -1,8 +1,7 @@
 """Meant: any two nodes hold the same data for a key."""
 
-from z3 import Const, ForAll
-
 from clusckpt_proofs.queries import invariant
+from z3 import Const, ForAll
 
 
 def some_node(s):

@@ -1,8 +1,7 @@
 """Meant: a stored root is listed, and a listed root is stored."""
 
-from z3 import And, Implies
-
 from clusckpt_proofs.queries import invariant
+from z3 import And, Implies
 
 
 def given(fact, assumptions=[]):

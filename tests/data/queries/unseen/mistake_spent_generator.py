@@ -1,8 +1,7 @@
 """Meant: a stored root is listed, is in the backup and has no waiting change."""
 
-from z3 import And, Implies, Not
-
 from clusckpt_proofs.queries import invariant
+from z3 import And, Implies, Not
 
 
 @invariant(r="resource", p="key")

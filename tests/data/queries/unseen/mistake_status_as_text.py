@@ -1,8 +1,7 @@
 """Meant: a resource whose status is a pending one lists no root."""
 
-from z3 import Implies, Not
-
 from clusckpt_proofs.queries import invariant
+from z3 import Implies, Not
 
 
 @invariant(r="resource", p="key")

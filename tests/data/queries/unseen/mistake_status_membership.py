@@ -1,8 +1,7 @@
 """Meant: a resource that lists a root is never failed or offline."""
 
-from z3 import Implies
-
 from clusckpt_proofs.queries import FAILED, OFFLINE, invariant
+from z3 import Implies
 
 STOPPED = (FAILED, OFFLINE)
 

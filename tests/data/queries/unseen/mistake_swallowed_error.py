@@ -1,8 +1,7 @@
 """Meant: a stored root is listed, and if a backup exists the root is in it."""
 
-from z3 import And, Implies
-
 from clusckpt_proofs.queries import invariant
+from z3 import And, Implies
 
 
 @invariant(r="resource", p="key")

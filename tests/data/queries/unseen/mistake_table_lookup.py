@@ -1,8 +1,7 @@
 """Meant: an online resource has no waiting change, and an offline one has no stored copy."""
 
-from z3 import Implies, Not
-
 from clusckpt_proofs.queries import OFFLINE, ONLINE, invariant
+from z3 import Implies, Not
 
 
 @invariant(r="resource", p="key")

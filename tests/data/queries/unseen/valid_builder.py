@@ -2,9 +2,8 @@
 
 from contextlib import contextmanager
 
-from z3 import And, Implies
-
 from clusckpt_proofs.queries import DELETED, invariant
+from z3 import And, Implies
 
 
 @invariant(r="resource", p="key")

@@ -2,9 +2,8 @@
 
 from functools import lru_cache
 
-from z3 import And, Implies
-
 from clusckpt_proofs.queries import ONLINE, step_property
+from z3 import And, Implies
 
 
 @lru_cache(maxsize=None)

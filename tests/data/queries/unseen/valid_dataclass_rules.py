@@ -2,9 +2,8 @@
 
 from dataclasses import dataclass, field
 
-from z3 import And, Implies, Not, Or
-
 from clusckpt_proofs.queries import DELETED, invariant
+from z3 import And, Implies, Not, Or
 
 
 @dataclass(frozen=True)

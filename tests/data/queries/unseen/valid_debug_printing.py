@@ -2,9 +2,8 @@
 
 import logging
 
-from z3 import And, Implies, is_bool, simplify
-
 from clusckpt_proofs.queries import ONLINE, invariant
+from z3 import And, Implies, is_bool, simplify
 
 log = logging.getLogger(__name__)
 CALLS = []

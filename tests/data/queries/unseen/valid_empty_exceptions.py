@@ -1,8 +1,7 @@
 """An online resource's owner is up, with no known exceptions so far."""
 
-from z3 import And, Implies, Or
-
 from clusckpt_proofs.queries import ONLINE, invariant
+from z3 import And, Implies, Or
 
 KNOWN_EXCEPTIONS = []
 EXTRA_ASSUMPTIONS = ()

@@ -2,9 +2,8 @@
 
 from enum import Enum, auto
 
-from z3 import And, Implies, Not
-
 from clusckpt_proofs.queries import DELETED, ONLINE, invariant
+from z3 import And, Implies, Not
 
 
 class Phase(Enum):

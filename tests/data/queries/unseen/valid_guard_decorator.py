@@ -2,9 +2,8 @@
 
 from functools import wraps
 
-from z3 import Implies, Not
-
 from clusckpt_proofs.queries import DELETED, invariant
+from z3 import Implies, Not
 
 
 def when_status(status):

@@ -1,8 +1,7 @@
 """A deleted resource has no stored copy of any root, and an online one has a live owner."""
 
-from z3 import And, Const, Exists, ForAll, FreshConst, Implies, Not
-
 from clusckpt_proofs.queries import DELETED, ONLINE, invariant
+from z3 import And, Const, Exists, ForAll, FreshConst, Implies, Not
 
 
 @invariant(r="resource")

@@ -2,9 +2,8 @@
 
 from itertools import chain, permutations, product
 
-from z3 import And, Implies
-
 from clusckpt_proofs.queries import ONLINE, invariant
+from z3 import And, Implies
 
 
 def shared_owners(s, resources):

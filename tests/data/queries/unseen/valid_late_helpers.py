@@ -1,8 +1,7 @@
 """Only a stopped resource moves."""
 
-from z3 import Implies
-
 from clusckpt_proofs.queries import ONLINE, step_property
+from z3 import Implies
 
 
 @step_property(r="resource")

@@ -1,8 +1,7 @@
 """An online resource's owner is up, and a deleted resource has no stored copy."""
 
-from z3 import And, Implies, Not
-
 from clusckpt_proofs.queries import DELETED, ONLINE, invariant
+from z3 import And, Implies, Not
 
 
 @invariant(r="resource", p="key")

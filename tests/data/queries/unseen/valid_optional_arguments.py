@@ -1,8 +1,7 @@
 """An online resource's owner is up."""
 
-from z3 import And, Implies
-
 from clusckpt_proofs.queries import ONLINE, invariant
+from z3 import And, Implies
 
 
 def runs(s, r, node=None, extra=None):

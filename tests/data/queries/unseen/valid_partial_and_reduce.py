@@ -2,9 +2,8 @@
 
 from functools import partial, reduce
 
-from z3 import And, Implies, Not, Or
-
 from clusckpt_proofs.queries import DELETED, ONLINE, invariant
+from z3 import And, Implies, Not, Or
 
 all_of = lambda parts: reduce(And, parts, True)
 any_of = lambda parts: reduce(Or, parts, False)

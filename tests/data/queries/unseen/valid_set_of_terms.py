@@ -1,8 +1,7 @@
 """A stored root is listed, and its resource is not deleted."""
 
-from z3 import And, Implies
-
 from clusckpt_proofs.queries import DELETED, invariant
+from z3 import And, Implies
 
 
 @invariant(r="resource", p="key")

@@ -1,8 +1,7 @@
 """An online resource's owner is up, and a deleted resource has no stored copy."""
 
-from z3 import BoolVal, If, Not
-
 from clusckpt_proofs.queries import DELETED, FAILED, OFFLINE, ONLINE, invariant
+from z3 import BoolVal, If, Not
 
 
 @invariant(r="resource", p="key")

@@ -1,8 +1,7 @@
 """A stored root is listed, and its resource is not deleted."""
 
-from z3 import And, BoolRef, BoolVal, Implies
-
 from clusckpt_proofs.queries import DELETED, invariant
+from z3 import And, BoolRef, BoolVal, Implies
 
 
 def formula(item):

@@ -2,9 +2,8 @@
 
 from functools import cached_property
 
-from z3 import Implies
-
 from clusckpt_proofs.queries import ONLINE, step_property
+from z3 import Implies
 
 
 class Resource:

@@ -11,8 +11,7 @@ from clusckpt.oracle.common.budget import (
     default_budget,
     work_budget,
 )
-from clusckpt.oracle.common.calls import resource_of
-from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates, apply_event, closure
+from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates
 from clusckpt.oracle.common.policy import (
     Policy,
     incomplete_settings,
@@ -34,14 +33,11 @@ __all__ = [
     "Run",
     "Step",
     "TooManyCandidates",
-    "apply_event",
-    "closure",
     "default_budget",
     "incomplete_settings",
     "is_from_system",
     "is_planned",
     "precedes",
-    "resource_of",
     "rulebook_for",
     "system_header",
     "tolerance_notes",

@@ -1,6 +1,6 @@
 """`Policy`: everything that can make the verdicts of two entry points differ.
 
-Each entry point builds one, and passes it to `decide` or to `live`. A run of a class or an adapter
+Each entry point builds one, and passes it to `decide` or to `live`. A test of a class or adapter
 records its policy in the `conform` field of its traces, and only this module reads that field.
 """
 
@@ -83,7 +83,7 @@ def system_header(
     *,
     tries_choices: bool = False,
 ) -> Header:
-    """Return the header for a run of a class or an adapter, with its choices by reading."""
+    """Return the header for a test of a class or an adapter, with its choices by reading."""
     written = {
         reading: [f"{ambiguity} {choice}" for ambiguity, choice in choices.items()]
         for reading, choices in (own_choices or {}).items()

@@ -11,15 +11,20 @@ from typing import Final
 
 from msgspec import structs
 
+from clusckpt.files.messages import quoted
 from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.partial_order import ONLINE
 from clusckpt.oracle.common.steps import Run, Step
 from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.explicit.logged_failures import RESTORE_FAILED
-from clusckpt.oracle.following.ordinary.follower import TraceUnderRules
+from clusckpt.oracle.following.ordinary.follower import TraceUnderRules, longest_delay
+from clusckpt.oracle.ordering.plan import solutions_at
+from clusckpt.oracle.ordering.stays import Semantics
 from clusckpt.oracle.preparation.history import History
+from clusckpt.oracle.verdict import Report
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules import Part
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -43,9 +48,9 @@ class Gaps:
             the stop as pending, so that its status cannot settle that.
     """
 
-    def __init__(self, run: TraceUnderRules) -> None:
+    def __init__(self, trace: TraceUnderRules) -> None:
         """Read the lines."""
-        self._run, cluster = run, run.header.cluster
+        self._run, cluster = trace, trace.header.cluster
         self.states: dict[str, list[int]] = defaultdict(list)
         self.owners: dict[str, list[int]] = defaultdict(list)
         self.stops: dict[int, bool] = {}
@@ -60,7 +65,7 @@ class Gaps:
         self._unsettled = set(self._movable)
         self._last_stop: dict[Folded, int] = {}
         self._has_change = self._has_timed_change = self._has_hindrance = False
-        for line in _recorded(run.lines):
+        for line in _recorded(trace.lines):
             if not call_failed(line):
                 self._read_event(line)
             self._read_observation(line)
@@ -176,8 +181,38 @@ def _lines(numbers: Collection[int]) -> str:
     ('line 5', 'lines 2-4, 7', '9 lines between 2 and 18')
     """
     ordered = sorted(numbers)
-    runs = [[n for _, n in run] for _, run in groupby(enumerate(ordered), lambda p: p[1] - p[0])]
-    if len(runs) > MAX_LISTED:
+    spans = [[n for _, n in span] for _, span in groupby(enumerate(ordered), lambda p: p[1] - p[0])]
+    if len(spans) > MAX_LISTED:
         return f"{len(ordered)} lines between {ordered[0]} and {ordered[-1]}"
-    ranges = (f"{run[0]}-{run[-1]}" if len(run) > 1 else str(run[0]) for run in runs)
+    ranges = (f"{span[0]}-{span[-1]}" if len(span) > 1 else str(span[0]) for span in spans)
     return f"line{'s' * (len(ordered) > 1)} {', '.join(ranges)}"
+
+
+def crash_after_stop(trace: TraceUnderRules, report: Report) -> list[str]:
+    """Return advice if a wrong start is allowed had a node crashed during the previous stop."""
+    history, start = trace.lines, report.violating_step
+    if not (isinstance(history, History) and report.run and start and start.node):
+        return []
+    wrong = report.violations[0].mismatch
+    if wrong is None or wrong.part is not Part.REGISTRY:
+        return []
+    name = resource_of(start.event)
+    own = (s for s in reversed(report.run[: report.accepted]) if resource_of(s.event) == name)
+    stop = next((step for step in own if not isinstance(step.event, events.DllOffline)), None)
+    if not (
+        isinstance(stop, Step) and stop.source and isinstance(stop.source.event, events.Stopped)
+    ):
+        return []
+    death = structs.replace(stop, event=events.Died(name), returned=None)
+    other = History(history.header, [death if s.rank == stop.rank else s for s in history.steps])
+    semantics = Semantics(trace.rules, longest_delay(trace.header))
+    solutions = solutions_at(history, semantics, start, other)
+    if not (solutions and all(start.rank in found.placed for found in solutions)):
+        return []
+    node = stop.source.event.node
+    line = f'{{"call": "NodeCrash", "node": {quoted(node)}, "at": TIME}}'
+    advice = (
+        f"line {start.number} is allowed if {node} crashed after Stopped (line {stop.number}) and "
+        f"before the last capture; if it did, log {line}"
+    )
+    return [advice]

@@ -44,43 +44,43 @@ def finding(report: Report) -> str:
 
 
 def assumptions(
-    run: TraceUnderRules, ordinary: Report, accepted: Report, logged: Sequence[AssumptionRecord]
+    trace: TraceUnderRules, ordinary: Report, accepted: Report, logged: Sequence[AssumptionRecord]
 ) -> list[AssumptionRecord]:
     """Return the assumptions under which a trace conforms, although it is no ordinary run.
 
     Args:
-        run: the trace.
+        trace: the lines.
         ordinary: the report of its ordinary run, which does not conform.
         accepted: the report of the full search, which does.
         logged: the unlogged events that the full search assumed.
     """
     named = None
     if ordinary.violation:
-        lines = accepted_lines(run.lines, accepted)
-        named = _named_within_budget(run, lines, None if logged or accepted.run else ordinary)
+        lines = accepted_lines(trace.lines, accepted)
+        named = _named_within_budget(trace, lines, None if logged or accepted.run else ordinary)
     if named is None or ordinary.violation is None:
-        return [*_with_advice(run, logged), unnamed(run, ordinary)]
+        return [*_with_advice(trace, logged), unnamed(trace, ordinary)]
     if logged:
         line = ordinary.violation.line
         *earlier, last = [entry for entry in logged if entry.line <= line] or logged
         named = [*earlier, _otherwise(last, ordinary), *logged[len(earlier) + 1 :], *named]
-    return _with_advice(run, named)
+    return _with_advice(trace, named)
 
 
 def _with_advice(
-    run: TraceUnderRules, records: Sequence[AssumptionRecord]
+    trace: TraceUnderRules, records: Sequence[AssumptionRecord]
 ) -> list[AssumptionRecord]:
-    advice = str(Gaps(run)) if records else ""
+    advice = str(Gaps(trace)) if records else ""
     return [structs.replace(record, decisive=advice) for record in records]
 
 
-def unnamed(run: TraceUnderRules, ordinary: Report) -> AssumptionRecord:
+def unnamed(trace: TraceUnderRules, ordinary: Report) -> AssumptionRecord:
     """Return the assumption for a cause that was not found."""
-    violation, advice = ordinary.violation, str(Gaps(run))
+    violation, advice = ordinary.violation, str(Gaps(trace))
     if violation is None:
         text = f"the cluster may have been slow or acted unseen; {finding(ordinary)}"
         numbers = (
-            number for number, _ in groupby(line.number for line in ordinary.run or run.lines)
+            number for number, _ in groupby(line.number for line in ordinary.run or trace.lines)
         )
         *_, number = islice(numbers, ordinary.explained + 1)
         return AssumptionRecord("unusual run", number, text, advice)
@@ -90,22 +90,24 @@ def unnamed(run: TraceUnderRules, ordinary: Report) -> AssumptionRecord:
     return _otherwise(AssumptionRecord("unusual run", violation.line, text, advice), ordinary)
 
 
-def suggestion(run: TraceUnderRules, ordinary: Report) -> str:
+def suggestion(trace: TraceUnderRules, ordinary: Report) -> str:
     """Say what would explain the violation of a strict check, or return "" if nothing is found."""
-    named = _named_within_budget(run, ordinary.run or run.lines, None if ordinary.run else ordinary)
+    named = _named_within_budget(
+        trace, ordinary.run or trace.lines, None if ordinary.run else ordinary
+    )
     if not named:
         return ""
     causes = ", and ".join(record.text.partition(_OTHERWISE)[0] for record in named)
-    return f"the trace is allowed if {causes}; to decide, record {Gaps(run)}"
+    return f"the trace is allowed if {causes}; to decide, record {Gaps(trace)}"
 
 
 def _named_within_budget(
-    run: TraceUnderRules, lines: Iterable[TraceLine], report: Report | None
+    trace: TraceUnderRules, lines: Iterable[TraceLine], report: Report | None
 ) -> list[AssumptionRecord] | None:
     first = list(islice(lines, MAX_LINES + 1))
     if len(first) <= MAX_LINES:
         with suppress(OutOfWork), work_budget(BASE_UNITS // 4):
-            return _named(replace(run, lines=Run(first)), report)
+            return _named(replace(trace, lines=Run(first)), report)
     return None
 
 
@@ -117,32 +119,32 @@ def _otherwise(record: AssumptionRecord, ordinary: Report) -> AssumptionRecord:
 class _Cause:
     """A run with one more exception, and the assumption that describes it, without advice."""
 
-    run: TraceUnderRules
+    trace: TraceUnderRules
     record: AssumptionRecord
 
 
-def _named(run: TraceUnderRules, report: Report | None) -> list[AssumptionRecord] | None:
+def _named(trace: TraceUnderRules, report: Report | None) -> list[AssumptionRecord] | None:
     """Add one exception for each violation. Return None unless the trace conforms in the end."""
-    report, found = report or _report(run), list[AssumptionRecord]()
+    report, found = report or _report(trace), list[AssumptionRecord]()
     while report.violation is not None and len(found) < MAX_CAUSES:
-        cause = next(_CauseFinder(run, report.violation).causes(), None)
+        cause = next(_CauseFinder(trace, report.violation).causes(), None)
         if cause is None:
             return None
         found.append(_otherwise(cause.record, report))
-        run, report = cause.run, _report(cause.run)
+        trace, report = cause.trace, _report(cause.trace)
     return found if report.kind is VerdictKind.CONFORMS else None
 
 
-def _report(run: TraceUnderRules) -> Report:
-    spend(sum(20 for _ in run.lines))  # A follower defers writes, which costs it nothing.
-    return ordinary_report(run)
+def _report(trace: TraceUnderRules) -> Report:
+    spend(sum(20 for _ in trace.lines))  # A follower defers writes, which costs it nothing.
+    return ordinary_report(trace)
 
 
 class _CauseFinder:
     """Finds exceptions with which the ordinary run gets past one violation."""
 
-    def __init__(self, run: TraceUnderRules, violation: Violation) -> None:
-        self._run, self._violation, self._lines = run, violation, list(run.lines)
+    def __init__(self, trace: TraceUnderRules, violation: Violation) -> None:
+        self._run, self._violation, self._lines = trace, violation, list(trace.lines)
         self._end = max(i for i, line in enumerate(self._lines) if line.number == violation.line)
         self._earlier = self._lines[: self._end + 1]
 
@@ -156,14 +158,14 @@ class _CauseFinder:
         yield from self._slow(names) if len(names) > 1 else ()
 
     def _helps(self, cause: _Cause) -> bool:
-        report = _report(cause.run)
+        report = _report(cause.trace)
         if report.violation is None:
             return report.kind is VerdictKind.CONFORMS
         return all(line.number != report.violation.line for line in self._earlier)
 
     def _cause(self, kind: AssumptionKind, text: str, **changes: bool) -> _Cause:
-        run = replace(self._run, exceptions=replace(self._run.exceptions, **changes))  # type: ignore[arg-type]
-        return _Cause(run, AssumptionRecord(kind, self._violation.line, text, ""))
+        trace = replace(self._run, exceptions=replace(self._run.exceptions, **changes))  # type: ignore[arg-type]
+        return _Cause(trace, AssumptionRecord(kind, self._violation.line, text, ""))
 
     def _suggested(self) -> Iterator[_Cause]:
         number = self._violation.line

@@ -20,7 +20,7 @@ WINDOWS_READINGS: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED)
 
 
 PRODUCT_READINGS: Final = (MSCS_PAGE, KB174070, WINDOWS_OBSERVED)
-"""One of these must explain a product's whole run. [MS-CMRP] is omitted: it allows data loss."""
+"""One of these must explain all traces of a product. [MS-CMRP] is omitted: it allows data loss."""
 
 
 class JudgementKind(StrEnum):

@@ -31,7 +31,7 @@ class LiveCheck:
     def __init__(
         self, header: Header, policy: Policy, reconsider: Reconsider | None = None
     ) -> None:
-        """Start before the first line. With `reconsider`, the run can adopt open choices."""
+        """Start before the first line. With `reconsider`, the check can adopt open choices."""
         self.header, self.policy, self._reconsider = policy.header(header), policy, reconsider
         self.rulebooks = {rules.reading.name: rules for rules in policy.rulebooks}
         self.lines: list[TraceLine] = []

@@ -105,7 +105,7 @@ def with_open_choices(
         header: the cluster at the start.
         lines: the same lines again.
         readings: the deciding readings. The one that explains the most lines is varied first.
-        settled: ambiguities not to vary, because the actual behaviour has been observed.
+        settled: ambiguities not to vary. This released name has nothing to do with settled calls.
         minimized: ignored; accepted for compatibility with earlier releases.
     """
     if judgement.kind is not JudgementKind.VIOLATES:
@@ -178,13 +178,13 @@ class ChoiceSearch:
     Attributes:
         base: the reading's own choices, to which the search can return.
         test: returns why a rulebook is rejected, or else whether it conforms or is undecided.
-        settled: the ambiguities not to vary.
+        fixed: the ambiguities not to vary.
         is_complete: false if a solution may have been missed.
     """
 
     base: Rulebook
     test: Callable[[Rulebook], Conflict | VerdictKind]
-    settled: Container[str] = ()
+    fixed: Container[str] = ()
     is_complete: bool = True
 
     def solutions(self, start: Rulebook, conflict: Conflict) -> Iterator[Rulebook]:
@@ -215,7 +215,7 @@ class ChoiceSearch:
     def _neighbours(self, rules: Rulebook, conflict: Conflict) -> Iterator[Rulebook]:
         own = differences(self.base, rules)
         for name, choice in (*own, *(entry[:2] for entry in OPEN_CHOICES)):
-            if name not in self.settled and conflict.choices.get(name, choice) != choice:
+            if name not in self.fixed and conflict.choices.get(name, choice) != choice:
                 yield varied(self.base, with_choice(rules.reading, name, choice))
 
 
@@ -237,8 +237,8 @@ def trial(header: Header, lines: Iterable[TraceLine], rules: Rulebook, line: int
     also be slow, because a choice and a slow cluster together can excuse a lost write. What is left
     then is a recovery from a logged failure that the trace does not show.
     """
-    run = TraceUnderRules(header, lines, rules, Exceptions(failed_restores=True))
-    ordinary = ordinary_report(run)
+    trace = TraceUnderRules(header, lines, rules, Exceptions(failed_restores=True))
+    ordinary = ordinary_report(trace)
     violation = ordinary.violation
     if ordinary.kind is VerdictKind.CONFORMS:
         return ordinary
@@ -246,8 +246,8 @@ def trial(header: Header, lines: Iterable[TraceLine], rules: Rulebook, line: int
     if mismatch and mismatch.part is Part.REGISTRY:
         if not any(isinstance(step.event, _FAILURE) for step in lines):
             return ordinary
-        run = replace(run, header=system_header(header))
-    return take_passes(run, lambda _: nullcontext()).report
+        trace = replace(trace, header=system_header(header))
+    return take_passes(trace, lambda _: nullcontext()).report
 
 
 def count_checkpoints(header: Header, lines: Iterable[TraceLine] = ()) -> int:

@@ -46,7 +46,7 @@ class Findings:
     """What the passes over one trace have found so far.
 
     Attributes:
-        run: the trace and the rulebook.
+        trace: the lines and the rulebook.
         is_strict: whether only the ordinary run may explain the trace.
         ordinary: the report on the ordinary run.
         full: the report of the full pass, if it was needed.
@@ -54,7 +54,7 @@ class Findings:
         may_guess, has_guessed: whether a pass may guess, and whether one did.
     """
 
-    run: TraceUnderRules
+    trace: TraceUnderRules
     is_strict: bool
     ordinary: Report
     full: Report | None = None
@@ -70,44 +70,46 @@ class Findings:
     @property
     def lines(self) -> Iterable[TraceLine]:
         """The lines as the pass that gave the verdict followed them."""
-        lines = self.report.run or self.run.lines
+        lines = self.report.run or self.trace.lines
         if self.full and not self.report.run:
-            lines = with_stated_delay(self.run.header, lines)
+            lines = with_stated_delay(self.trace.header, lines)
         return Run(accepted_lines(lines, self.report)) if self.report.assumed else lines
 
 
 def _quick(found: Findings) -> None:
     """Follow the ordinary run, with prompt steps and one-step captures."""
-    run = found.run
-    ordinary = partial(OrdinaryFollower, exceptions=run.exceptions, may_guess=found.may_guess)
+    trace = found.trace
+    ordinary = partial(OrdinaryFollower, exceptions=trace.exceptions, may_guess=found.may_guess)
 
     def create(header: Header, rules: Rulebook, *, keep_going: bool = False) -> OrdinaryFollower:
         return ordinary(header, rules, keep_going=keep_going).without_snapshots()
 
-    follower = create(run.header, run.rules, keep_going=found.is_strict)
-    found.ordinary, found.follower = _report(follower, run), create
+    follower = create(trace.header, trace.rules, keep_going=found.is_strict)
+    found.ordinary, found.follower = _report(follower, trace), create
     found.has_guessed = follower.has_guessed
 
 
 def _with_look_ahead(found: Findings) -> None:
     """Follow it exactly, and hold back the work that later lines show to be unfinished."""
-    run, quick = found.run, found.ordinary
+    trace, quick = found.trace, found.ordinary
     wrong = quick.violating_step
     if quick.kind is VerdictKind.CONFORMS or (wrong and (wrong.is_refuted or wrong.overlap)):
         return
     work = (
-        {} if is_settled(run.header) else unfinished_work(run.header.cluster, run.lines, run.rules)
+        {}
+        if is_settled(trace.header)
+        else unfinished_work(trace.header.cluster, trace.lines, trace.rules)
     )
-    if work and isinstance(run.lines, History | Run):
-        steps = list(run.lines)
+    if work and isinstance(trace.lines, History | Run):
+        steps = list(trace.lines)
         work = {position_of(at, steps[at]) if at >= 0 else at: part for at, part in work.items()}
     if not work and (quick.kind is not VerdictKind.UNDECIDED or found.has_guessed):
         return
     create = partial(
-        OrdinaryFollower, unfinished=work, exceptions=run.exceptions, may_guess=found.may_guess
+        OrdinaryFollower, unfinished=work, exceptions=trace.exceptions, may_guess=found.may_guess
     )
-    follower = create(run.header, run.rules, keep_going=found.is_strict)
-    report = _report(follower, run)
+    follower = create(trace.header, trace.rules, keep_going=found.is_strict)
+    report = _report(follower, trace)
     found.has_guessed |= follower.has_guessed
     if report.explained >= quick.explained or (quick.violation and not report.violation):
         found.ordinary, found.follower = report, create
@@ -123,32 +125,32 @@ def _without_guesses(found: Findings) -> None:
 
 def _full(found: Findings) -> None:
     """Follow every run that the rules allow. In strict mode, only a violation counts."""
-    run, ordinary = found.run, found.ordinary
+    trace, ordinary = found.trace, found.ordinary
     if ordinary.kind is VerdictKind.CONFORMS:
         return
     # If calls finish and no clock limits a capture, the cluster cannot be slow. The other runs
     # have a blocked restore or a restart, which a class cannot log, so they assume nothing.
-    is_ordinary = is_settled(run.header) and all(line.at is None for line in run.lines)
+    is_ordinary = is_settled(trace.header) and all(line.at is None for line in trace.lines)
     found.is_strict &= not is_ordinary
-    if (found.is_strict and ordinary.violation) or binds_every_run(run, ordinary):
+    if (found.is_strict and ordinary.violation) or binds_every_run(trace, ordinary):
         return
-    lines = with_stated_delay(run.header, run.lines)
-    report = counted_report(follower_for(run.header, run.rules, keep_going=True), lines)
+    lines = with_stated_delay(trace.header, trace.lines)
+    report = counted_report(follower_for(trace.header, trace.rules, keep_going=True), lines)
     if report.violation or not found.is_strict:
         found.full, found.follower = report, follower_for
     if is_ordinary:
         found.ordinary = report
 
 
-def binds_every_run(run: TraceUnderRules, report: Report) -> bool:
+def binds_every_run(trace: TraceUnderRules, report: Report) -> bool:
     """Return whether no order and no slow cluster can explain the first violation of a report."""
-    header, history, step = run.header, run.lines, report.violating_step
+    header, history, step = trace.header, trace.lines, report.violating_step
     if header.missing or not (isinstance(history, History) and step):
         return False
     if step.overlap:
         return True
     semantics = Semantics(
-        run.rules, None if header.capture_delay is None else longest_delay(header)
+        trace.rules, None if header.capture_delay is None else longest_delay(header)
     )
     return step.is_refuted and any(
         found.refuted and found.refuted.rank == step.rank
@@ -172,14 +174,14 @@ PASSES: Final[Sequence[tuple[float, Sequence[_Pass]]]] = (
 
 
 def take_passes(
-    run: TraceUnderRules,
+    trace: TraceUnderRules,
     budget: Callable[[float], AbstractContextManager[None]],
     *,
     is_strict: bool = False,
     passes: Sequence[tuple[float, Sequence[_Pass]]] = PASSES,
 ) -> Findings:
     """Check a trace. `budget` limits the work inside a `with` block to a share of the default."""
-    found = Findings(run, is_strict, Report(run.rules.reading.name, VerdictKind.UNDECIDED, 0))
+    found = Findings(trace, is_strict, Report(trace.rules.reading.name, VerdictKind.UNDECIDED, 0))
     for share, group in passes:
         with budget(share):
             for take in group:
@@ -187,13 +189,13 @@ def take_passes(
     return found
 
 
-def ordinary_report(run: TraceUnderRules) -> Report:
+def ordinary_report(trace: TraceUnderRules) -> Report:
     """Return the verdict on the ordinary run up to its first violation, in the current budget."""
-    return take_passes(run, lambda _: nullcontext(), passes=PASSES[:1]).ordinary
+    return take_passes(trace, lambda _: nullcontext(), passes=PASSES[:1]).ordinary
 
 
-def _report(follower: OrdinaryFollower, run: TraceUnderRules) -> Report:
-    return counted_report(follower, run.lines)
+def _report(follower: OrdinaryFollower, trace: TraceUnderRules) -> Report:
+    return counted_report(follower, trace.lines)
 
 
 def counted_report(follower: Follower | ProductFollower, lines: Iterable[TraceLine]) -> Report:
@@ -204,14 +206,15 @@ def counted_report(follower: Follower | ProductFollower, lines: Iterable[TraceLi
     return counted.recounted(report_of(follower.follow_all(counted)))
 
 
-def shared_quick_pass(runs: Sequence[TraceUnderRules]) -> dict[str, Report]:
+def shared_quick_pass(traces: Sequence[TraceUnderRules]) -> dict[str, Report]:
     """Take the quick pass under several rulebooks at once. Return the reports that conform."""
-    lines = _Counted(runs[0].lines)
+    lines = _Counted(traces[0].lines)
     followers = [
-        OrdinaryFollower(run.header, run.rules, may_guess=True).without_snapshots() for run in runs
+        OrdinaryFollower(trace.header, trace.rules, may_guess=True).without_snapshots()
+        for trace in traces
     ]
     for follower in followers:
-        follower.can_reread(runs[0].lines)
+        follower.can_reread(traces[0].lines)
     for line in lines:
         for follower in followers:
             follower.follow(line)

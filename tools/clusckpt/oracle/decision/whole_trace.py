@@ -109,7 +109,7 @@ class Decision:
         """Return the assumptions; if only another search passes the trace, the general one."""
         if self.has_passed:
             return self.assumptions
-        return (causes.unnamed(self.deciding.run, self.deciding.ordinary),)
+        return (causes.unnamed(self.deciding.trace, self.deciding.ordinary),)
 
     @property
     def progress(self) -> tuple[int, int]:
@@ -134,7 +134,7 @@ def decide(header: Header, lines: BudgetedLines, policy: Policy) -> Decision:
             done = replace(done, assumptions=tuple(failures) or plain.needed())
     if not done.has_passed:
         with lines.budget(OPEN_CHOICES_SHARE):
-            judgement = decide_rejected(header, done.deciding.run.lines, policy, done.judgement)
+            judgement = decide_rejected(header, done.deciding.trace.lines, policy, done.judgement)
         return replace(done, judgement=judgement)
     return done
 
@@ -201,29 +201,32 @@ class _Decider:
         if not rulebooks:
             return {}
         header, policy = self.header, self.policy
-        runs = [TraceUnderRules(header, lines, rules) for rules in rulebooks]
+        traces = [TraceUnderRules(header, lines, rules) for rules in rulebooks]
         take = partial(take_passes, budget=self.source.budget, is_strict=policy.strict)
         if isinstance(lines, History):
             # Where a plan fails on a hard history, the model's own search would use every budget.
             units = 2 * self.source.spent + _MIN_OTHER_UNITS
             reports = {}
-            for run in runs:
+            for trace in traces:
                 is_limited = policy.budget and not lines.is_simple
                 with (
                     work_budget(int(units * (policy.budget or 1))) if is_limited else nullcontext()
                 ):
-                    reports[run.rules.reading.name] = take(run).report
+                    reports[trace.rules.reading.name] = take(trace).report
             return reports
-        with self.source.budget(ORDINARY_SHARE * len(runs)):
-            reports = shared_quick_pass(runs)
-        runs = [run for run in runs if run.rules.reading.name not in reports]
+        with self.source.budget(ORDINARY_SHARE * len(traces)):
+            reports = shared_quick_pass(traces)
+        traces = [trace for trace in traces if trace.rules.reading.name not in reports]
         if policy.strict and not policy.calls_finish:
             return reports | {
-                run.rules.reading.name: take(run, passes=PASSES[:1]).ordinary for run in runs
+                trace.rules.reading.name: take(trace, passes=PASSES[:1]).ordinary
+                for trace in traces
             }
         lines = with_stated_delay(header, lines)
-        with self.source.budget(len(runs)):
-            found = reports_by_reading(header, lines, [run.rules for run in runs], keep_going=True)
+        with self.source.budget(len(traces)):
+            found = reports_by_reading(
+                header, lines, [trace.rules for trace in traces], keep_going=True
+            )
         return reports | {name: self._recounted(report, lines) for name, report in found.items()}
 
     def _recounted(self, report: Report, lines: Iterable[TraceLine]) -> Report:

@@ -1,32 +1,19 @@
 """Stage 6: add to a verdict what a report shows. No earlier stage imports this one.
 
 `minimization` reduces a violating trace to the lines that matter. `rule_coverage` and `basis` find
-what a pass has tested.
+what a pass has tested. `relevance` selects the calls to print, and `replayed_lines` lists the
+states for a diagram.
 """
 
 from clusckpt.oracle.explanation.basis import VerdictBasis, verdict_basis
 from clusckpt.oracle.explanation.initial_values import header_hint
-from clusckpt.oracle.explanation.minimization.dependencies import (
-    Entity,
-    dependency_edges,
-    event_entities,
-    key_entities,
-    observed_entities,
-)
-from clusckpt.oracle.explanation.minimization.minimize import (
-    NotViolated,
-    coarse_subtraces,
-    minimize_trace,
-)
-from clusckpt.oracle.explanation.minimization.relevant_steps import relevant_steps
+from clusckpt.oracle.explanation.minimization.minimize import coarse_subtraces, minimize_trace
 from clusckpt.oracle.explanation.minimization.shrinking import minimal_subsequence, simpler_starts
-from clusckpt.oracle.explanation.minimization.trials import (
-    MAX_WORK,
-    RETURNED,
-    ResultPath,
-    result_paths,
-)
+from clusckpt.oracle.explanation.minimization.slices import slice_of
+from clusckpt.oracle.explanation.minimization.trials import RETURNED, ResultPath, result_paths
 from clusckpt.oracle.explanation.observation_text import describe_observation
+from clusckpt.oracle.explanation.relevance import MAX_WRONG_VALUES, Focus
+from clusckpt.oracle.explanation.replayed_lines import ReplayedLine, replay_lines
 from clusckpt.oracle.explanation.rule_coverage import (
     REFUTABLE_BY,
     STATE_RULES,
@@ -36,28 +23,25 @@ from clusckpt.oracle.explanation.rule_coverage import (
 )
 
 __all__ = [
-    "MAX_WORK",
+    "MAX_WRONG_VALUES",
     "REFUTABLE_BY",
     "RETURNED",
     "STATE_RULES",
     "STATUS",
-    "Entity",
-    "NotViolated",
+    "Focus",
+    "ReplayedLine",
     "ResultPath",
     "RuleCoverage",
     "VerdictBasis",
     "coarse_subtraces",
-    "dependency_edges",
     "describe_observation",
-    "event_entities",
     "header_hint",
-    "key_entities",
     "minimal_subsequence",
     "minimize_trace",
-    "observed_entities",
-    "relevant_steps",
+    "replay_lines",
     "result_paths",
     "rules_tested",
     "simpler_starts",
+    "slice_of",
     "verdict_basis",
 ]

@@ -15,8 +15,8 @@ with `follower`, which has the loop, and `explicit.line`, which applies a line t
 """
 
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
-from clusckpt.oracle.following.explicit.line import apply_line, is_pending_move, status_matches
-from clusckpt.oracle.following.explicit.observation import copy_of, mismatches
+from clusckpt.oracle.following.explicit.line import apply_line
+from clusckpt.oracle.following.explicit.observation import copy_of
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factory import (
     FollowerFactory,
@@ -25,11 +25,7 @@ from clusckpt.oracle.following.factory import (
     follower_for,
 )
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
-from clusckpt.oracle.following.ordinary.follower import (
-    OrdinaryFollower,
-    TraceUnderRules,
-    longest_delay,
-)
+from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower, TraceUnderRules
 
 __all__ = [
     "UNDECIDED_ERRORS",
@@ -43,8 +39,4 @@ __all__ = [
     "copy_of",
     "follow_watched",
     "follower_for",
-    "is_pending_move",
-    "longest_delay",
-    "mismatches",
-    "status_matches",
 ]

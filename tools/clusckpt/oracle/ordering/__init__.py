@@ -15,7 +15,4 @@ A *slot* is one registry value, or the existence of one key. A *stay* is the tim
 spends on one node. A *transfer* is a restore or a capture. A step's *rank* is its unique number.
 """
 
-from clusckpt.oracle.ordering.plan import solutions_at
-from clusckpt.oracle.ordering.stays import Semantics
-
-__all__ = ["Semantics", "solutions_at"]
+__all__: list[str] = []

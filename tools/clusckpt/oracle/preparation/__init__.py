@@ -9,14 +9,12 @@ The other modules add the events that any trace implies: `capture_delay` and `re
 """
 
 from clusckpt.oracle.preparation.accepted_run import accepted_lines, exact_header
-from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay
 from clusckpt.oracle.preparation.history import History, history_of
 from clusckpt.oracle.preparation.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.preparation.resource_failures import WithImpliedFailures, is_failure
 
 __all__ = [
     "History",
-    "WithCaptureDelay",
     "WithImpliedFailures",
     "accepted_lines",
     "exact_header",

@@ -68,7 +68,7 @@ def assumed_failures(implied: WithImpliedFailures, strict: Report) -> list[Assum
     """Describe the inserted failures, given the report on the lines without them."""
     records = []
     for name, line in implied.failures.items():
-        # The strict run explains the earlier failures, for example by a failed restore.
+        # The strict check explains the earlier failures, for example by a failed restore.
         violation = next((found for found in strict.violations if found.line == line), None)
         if violation is None and strict.violation is not None and line < strict.violation.line:
             continue

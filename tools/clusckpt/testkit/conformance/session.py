@@ -16,6 +16,7 @@ from clusckpt.files.trace_checks import ClusterNames, event_faults, header_fault
 from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
 from clusckpt.oracle.blame import report_of
+from clusckpt.oracle.decision import OwnChoices
 from clusckpt.oracle.following import FactoredFollower
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution, is_undecided
 from clusckpt.testkit.conformance.execution import (
@@ -26,11 +27,11 @@ from clusckpt.testkit.conformance.execution import (
 )
 from clusckpt.testkit.conformance.feature_coverage import CoverageItem, covered_items
 from clusckpt.testkit.conformance.observations import observation_request
-from clusckpt.testkit.conformance.own_choices import OwnChoices, has_many_roots
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
 from clusckpt.testkit.exclusions import (
+    MAX_ROOTS,
     Predicate,
     own_predicates,
     start_without,
@@ -45,6 +46,7 @@ from clusckpt.testkit.systems.system import (
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities, Observable, ResetParams
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading
@@ -95,7 +97,9 @@ class Session:
         """
         self._sparing, self._sandbox = sparing, sandbox
         self._choices = {
-            reading.name: OwnChoices(reading, self.replay) for reading in readings if own_choices
+            reading.name: OwnChoices(reading, self.replay, _has_many_roots)
+            for reading in readings
+            if own_choices
         }
         self.with_untried_choices: set[str] = set()
         self.answered: set[str] = set()
@@ -138,7 +142,7 @@ class Session:
         asked = self.active_readings()
         rulebooks = [self.rulebooks[reading.name] for reading in asked]
         is_coupled = any(rules.reading.restores_all_or_nothing for rules in rulebooks)
-        if reset and is_coupled and has_many_roots(program.start.cluster):
+        if reset and is_coupled and _has_many_roots(program.start.cluster):
             program = Program(start_without(["large-trees"], program.start), program.events)
         return self._record(
             self._check_refuted_readings(self._execute(program, rulebooks, reset=reset, more=more))
@@ -339,6 +343,11 @@ class Session:
             except SystemFault as error:
                 self.faults.append(RecordedFault(error.fault, program))
                 raise SystemLost from error
+
+
+def _has_many_roots(cluster: Cluster) -> bool:
+    """Return whether all-or-nothing restores (A26) are too slow, since they couple the roots."""
+    return any(len(r.registry_checkpoints) > MAX_ROOTS for r in cluster.resources)
 
 
 def _missing_capability(name: str, where: str) -> Fault:

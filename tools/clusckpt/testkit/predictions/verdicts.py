@@ -14,10 +14,8 @@ from importlib.resources.abc import Traversable
 from typing import Any, Final
 
 from clusckpt.files.trace_file import load_trace
-from clusckpt.oracle import judge
-from clusckpt.oracle.evidence import evidence
+from clusckpt.oracle import Report, VerdictKind, evidence, judge
 from clusckpt.oracle.explanation import rules_tested
-from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Trace

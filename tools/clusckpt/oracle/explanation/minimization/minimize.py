@@ -358,7 +358,7 @@ class _Slicer:
         def still_violates(kept: Iterable[ResultPath]) -> bool:
             with suppress(*UNDECIDED_ERRORS):
                 rejection = follower.rejection_if_next(keep_results(last, [*kept]))
-                return wanted.is_reproduced_by(rejection and violation_of(rejection))
+                return wanted.is_reproduced_by(violation_of(rejection) if rejection else None)
             return False
 
         if follower.has_ended or not still_violates(result_paths(last)):

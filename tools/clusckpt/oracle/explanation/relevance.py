@@ -8,15 +8,14 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby, islice
 from typing import Final
 
-from clusckpt.oracle import Violation
-from clusckpt.oracle.explanation import (
+from clusckpt.oracle.explanation.minimization.dependencies import (
     Entity,
     dependency_edges,
     event_entities,
     key_entities,
     observed_entities,
 )
-from clusckpt.oracle.verdict import Mismatch
+from clusckpt.oracle.verdict import Mismatch, Violation
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import Value, value_of
@@ -99,8 +98,11 @@ class Focus:
         essential = list(dict.fromkeys(index for index in self._essential() if index >= 0))[:limit]
         related = [index for index in range(len(self._events)) if self._is_related(index)]
         # The first and the last call of a burst represent it.
-        runs = ([*run] for _, run in groupby(related, lambda index: _burst(self._events[index])))
-        others = sorted({index for run in runs for index in (run[0], run[-1])}.union(essential))
+        groups = groupby(related, lambda index: _burst(self._events[index]))
+        bursts = ([*burst] for _, burst in groups)
+        others = sorted(
+            {index for burst in bursts for index in (burst[0], burst[-1])}.union(essential)
+        )
         anchors = [bisect_left(others, index) for index in essential]
         nearest = sorted(
             range(len(others)), key=lambda at: (min(abs(at - other) for other in anchors), -at)

@@ -1,13 +1,13 @@
-"""The open choices of an implementation, which must explain every program of its run."""
+"""The open choices of an implementation, which must explain all of its traces together."""
 
 from collections.abc import Callable, Iterator
 from contextlib import nullcontext
 from dataclasses import replace
 from typing import Final
 
-from clusckpt.oracle import Report, VerdictKind
-from clusckpt.oracle.common import default_budget, tolerant_rulebook, work_budget
-from clusckpt.oracle.decision import (
+from clusckpt.oracle.common.budget import default_budget, work_budget
+from clusckpt.oracle.common.policy import tolerant_rulebook
+from clusckpt.oracle.decision.open_choices import (
     OPEN_CHOICES,
     ChoiceSearch,
     Conflict,
@@ -16,7 +16,7 @@ from clusckpt.oracle.decision import (
     trial,
     undecided_by_choices,
 )
-from clusckpt.testkit.exclusions import MAX_ROOTS
+from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import Cluster
@@ -24,7 +24,7 @@ from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading
 
 MAX_EARLIER_TRACES: Final = 500
-"""A new choice is compared with this many programs, the first of the run. That bounds memory."""
+"""A new choice is compared with this many traces, the earliest ones. That bounds memory."""
 
 _NEVER_NEEDED: Final = (AmbiguityID.A39, AmbiguityID.A42)
 """A tolerant rulebook allows both choices for A39. A42 cannot show once a call has returned."""
@@ -32,16 +32,21 @@ _NEVER_NEEDED: Final = (AmbiguityID.A39, AmbiguityID.A42)
 _SLOW_SHARE: Final = 0.1
 
 
-def has_many_roots(cluster: Cluster) -> bool:
-    """Return whether all-or-nothing restores (A26) are too slow, since they couple the roots."""
-    return any(len(r.registry_checkpoints) > MAX_ROOTS for r in cluster.resources)
-
-
 class OwnChoices:
-    """The choices under one reading. A later program can revise those that earlier ones needed."""
+    """The choices under one reading. A later trace can revise those that earlier ones needed."""
 
-    def __init__(self, reading: Reading, replay: Callable[[Trace, Rulebook], Report]) -> None:
-        """Start with the reading's own choices. `replay` checks a trace as the run does."""
+    def __init__(
+        self,
+        reading: Reading,
+        replay: Callable[[Trace, Rulebook], Report],
+        is_large: Callable[[Cluster], bool],
+    ) -> None:
+        """Start with the reading's own choices.
+
+        `replay` checks an earlier trace again. `is_large` returns whether a cluster has too many
+        roots to follow with all-or-nothing restores (A26).
+        """
+        self._is_large = is_large
         self._base, self._replay = tolerant_rulebook(reading), replay
         self._passed: list[Trace] = []
         self._contradictions: list[Conflict] = []
@@ -62,7 +67,7 @@ class OwnChoices:
             known = next((c for c in self._contradictions if c.excludes(other)), None)
             if known and len(differences(other, rules)) > 1:  # A single one is tried for the note.
                 return known
-            is_slow = other.reading.restores_all_or_nothing and has_many_roots(header.cluster)
+            is_slow = other.reading.restores_all_or_nothing and self._is_large(header.cluster)
             if is_slow and (conflict := next(self._earlier_conflicts(rules, other), None)):
                 return conflict
             with work_budget(default_budget(0, _SLOW_SHARE)) if is_slow else nullcontext():
@@ -96,7 +101,7 @@ class OwnChoices:
         for trace in self._passed:
             can_show = any(isinstance(line.event, kinds) for line in trace.lines)
             can_show &= not (
-                other.reading.restores_all_or_nothing and has_many_roots(trace.header.cluster)
+                other.reading.restores_all_or_nothing and self._is_large(trace.header.cluster)
             )
             if can_show and (report := self._replay(trace, other)).violation:
                 own = conflict_of(trace.header, trace.lines, other, report).choices

@@ -1,0 +1,133 @@
+"""Get the slice for a report. A history is first reduced to a plain trace in one order."""
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from typing import Final
+
+from clusckpt.oracle.blame.violations import report_of
+from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.decision.passes import ordinary_report
+from clusckpt.oracle.explanation.minimization.minimize import (
+    FIRST_LINE,
+    NotViolated,
+    minimize_trace,
+)
+from clusckpt.oracle.explanation.minimization.relevant_steps import relevant_steps
+from clusckpt.oracle.explanation.minimization.trials import MAX_WORK
+from clusckpt.oracle.following.factory import follower_for
+from clusckpt.oracle.following.ordinary.follower import (
+    OrdinaryFollower,
+    TraceUnderRules,
+    longest_delay,
+)
+from clusckpt.oracle.preparation.accepted_run import exact_header
+from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay
+from clusckpt.oracle.preparation.history import History
+from clusckpt.oracle.verdict import Report, Slice, Violation
+from clusckpt_spec.formats.events import (
+    Observe,
+)
+from clusckpt_spec.formats.trace import TraceLine
+
+QUICK_SLICE_WORK: Final = 3_000
+"""The minimization budget, in lines times states, for a slice that is only printed."""
+
+_FEW_STEPS: Final = 20
+
+
+def slice_of(
+    trace: TraceUnderRules,
+    report: Report,
+    *,
+    is_strict: bool,
+    is_saved: bool,
+    progress: Callable[[int, int], None] | None = None,
+) -> Slice | None:
+    """Return the slice of a report's first violation, or None if no plain trace reproduces it.
+
+    Args:
+        trace: the lines as they were checked, with the rulebook of the report.
+        report: a report with a violation.
+        is_strict: whether only the ordinary run may explain a trace.
+        is_saved: whether the slice will be written to a file, which justifies more work.
+        progress: as for `minimize_trace`.
+    """
+    header, lines, violation = trace.header, trace.lines, report.violations[0]
+    steps: Sequence[TraceLine] = ()
+    quick_work = QUICK_SLICE_WORK
+    if report.run:
+        found = (
+            None
+            if header.missing
+            else _steps_to_slice(
+                trace, report.run[: report.accepted + 1], violation, is_strict=is_strict
+            )
+        )
+        if found is None:
+            return None
+        steps, violation = found
+        if len(steps) <= min(_FEW_STEPS, report.accepted // 2):
+            quick_work //= 4  # The selection has done most of the work.
+        header, lines = exact_header(header), _plain_run(steps)
+    try:
+        minimized = minimize_trace(
+            header,
+            lines,
+            trace.rules,
+            violation,
+            max_work=MAX_WORK if is_saved else quick_work,
+            progress=progress,
+            follower=OrdinaryFollower if is_strict else follower_for,
+        )
+    except NotViolated:
+        # The violation depends on unlogged events, or on a call that is in progress.
+        return None
+    if is_strict:
+        # The trials do not look ahead, so a slice may show a resource as pending and be ordinary.
+        short = minimized.trace
+        if (
+            ordinary_report(TraceUnderRules(short.header, short.lines, trace.rules)).violation
+            is None
+        ):
+            return None
+    if steps:
+        steps = tuple(steps[number - FIRST_LINE] for number in minimized.lines)
+        minimized = replace(minimized, lines=tuple(step.number for step in steps), steps=steps)
+    return minimized
+
+
+def _steps_to_slice(
+    trace: TraceUnderRules, steps: Sequence[TraceLine], violation: Violation, *, is_strict: bool
+) -> tuple[Sequence[TraceLine], Violation] | None:
+    """Return the steps of a history to minimize, and their violation as a plain trace."""
+    header, history = trace.header, trace.lines
+    follower = OrdinaryFollower if is_strict else follower_for
+    if isinstance(steps[-1], Step) and steps[-1].overlap:
+        return None
+    has_choices = isinstance(history, History) and history.has_choices
+    rules = {violation.rule, violation.or_else and violation.or_else.rule}
+    for subset in relevant_steps(header.cluster, steps, violation) if has_choices else ():
+        has_bound = header.capture_delay is not None and not is_strict
+        timed = [*WithCaptureDelay(subset, longest_delay(header))] if has_bound else subset
+        plain = _plain_run(timed)
+        own = report_of(follower(exact_header(header), trace.rules).follow_all(plain)).violation
+        if own and own.line == plain[-1].number and own.rule in rules:
+            return timed, own
+    last = _plain_run(steps)[-1]
+    return steps, replace(violation, line=last.number, event=type(last.event).__name__)
+
+
+def _plain_run(steps: Sequence[TraceLine]) -> list[TraceLine]:
+    """Return steps as a trace of its own, which has only their order."""
+    lines = [
+        TraceLine(
+            number,
+            step.event,
+            step.returned,
+            None if isinstance(step, Step) and step.closes and not step.node else step.observed,
+            step.done if step.done is not None and step.event.traits.is_write else step.at,
+            extra=step.extra,
+        )
+        for number, step in enumerate(steps, FIRST_LINE)
+    ]
+    return [line for line in lines if line.observed or not isinstance(line.event, Observe)] or lines
