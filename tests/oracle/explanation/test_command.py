@@ -8,7 +8,7 @@ import pytest
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
-from clusckpt.oracle import explanation
+from clusckpt.oracle.explanation.minimization import slices
 from clusckpt.oracle.explanation.minimization.minimize import NotViolated
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data", "incidents")))
@@ -53,7 +53,7 @@ def test_violation_that_cannot_be_sliced_prints_the_reason(
     def refused(*_: object, **__: object) -> None:
         raise NotViolated
 
-    monkeypatch.setattr(explanation, "minimize_trace", refused)
+    monkeypatch.setattr(slices, "minimize_trace", refused)
     result = _run("check", BREAKING, "--slice", tmp_path)
 
     assert result.exit_code == 1

@@ -50,7 +50,7 @@ class Gaps:
 
     def __init__(self, trace: TraceUnderRules) -> None:
         """Read the lines."""
-        self._run, cluster = trace, trace.header.cluster
+        self._trace, cluster = trace, trace.header.cluster
         self.states: dict[str, list[int]] = defaultdict(list)
         self.owners: dict[str, list[int]] = defaultdict(list)
         self.stops: dict[int, bool] = {}
@@ -106,7 +106,7 @@ class Gaps:
 
     def _read_stop(self, line: TraceLine, group: Folded) -> None:
         self._last_stop[group] = line.number
-        if self._has_change and self._run.rules.reading.saves_at_offline:
+        if self._has_change and self._trace.rules.reading.saves_at_offline:
             shown = line.observed.states.values() if line.observed else ()
             self.stops[line.number] = any(label.endswith("Pending") for label in shown)
 
@@ -130,7 +130,7 @@ class Gaps:
         return "; and ".join(self._parts()) or NOTHING
 
     def _parts(self) -> Iterator[str]:
-        header = self._run.header
+        header = self._trace.header
         if header.missing:
             yield LOG_MISSING_EVENTS
         for part, lacking, plural in (
@@ -151,7 +151,7 @@ class Gaps:
             )
         if pending := [number for number, is_pending in self.stops.items() if is_pending]:
             yield f"a DllOffline or DllTerminate line for the stop at {_lines(pending)}"
-        if self._has_timed_change and self._run.rules.delays_captures:
+        if self._has_timed_change and self._trace.rules.delays_captures:
             if header.capture_delay is None and header.skew is None:
                 yield 'the longest delay of a capture as "capture_delay" in the header'
             elif header.skew is not None:

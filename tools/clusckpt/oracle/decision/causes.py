@@ -49,7 +49,7 @@ def assumptions(
     """Return the assumptions under which a trace conforms, although it is no ordinary run.
 
     Args:
-        trace: the lines.
+        trace: the lines and the rulebook.
         ordinary: the report of its ordinary run, which does not conform.
         accepted: the report of the full search, which does.
         logged: the unlogged events that the full search assumed.
@@ -144,7 +144,7 @@ class _CauseFinder:
     """Finds exceptions with which the ordinary run gets past one violation."""
 
     def __init__(self, trace: TraceUnderRules, violation: Violation) -> None:
-        self._run, self._violation, self._lines = trace, violation, list(trace.lines)
+        self._trace, self._violation, self._lines = trace, violation, list(trace.lines)
         self._end = max(i for i, line in enumerate(self._lines) if line.number == violation.line)
         self._earlier = self._lines[: self._end + 1]
 
@@ -164,7 +164,7 @@ class _CauseFinder:
         return all(line.number != report.violation.line for line in self._earlier)
 
     def _cause(self, kind: AssumptionKind, text: str, **changes: bool) -> _Cause:
-        trace = replace(self._run, exceptions=replace(self._run.exceptions, **changes))  # type: ignore[arg-type]
+        trace = replace(self._trace, exceptions=replace(self._trace.exceptions, **changes))  # type: ignore[arg-type]
         return _Cause(trace, AssumptionRecord(kind, self._violation.line, text, ""))
 
     def _suggested(self) -> Iterator[_Cause]:
@@ -186,15 +186,15 @@ class _CauseFinder:
     def _shown_delay(self) -> float:
         """Return the longest delay that the ordinary run still rejects, of the obvious ones."""
         times = [line.at for line in self._earlier if line.at is not None][-_RECENT_TIMES:]
-        bound = self._run.capture_seconds
+        bound = self._trace.capture_seconds
         for gap in sorted((later - earlier for earlier, later in pairwise(times)), reverse=True)[
             :2
         ]:
-            delay = gap - (self._run.header.skew or 0)
-            header = structs.replace(self._run.header, capture_delay=max(delay * 0.999, bound))
+            delay = gap - (self._trace.header.skew or 0)
+            header = structs.replace(self._trace.header, capture_delay=max(delay * 0.999, bound))
             if (
                 delay > bound
-                and _report(replace(self._run, header=header)).violation == self._violation
+                and _report(replace(self._trace, header=header)).violation == self._violation
             ):
                 return delay
         return bound
@@ -209,7 +209,7 @@ class _CauseFinder:
 
     def _candidates(self) -> dict[Folded, str]:
         """Return the names of the resources, first those that the violation mentions."""
-        got, resources = fold(self._violation.got), self._run.header.cluster.resources
+        got, resources = fold(self._violation.got), self._trace.header.cluster.resources
         ranked = sorted(
             resources,
             key=lambda entry: (
@@ -245,7 +245,7 @@ class _CauseFinder:
         yield self._slow_from(requests[index], names)
 
     def _slow_from(self, line: TraceLine, names: dict[Folded, str]) -> _Cause:
-        exceptions, number = self._run.exceptions, line.number
+        exceptions, number = self._trace.exceptions, line.number
         slow = dict.fromkeys(names, number) | dict(exceptions.slow)
         is_one = len(names) == 1
         subject = next(iter(names.values())) if is_one else "some resources"
@@ -259,7 +259,7 @@ class _CauseFinder:
             f"{subject} {state} after line {number} ({type(line.event).__name__})",
             "",
         )
-        return _Cause(replace(self._run, exceptions=replace(exceptions, slow=slow)), record)
+        return _Cause(replace(self._trace, exceptions=replace(exceptions, slow=slow)), record)
 
 
 def _duration(seconds: float) -> str:
