@@ -6,6 +6,7 @@ from dataclasses import replace
 from itertools import count, islice
 from typing import Final
 
+from clusckpt.files.messages import counted
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.explanation import coarse_subtraces
 from clusckpt.testkit.conformance.checked_run import Execution
@@ -55,7 +56,8 @@ class Shrinker:
             return best.execution is execution
 
         still_fails = self._limited(
-            reproduces, lambda: f"{best.rule}: {len(best.execution.trace.lines)} calls left"
+            reproduces,
+            lambda: f"{best.rule}: {counted(len(best.execution.trace.lines), 'call')} left",
         )
         steady, is_cut_short = True, True
         try:
@@ -93,7 +95,7 @@ class Shrinker:
             return True
 
         still_fails = self._limited(
-            reproduces, lambda: f"a fault: {len(best.program.events)} calls left"
+            reproduces, lambda: f"a fault: {counted(len(best.program.events), 'call')} left"
         )
         try:
             if (
