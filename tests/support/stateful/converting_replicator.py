@@ -2,6 +2,7 @@
 
 import html
 import os
+import re
 import unicodedata
 
 from clusckpt import MemoryCopier
@@ -32,6 +33,8 @@ BUGS = {
     "not_set": text({1}, lambda t: t.replace("(value not set)", "")),
     "entities": text({1}, html.unescape),
     "list_separator": text({7}, lambda t: t.replace("\\0", "\0")),
+    "timestamp": text({1}, lambda t: re.sub(r"^(\d{4})-(\d\d)-(\d\d)T", r"\2/\3/\1 ", t)),
+    "unquoted_path": text({2}, lambda t: re.sub('^"(.*)"\0', "\\1\0", t)),
 }
 VARIANTS = ()
 

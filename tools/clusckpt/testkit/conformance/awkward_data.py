@@ -37,7 +37,13 @@ _SYNTAX: Final = (
     # Comments and structure in text formats
     *("a #b", "a ;b", "a: b", "- a", "---", "<!--a-->", "a//b", "a  b", '{"a": 1}', "\n\n"),
     *("type", "value", "values", "\uffff", "\ufffe", "\u0100a\u0100", "\u0a0d"),
+    # Text that JSON, YAML or PowerShell may read as a time or a GUID, and write in another form
+    *("2001-02-03T04:05:06.700+01:00", "2001-02-03T04:05:06Z", "/Date(0)/", "2/3/2001"),
+    "{0A1B2C3D-4e5f-6a7b-8c9d-0e1f2a3b4c5d}",
 )
+_NOT_NORMALIZED: Final = ('"a b"', "'a'", "a\\", "a\\\\b/c\\.\\d", "01")
+"""What unquoting or normalizing would change. Tools often have separate code for each text type."""
+
 _UNKNOWN_TYPES: Final = (12, 0x100, 0x10001, 0x80000004, 0xFFFF0012, 0xFFFFFFFF)
 """Just past the named types, past a byte, equal to a named one in the low half, and negative."""
 
@@ -68,6 +74,7 @@ def _typed_data() -> Iterator[tuple[int, bytes]]:
         "Größe 日本 😀",
         ' a,b;"c"\\0 ',
         "a\r\nb",
+        *_NOT_NORMALIZED,
     ):
         yield types.REG_EXPAND_SZ, _text(f"{text}\0")
         yield types.REG_MULTI_SZ, _text(f"z\0{text}\0z\0\0")
@@ -83,7 +90,7 @@ def catalogue() -> tuple[tuple[str, str, WrittenValue], ...]:
     An entry is awkward in one of the three, so that a failure shrinks to its cause.
     """
     inside = [f"a{symbol}b" for symbol in _SYMBOLS if len(symbol) == 1]
-    texts = [*_SYMBOLS, *inside, " a", "a ", "a.", "a\n", "\ufeffa"]
+    texts = [*_SYMBOLS, *_NOT_NORMALIZED, *inside, " a", "a ", "a.", "a\n", "\ufeffa"]
     typed = (written_value(Value("", kind, data)) for kind, data in _typed_data())
     data = dict.fromkeys((*typed, *texts, *VALUE_POOL))
     names = {fold(name): name for name in ("", "a", *texts, *NAME_POOL)}.values()
