@@ -44,14 +44,19 @@ class Prefix:
         own = {"WINEPREFIX": self.folder.name, "WINEDEBUG": "-all", "LC_ALL": "C.UTF-8"}
         # Without these libraries, Wine downloads nothing and creates no menu entries.
         own["WINEDLLOVERRIDES"] = "mscoree,mshtml,winemenubuilder.exe="
-        subprocess.run(
+        return subprocess.run(
             command,
             cwd=self.folder.name,
             env=os.environ | own,
             input=b"",
             stdout=sys.stderr,
             check=False,
-        )
+        ).returncode
+
+    def reg(self, *arguments):
+        """Try twice, because Wine sometimes fails on a busy machine. A defect fails both times."""
+        if self.run("wine", "reg", *arguments):
+            self.run("wine", "reg", *arguments)
 
     def write(self, text):
         """Queue lines of a .reg file. One import of all of them is much faster than one of each."""
@@ -67,9 +72,9 @@ class Prefix:
         if self.pending:
             lines, self.pending = ["Windows Registry Editor Version 5.00", *self.pending, ""], []
             self.file.write_bytes("\n".join(lines).encode("utf-16"))
-            self.run("wine", "reg", "import", self.file.name)
+            self.reg("import", self.file.name)
         self.file.unlink(missing_ok=True)
-        self.run("wine", "reg", "export", key, self.file.name)
+        self.reg("export", key, self.file.name)
         return self.file.read_bytes().decode("utf-16").partition("\n")[2]
 
     def read(self, key):
