@@ -247,15 +247,16 @@ def test_summary_ignores_unrelated_properties() -> None:
 
 
 UNDECIDED = """
-from clusckpt.oracle import Report, VerdictKind
+from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.following.follower import BaseFollower
+from clusckpt.oracle.following.rejection import FollowerResult
 
 def test_undecided(checkpoint_cluster, checkpoint_oracle, monkeypatch):
     checkpoint_oracle.begin(checkpoint_cluster)
     checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
-    report = Report("windows-observed", VerdictKind.UNDECIDED, 0, decisive="observe more")
+    result = FollowerResult("windows-observed", VerdictKind.UNDECIDED, 0, (), "observe more")
     with monkeypatch.context() as patch:
-        patch.setattr(BaseFollower, "report", lambda _: report)
+        patch.setattr(BaseFollower, "result", lambda _: result)
         checkpoint_oracle.begin(checkpoint_cluster)
     checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
 

@@ -1,7 +1,8 @@
 """Meant: an online resource has every listed root in the backup; others only list stored roots."""
 
-from clusckpt_proofs.queries import ONLINE, invariant
 from z3 import Implies
+
+from clusckpt_proofs.queries import ONLINE, invariant
 
 
 def duty(s, r, p):

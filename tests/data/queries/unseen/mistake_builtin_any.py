@@ -1,7 +1,8 @@
 """Meant: while either of two resources has failed, the first has no stored copy."""
 
-from clusckpt_proofs.queries import DELETED, FAILED, invariant
 from z3 import Implies, Not, Or
+
+from clusckpt_proofs.queries import DELETED, FAILED, invariant
 
 
 @invariant(r="resource", other="resource", p="key")

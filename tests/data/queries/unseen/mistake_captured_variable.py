@@ -1,7 +1,8 @@
 """Meant: for every resource, some online resource has the same owner, if any is online at all."""
 
-from clusckpt_proofs.queries import ONLINE, invariant
 from z3 import And, Const, Exists, ForAll, Implies
+
+from clusckpt_proofs.queries import ONLINE, invariant
 
 
 def has_online_neighbour(s, resource):

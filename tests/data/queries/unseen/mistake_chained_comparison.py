@@ -1,7 +1,8 @@
 """Meant: if a resource is online before a step, it is online both before and after it."""
 
-from clusckpt_proofs.queries import ONLINE, step_property
 from z3 import Implies
+
+from clusckpt_proofs.queries import ONLINE, step_property
 
 
 @step_property(r="resource")

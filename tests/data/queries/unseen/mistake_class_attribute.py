@@ -1,7 +1,8 @@
 """Meant: no step changes the data of a key on a node."""
 
-from clusckpt_proofs.queries import step_property
 from z3 import Implies
+
+from clusckpt_proofs.queries import step_property
 
 
 class View:

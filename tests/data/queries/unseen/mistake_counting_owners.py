@@ -1,7 +1,8 @@
 """Meant: three different resources always have three different owners."""
 
-from clusckpt_proofs.queries import invariant
 from z3 import Distinct, Implies
+
+from clusckpt_proofs.queries import invariant
 
 
 @invariant(a="resource", b="resource", c="resource")

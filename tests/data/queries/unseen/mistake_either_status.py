@@ -1,7 +1,8 @@
 """Meant: the owner of a resource that is offline or online is up."""
 
-from clusckpt_proofs.queries import OFFLINE, ONLINE, invariant
 from z3 import Implies
+
+from clusckpt_proofs.queries import OFFLINE, ONLINE, invariant
 
 
 @invariant(r="resource")

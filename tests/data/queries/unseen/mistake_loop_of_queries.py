@@ -1,7 +1,8 @@
 """Meant: offline, failed and deleted resources all have no stored copy."""
 
-from clusckpt_proofs.queries import DELETED, FAILED, OFFLINE, invariant
 from z3 import Implies, Not
+
+from clusckpt_proofs.queries import DELETED, FAILED, OFFLINE, invariant
 
 for label, status in [("offline", OFFLINE), ("failed", FAILED), ("deleted", DELETED)]:
 

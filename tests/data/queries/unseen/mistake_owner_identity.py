@@ -1,7 +1,8 @@
 """Meant: two different resources never have the same owner."""
 
-from clusckpt_proofs.queries import invariant
 from z3 import Implies
+
+from clusckpt_proofs.queries import invariant
 
 
 @invariant(r="resource", other="resource")

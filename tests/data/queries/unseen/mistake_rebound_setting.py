@@ -1,7 +1,8 @@
 """Meant: an offline resource has no stored copy, and neither has a deleted one."""
 
-from clusckpt_proofs.queries import DELETED, OFFLINE, invariant
 from z3 import Implies, Not
+
+from clusckpt_proofs.queries import DELETED, OFFLINE, invariant
 
 target = OFFLINE
 

@@ -2,8 +2,9 @@
 
 from dataclasses import dataclass
 
-from clusckpt_proofs.queries import invariant
 from z3 import Implies
+
+from clusckpt_proofs.queries import invariant
 
 
 @dataclass

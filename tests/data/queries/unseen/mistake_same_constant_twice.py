@@ -1,7 +1,8 @@
 """Meant: any two nodes hold the same data for a key."""
 
-from clusckpt_proofs.queries import invariant
 from z3 import Const, ForAll
+
+from clusckpt_proofs.queries import invariant
 
 
 def some_node(s):

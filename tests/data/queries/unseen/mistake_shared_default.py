@@ -1,7 +1,8 @@
 """Meant: a stored root is listed, and a listed root is stored."""
 
-from clusckpt_proofs.queries import invariant
 from z3 import And, Implies
+
+from clusckpt_proofs.queries import invariant
 
 
 def given(fact, assumptions=[]):

@@ -1,7 +1,8 @@
 """Meant: a stored root is listed, is in the backup and has no waiting change."""
 
-from clusckpt_proofs.queries import invariant
 from z3 import And, Implies, Not
+
+from clusckpt_proofs.queries import invariant
 
 
 @invariant(r="resource", p="key")

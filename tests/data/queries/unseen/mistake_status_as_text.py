@@ -1,7 +1,8 @@
 """Meant: a resource whose status is a pending one lists no root."""
 
-from clusckpt_proofs.queries import invariant
 from z3 import Implies, Not
+
+from clusckpt_proofs.queries import invariant
 
 
 @invariant(r="resource", p="key")

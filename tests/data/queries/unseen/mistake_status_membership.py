@@ -1,7 +1,8 @@
 """Meant: a resource that lists a root is never failed or offline."""
 
-from clusckpt_proofs.queries import FAILED, OFFLINE, invariant
 from z3 import Implies
+
+from clusckpt_proofs.queries import FAILED, OFFLINE, invariant
 
 STOPPED = (FAILED, OFFLINE)
 

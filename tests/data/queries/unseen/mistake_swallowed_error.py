@@ -1,7 +1,8 @@
 """Meant: a stored root is listed, and if a backup exists the root is in it."""
 
-from clusckpt_proofs.queries import invariant
 from z3 import And, Implies
+
+from clusckpt_proofs.queries import invariant
 
 
 @invariant(r="resource", p="key")

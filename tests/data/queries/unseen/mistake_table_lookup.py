@@ -1,7 +1,8 @@
 """Meant: an online resource has no waiting change, and an offline one has no stored copy."""
 
-from clusckpt_proofs.queries import OFFLINE, ONLINE, invariant
 from z3 import Implies, Not
+
+from clusckpt_proofs.queries import OFFLINE, ONLINE, invariant
 
 
 @invariant(r="resource", p="key")

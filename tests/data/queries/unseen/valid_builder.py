@@ -2,8 +2,9 @@
 
 from contextlib import contextmanager
 
-from clusckpt_proofs.queries import DELETED, invariant
 from z3 import And, Implies
+
+from clusckpt_proofs.queries import DELETED, invariant
 
 
 @invariant(r="resource", p="key")

@@ -2,8 +2,9 @@
 
 from functools import lru_cache
 
-from clusckpt_proofs.queries import ONLINE, step_property
 from z3 import And, Implies
+
+from clusckpt_proofs.queries import ONLINE, step_property
 
 
 @lru_cache(maxsize=None)

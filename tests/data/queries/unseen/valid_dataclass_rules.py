@@ -2,8 +2,9 @@
 
 from dataclasses import dataclass, field
 
-from clusckpt_proofs.queries import DELETED, invariant
 from z3 import And, Implies, Not, Or
+
+from clusckpt_proofs.queries import DELETED, invariant
 
 
 @dataclass(frozen=True)

@@ -2,8 +2,9 @@
 
 import logging
 
-from clusckpt_proofs.queries import ONLINE, invariant
 from z3 import And, Implies, is_bool, simplify
+
+from clusckpt_proofs.queries import ONLINE, invariant
 
 log = logging.getLogger(__name__)
 CALLS = []

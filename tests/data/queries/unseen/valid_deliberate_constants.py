@@ -1,7 +1,8 @@
 """A stored root is listed; a switch can narrow the question to online resources."""
 
-from clusckpt_proofs.queries import ONLINE, invariant
 from z3 import And, If, Implies
+
+from clusckpt_proofs.queries import ONLINE, invariant
 
 ONLINE_ONLY = False
 CLUSTER_SIZES = [2, 3, 4]

@@ -1,7 +1,8 @@
 """An online resource's owner is up, with no known exceptions so far."""
 
-from clusckpt_proofs.queries import ONLINE, invariant
 from z3 import And, Implies, Or
+
+from clusckpt_proofs.queries import ONLINE, invariant
 
 KNOWN_EXCEPTIONS = []
 EXTRA_ASSUMPTIONS = ()

@@ -2,8 +2,9 @@
 
 from enum import Enum, auto
 
-from clusckpt_proofs.queries import DELETED, ONLINE, invariant
 from z3 import And, Implies, Not
+
+from clusckpt_proofs.queries import DELETED, ONLINE, invariant
 
 
 class Phase(Enum):

@@ -2,8 +2,9 @@
 
 from functools import wraps
 
-from clusckpt_proofs.queries import DELETED, invariant
 from z3 import Implies, Not
+
+from clusckpt_proofs.queries import DELETED, invariant
 
 
 def when_status(status):

@@ -1,7 +1,8 @@
 """A deleted resource has no stored copy of any root, and an online one has a live owner."""
 
-from clusckpt_proofs.queries import DELETED, ONLINE, invariant
 from z3 import And, Const, Exists, ForAll, FreshConst, Implies, Not
+
+from clusckpt_proofs.queries import DELETED, ONLINE, invariant
 
 
 @invariant(r="resource")

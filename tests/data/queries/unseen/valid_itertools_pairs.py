@@ -2,8 +2,9 @@
 
 from itertools import chain, permutations, product
 
-from clusckpt_proofs.queries import ONLINE, invariant
 from z3 import And, Implies
+
+from clusckpt_proofs.queries import ONLINE, invariant
 
 
 def shared_owners(s, resources):

@@ -1,7 +1,8 @@
 """Only a stopped resource moves."""
 
-from clusckpt_proofs.queries import ONLINE, step_property
 from z3 import Implies
+
+from clusckpt_proofs.queries import ONLINE, step_property
 
 
 @step_property(r="resource")

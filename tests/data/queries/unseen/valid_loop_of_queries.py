@@ -1,7 +1,8 @@
 """For each of three statuses, a stored root of a resource with that status is listed."""
 
-from clusckpt_proofs.queries import FAILED, OFFLINE, ONLINE, invariant
 from z3 import And, Implies
+
+from clusckpt_proofs.queries import FAILED, OFFLINE, ONLINE, invariant
 
 
 def make_query(label, status):

@@ -1,7 +1,8 @@
 """An online resource's owner is up, and a deleted resource has no stored copy."""
 
-from clusckpt_proofs.queries import DELETED, ONLINE, invariant
 from z3 import And, Implies, Not
+
+from clusckpt_proofs.queries import DELETED, ONLINE, invariant
 
 
 @invariant(r="resource", p="key")

@@ -1,7 +1,8 @@
 """An online resource's owner is up."""
 
-from clusckpt_proofs.queries import ONLINE, invariant
 from z3 import And, Implies
+
+from clusckpt_proofs.queries import ONLINE, invariant
 
 
 def runs(s, r, node=None, extra=None):

@@ -2,8 +2,9 @@
 
 from functools import partial, reduce
 
-from clusckpt_proofs.queries import DELETED, ONLINE, invariant
 from z3 import And, Implies, Not, Or
+
+from clusckpt_proofs.queries import DELETED, ONLINE, invariant
 
 all_of = lambda parts: reduce(And, parts, True)
 any_of = lambda parts: reduce(Or, parts, False)

@@ -1,7 +1,8 @@
 """A stored root is listed; under the mscs-page reading no change waits for capture either."""
 
-from clusckpt_proofs.queries import invariant
 from z3 import And, Implies, Not
+
+from clusckpt_proofs.queries import invariant
 
 
 @invariant(r="resource", p="key")

@@ -1,7 +1,8 @@
 """A stored root is listed, and its resource is not deleted."""
 
-from clusckpt_proofs.queries import DELETED, invariant
 from z3 import And, Implies
+
+from clusckpt_proofs.queries import DELETED, invariant
 
 
 @invariant(r="resource", p="key")

@@ -1,7 +1,8 @@
 """An online resource's owner is up, and a deleted resource has no stored copy."""
 
-from clusckpt_proofs.queries import DELETED, FAILED, OFFLINE, ONLINE, invariant
 from z3 import BoolVal, If, Not
+
+from clusckpt_proofs.queries import DELETED, FAILED, OFFLINE, ONLINE, invariant
 
 
 @invariant(r="resource", p="key")

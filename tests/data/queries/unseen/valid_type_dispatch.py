@@ -1,7 +1,8 @@
 """A stored root is listed, and its resource is not deleted."""
 
-from clusckpt_proofs.queries import DELETED, invariant
 from z3 import And, BoolRef, BoolVal, Implies
+
+from clusckpt_proofs.queries import DELETED, invariant
 
 
 def formula(item):

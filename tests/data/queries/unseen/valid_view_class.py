@@ -2,8 +2,9 @@
 
 from functools import cached_property
 
-from clusckpt_proofs.queries import ONLINE, step_property
 from z3 import Implies
+
+from clusckpt_proofs.queries import ONLINE, step_property
 
 
 class Resource:
