@@ -20,6 +20,12 @@ from clusckpt_spec.formats.values import (
 
 _DWORD_BYTES = 4
 
+# Every observed value is converted, and looking a member up in an enum is slower than that.
+_SZ: Final = RegistryType.REG_SZ
+_DWORD: Final = RegistryType.REG_DWORD
+_TYPE_NAMES: Final = {kind.value: kind.name for kind in RegistryType}
+_TYPE_NUMBERS: Final = {name: kind.value for name, kind in RegistryType.__members__.items()}
+
 
 def value_of(name: str, written: WrittenValue) -> Value:
     r"""Convert a value from a file. A string becomes REG_SZ and an integer becomes REG_DWORD.
@@ -35,13 +41,13 @@ def value_of(name: str, written: WrittenValue) -> Value:
 
 def _type_and_content(written: WrittenValue) -> tuple[int, bytes]:
     if isinstance(written, str):
-        return RegistryType.REG_SZ, (written + "\0").encode("utf-16-le", "surrogatepass")
+        return _SZ, (written + "\0").encode("utf-16-le", "surrogatepass")
     if isinstance(written, RawValue):
         return _type_number(written.type), bytes.fromhex(written.hex)
     if not 0 <= written < 1 << 32:
         message = f"{written} does not fit a REG_DWORD; expected 0 to {(1 << 32) - 1}"
         raise ValueError(message)
-    return RegistryType.REG_DWORD, written.to_bytes(_DWORD_BYTES, "little")
+    return _DWORD, written.to_bytes(_DWORD_BYTES, "little")
 
 
 def key_from_written(written: WrittenKey) -> RegistryKey:
@@ -84,15 +90,15 @@ def written_value(value: Value) -> WrittenValue:
     >>> written_value(value_of("Port", 80)), written_value(value_of("Name", "web"))
     (80, 'web')
     """
-    if value.type == RegistryType.REG_DWORD and len(value.content) == _DWORD_BYTES:
+    if value.type == _DWORD and len(value.content) == _DWORD_BYTES:
         return int.from_bytes(value.content, "little")
-    text = _decode_string(value.content) if value.type == RegistryType.REG_SZ else None
+    text = _decode_string(value.content) if value.type == _SZ else None
     return RawValue(type_name(value.type), value.content.hex()) if text is None else text
 
 
 def type_name(number: int) -> str:
     """Return the name of a registry type, or else its number."""
-    return RegistryType(number).name if number in _TYPES else str(number)
+    return _TYPE_NAMES.get(number) or str(number)
 
 
 def describe_name(name: str) -> str:
@@ -171,8 +177,8 @@ def observed_matches(key: RegistryKey | None, seen: ObservedKey) -> bool:
 
 
 def _type_number(text: str) -> int:
-    if text in RegistryType.__members__:
-        return RegistryType[text].value
+    if text in _TYPE_NUMBERS:
+        return _TYPE_NUMBERS[text]
     if text.isascii() and text.isdigit():
         return int(text)
     message = f"{text!r} is not a registry type; expected {', '.join(RegistryType.__members__)}"
@@ -192,7 +198,7 @@ def describe_value(written: WrittenValue | Value) -> str:
     "'xxxxxxxxxxxxxxxxxxxxxxxxxxxxxx...xxxxxxxxxxxxxxxxxxxxxxxxxxxxxx' (300 characters)"
     """
     value = written if isinstance(written, Value) else value_of("", written)
-    name = RegistryType(value.type).name if value.type in _TYPES else f"type {value.type}"
+    name = _TYPE_NAMES.get(value.type, f"type {value.type}")
     content = value.content
     if value.type == RegistryType.REG_DWORD and len(content) == _DWORD_BYTES:
         return str(int.from_bytes(content, "little"))
@@ -210,7 +216,6 @@ def describe_value(written: WrittenValue | Value) -> str:
     return f"{name} {_shorten(content.hex()) or 'no bytes'}{size}"
 
 
-_TYPES: Final = frozenset(RegistryType)
 _QWORD_BYTES: Final = 8
 
 

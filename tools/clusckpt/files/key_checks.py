@@ -228,8 +228,9 @@ def reference_faults(
         kind: What the names identify, for the message.
     """
     named: list[tuple[Location, str]] = [((field, name), name) for name in names]
-    yield from among.unknown(named)
-    yield from duplicate_faults(kind, named)
+    if named:
+        yield from among.unknown(named)
+        yield from duplicate_faults(kind, named)
 
 
 Tree = Mapping[str, Mapping[str, WrittenValue | None] | None]

@@ -135,9 +135,7 @@ def _converted(content: object, path: _Path, location: Location, source: FileLin
         return {"type": RegistryType.REG_MULTI_SZ.name, "hex": data.hex()}
     if not path or not isinstance(content, dict):
         return content
-    return {
-        name: _converted(item, path[1:], (*location, name), source)
-        if path[0] in {_ANY, name}
-        else item
-        for name, item in content.items()
-    }
+    converted = dict(content)
+    for name in content if path[0] == _ANY else content.keys() & {path[0]}:
+        converted[name] = _converted(content[name], path[1:], (*location, name), source)
+    return converted

@@ -8,12 +8,14 @@ a rule about what is stored only if `WrongCopies` has a value other than the obs
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
 from itertools import chain
+from operator import itemgetter
 from typing import Final
 
 from clusckpt.files.trace_line import has_succeeded
 from clusckpt.oracle.blame.violations import report_of
-from clusckpt.oracle.common.candidates import Candidate, can_affect
+from clusckpt.oracle.common.candidates import Candidate, Provenance, can_affect
 from clusckpt.oracle.explanation.wrong_copies import Host, Slot, WrongCopies
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factored.provenance import Witness
@@ -383,31 +385,31 @@ class RuleCoverage:
         is_request = line.event.traits.origin != "environment"
         if is_request and has_service_status(line) and candidate.outcome:
             yield STATUS, candidate.outcome.rule
-        seen = line.observed or Observation()
+        seen, changes = line.observed or Observation(), _Changes(candidate.provenance)
         for resource in seen.checkpoints:
-            if last := _last_change(candidate, Part.LIST, fold(resource), None)[1]:
+            if last := changes.last(Part.LIST, fold(resource), None)[1]:
                 yield "checkpoints", last
         for resource, roots in seen.stored.items():
             for root in roots:
                 copy = CheckpointName(CheckpointKind.REGISTRY, fold(root))
-                yield from (("stored", by) for by in _stored_by(candidate, fold(resource), copy))
+                yield from (("stored", by) for by in changes.stored_by(fold(resource), copy))
         for node, names in seen.containers.items():
             for place in {
                 (fold(node), container_id(name)) for name in names
             } & self._changed.keys():
-                last = _last_change(candidate, Part.CONTAINER, *place)[1]
+                last = changes.last(Part.CONTAINER, *place)[1]
                 if last is RuleID.RESTORE_BEFORE_ONLINE:
                     yield from (("containers", last), ("containers", RuleID.CRYPTO_CONTAINERS))
-        yield from (("registry", rule) for key in keys for rule in self._restored(candidate, key))
+        yield from (("registry", rule) for key in keys for rule in self._restored(changes, key))
 
-    def _restored(self, candidate: Candidate, key: _Key) -> Iterator[RuleID]:
+    def _restored(self, changes: "_Changes", key: _Key) -> Iterator[RuleID]:
         """Yield the rules that a restored key tests: the restore, and those about its copy."""
         node, path, refuted = key
-        moment, last = _last_change(candidate, Part.REGISTRY, node, path)
+        moment, last = changes.last(Part.REGISTRY, node, path)
         if last is not RuleID.RESTORE_BEFORE_ONLINE:
             return
         for rule, writer in refuted:
-            if _last_change(candidate, Part.REGISTRY, writer, path)[0] <= moment:
+            if changes.last(Part.REGISTRY, writer, path)[0] <= moment:
                 yield rule
         if (node, path) not in self._changed:
             return
@@ -416,9 +418,8 @@ class RuleCoverage:
             yield RuleID.TREE_REPLACED
         if not self._deleted_roots.isdisjoint(_upwards(path)):
             yield RuleID.ROOT_DELETED
-        copies = {at[1:] for at in candidate.provenance.latest if at[0] is Part.COPY and at[2]}
-        if len(copies) == 1 and len(self._covering(path)) <= 1:
-            yield from _stored_by(candidate, *copies.pop())
+        if len(changes.copies) == 1 and len(self._covering(path)) <= 1:
+            yield from changes.stored_by(*changes.copies[0])
 
 
 def _root(text: str) -> FoldedPath:
@@ -439,21 +440,34 @@ def _upwards(path: FoldedPath) -> Iterator[FoldedPath]:
     return (path[:length] for length in range(len(path), 0, -1))
 
 
-def _last_change(
-    candidate: Candidate, part: Part, subject: Folded, where: Where
-) -> tuple[int, RuleID | None]:
-    """Return when a place last changed in a run, and by which rule, if it did."""
-    changes = candidate.provenance.rules(part, subject)
-    relevant = [(moment, rule) for moment, changed, rule in changes if can_affect(changed, where)]
-    return max(relevant) if relevant else (0, None)
+class _Changes:
+    """The changes of one run, sorted once for all the keys of an observation."""
 
+    def __init__(self, provenance: Provenance) -> None:
+        self._provenance = provenance
+        self._newest_first: dict[tuple[Part, Folded], list[tuple[int, Where, RuleID]]] = {}
 
-def _stored_by(candidate: Candidate, resource: Folded, checkpoint: Where) -> list[RuleID]:
-    """Return the rules that a stored copy tests. A database restore also tests its backup."""
-    _, rule = _last_change(candidate, Part.COPY, resource, checkpoint)
-    if rule is None or rule in _BY_VALUE:
-        return []
-    return [rule, RuleID.IN_BACKUP] if rule is RuleID.RESTORE_DATABASE else [rule]
+    @cached_property
+    def copies(self) -> list[tuple[Folded, Where]]:
+        """The resource and the checkpoint of each stored copy that has changed."""
+        return [at[1:] for at in self._provenance.latest if at[0] is Part.COPY and at[2]]
+
+    def last(self, part: Part, subject: Folded, where: Where) -> tuple[int, RuleID | None]:
+        """Return when a place last changed, and by which rule, if it did."""
+        if (part, subject) not in self._newest_first:
+            changes = self._provenance.rules(part, subject)
+            self._newest_first[part, subject] = sorted(changes, key=itemgetter(0, 2), reverse=True)
+        for moment, changed, rule in self._newest_first[part, subject]:
+            if can_affect(changed, where):
+                return moment, rule
+        return 0, None
+
+    def stored_by(self, resource: Folded, checkpoint: Where) -> list[RuleID]:
+        """Return the rules that a stored copy tests. A database restore also tests its backup."""
+        _, rule = self.last(Part.COPY, resource, checkpoint)
+        if rule is None or rule in _BY_VALUE:
+            return []
+        return [rule, RuleID.IN_BACKUP] if rule is RuleID.RESTORE_DATABASE else [rule]
 
 
 def _could_reach_dll(line: TraceLine) -> bool:

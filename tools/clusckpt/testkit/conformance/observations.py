@@ -1,6 +1,7 @@
 """Choose what to observe after a call: all that a program names, or only what may differ."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
+from functools import lru_cache
 from typing import Any
 
 import msgspec
@@ -27,7 +28,7 @@ from clusckpt_model.steps.restore import TooManyOrders
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import NamedValues, Observable, ObserveParams
-from clusckpt_spec.formats.cluster import View
+from clusckpt_spec.formats.cluster import Platform, View
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.readings import Reading
 
@@ -74,7 +75,7 @@ def _resources(program: Program) -> tuple[str, ...]:
     return tuple(resource.name for resource in program.start.cluster.resources)
 
 
-WatchedKeys = dict[FoldedPath, tuple[Path, tuple[str, ...]]]
+WatchedKeys = Mapping[FoldedPath, tuple[Path, tuple[str, ...]]]
 """For each folded key path: the path as written, and the value names to observe."""
 
 
@@ -95,8 +96,17 @@ def _watched_keys(program: Program) -> WatchedKeys:
         for event in program.events
         if isinstance(event, events.RegSetValueEx | events.RegDeleteValue)
     )
+    return _with_names(tuple(dict.fromkeys(_named_keys(program))), tuple(called), platform)
+
+
+@lru_cache(maxsize=1)  # A walk asks after every call, and most calls name nothing new.
+def _with_names(
+    named: tuple[tuple[str, View, tuple[str, ...]], ...],
+    called: tuple[str, ...],
+    platform: Platform,
+) -> WatchedKeys:
     keys: dict[FoldedPath, tuple[Path, dict[str, str]]] = {}
-    for text, view, names in dict.fromkeys(_named_keys(program)):
+    for text, view, names in named:
         try:
             path = canonical(parse_path(text), view, platform=platform)
         except InvalidPath:
@@ -104,7 +114,7 @@ def _watched_keys(program: Program) -> WatchedKeys:
         _, known = keys.setdefault(fold_path(path), (path, {}))
         for name in names:
             known.setdefault(fold(name), name)
-    stray = list(called)[: max(1, min(_MAX_STRAY_NAMES, _MAX_STRAY_READS // max(1, len(keys))))]
+    stray = called[: max(1, min(_MAX_STRAY_NAMES, _MAX_STRAY_READS // max(1, len(keys))))]
     for _, known in keys.values():
         for name in stray:
             known.setdefault(fold(name), name)
