@@ -490,7 +490,7 @@ def test_an_edit_of_the_model_is_found_under_its_rule(name, number):
     with planted.model_with(name) as model, pytest.raises(AssertionError) as failure:
         run(*model, number, UNSHRUNK)
 
-    assert str(failure.value).startswith(f"{planted.EDITS[name]['rule']} is violated")
+    assert planted.first_rule(name, str(failure.value)) == planted.EDITS[name]["rule"]
 
 
 @pytest.mark.thorough

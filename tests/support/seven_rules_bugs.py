@@ -108,12 +108,33 @@ def model_with(bug):
         yield (BUGS[bug].rulebook, BUGS[bug].behaviour) if bug in BUGS else (MSCS_PAGE_RULES, bug)
 
 
+SPECIAL_CASE = {
+    "capture after the resource is offline": RuleID.INSTANCES,
+    "crypto-restore-keeps-existing-keys": RuleID.OFFLINE_OVERWRITTEN,
+    "keep the container that is there": RuleID.OFFLINE_OVERWRITTEN,
+    "merge instead of replace": RuleID.OFFLINE_OVERWRITTEN,
+    "r3-no-restore-while-a-node-is-down": RuleID.OFFLINE_OVERWRITTEN,
+    "restart without restore": RuleID.OFFLINE_OVERWRITTEN,
+    "restore to the old node": RuleID.OFFLINE_OVERWRITTEN,
+}
+"""A more specific rule that a bug can break in the same event. The machine lists it first.
+
+For example, a missing restore (rule 3) also leaves an offline change in place (rule 2).
+"""
+
+
+def first_rule(bug, message):
+    """Return the first rule of a failure, apart from the bug's special case."""
+    names = re.findall(r"^ *(.*?) is violated after", message, re.MULTILINE)
+    return next((name for name in names if name != SPECIAL_CASE.get(bug)), None)
+
+
 def shrunk_failure(run, bug, number):
     """Return the rule that the machine names for a bug, and the number of events after set-up."""
     with pytest.raises(AssertionError, match="is violated") as failure:
         run(bug.rulebook, bug.behaviour, number)
-    name, length = re.match(r"(.*) is violated after (\d+)", str(failure.value)).groups()
-    return name, int(length)
+    message = str(failure.value)
+    return first_rule(bug.name, message), int(re.search(r"is violated after (\d+)", message)[1])
 
 
 NEEDED_CALLS = [
