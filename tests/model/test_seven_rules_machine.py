@@ -491,6 +491,8 @@ def test_an_edit_of_the_model_is_found_under_its_rule(name, number):
         run(*model, number, UNSHRUNK)
 
     assert planted.first_rule(name, str(failure.value)) == planted.EDITS[name]["rule"]
+    if number == 0:  # With this seed, no edit shows as a special case first.
+        assert str(failure.value).startswith(f"{planted.EDITS[name]['rule']} is violated")
 
 
 @pytest.mark.thorough

@@ -20,7 +20,7 @@ from clusckpt_spec.formats.values import (
 
 _DWORD_BYTES = 4
 
-# Every observed value is converted, and looking a member up in an enum is slower than that.
+# These avoid an enum lookup for every observed value.
 _SZ: Final = RegistryType.REG_SZ
 _DWORD: Final = RegistryType.REG_DWORD
 _TYPE_NAMES: Final = {kind.value: kind.name for kind in RegistryType}

@@ -96,15 +96,16 @@ def _watched_keys(program: Program) -> WatchedKeys:
         for event in program.events
         if isinstance(event, events.RegSetValueEx | events.RegDeleteValue)
     )
-    return _with_names(tuple(dict.fromkeys(_named_keys(program))), tuple(called), platform)
+    return _group_by_key(tuple(dict.fromkeys(_named_keys(program))), tuple(called), platform)
 
 
 @lru_cache(maxsize=1)  # A walk asks after every call, and most calls name nothing new.
-def _with_names(
+def _group_by_key(
     named: tuple[tuple[str, View, tuple[str, ...]], ...],
     called: tuple[str, ...],
     platform: Platform,
 ) -> WatchedKeys:
+    """Collect the value names of each key, and add the first few of `called` to every key."""
     keys: dict[FoldedPath, tuple[Path, dict[str, str]]] = {}
     for text, view, names in named:
         try:
