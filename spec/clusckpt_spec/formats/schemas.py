@@ -45,6 +45,7 @@ from clusckpt_spec.formats.trace import (
     Header,
     Moment,
     Observation,
+    Pairing,
 )
 from clusckpt_spec.formats.vectors import VECTORS_FORMAT, VectorFile, VectorManifest
 from clusckpt_spec.readings import READINGS
@@ -76,11 +77,13 @@ def trace_schema() -> Schema:
     [{'$ref': '#/$defs/Header'}, {'$ref': '#/$defs/Line'}]
     """
     lines: tuple[type[msgspec.Struct], ...] = get_args(AnyEvent | RunEvent)
-    _, definitions = _components((Header, Observation, Moment, *lines))
+    _, definitions = _components((Header, Observation, Moment, Pairing, *lines))
     beside = _beside_event() | definitions.pop("Moment")["properties"]
+    pairing = definitions.pop("Pairing")["properties"]
     _allow_string_lists(definitions)
     for event in lines:
-        definitions[event.__name__]["properties"] |= beside
+        is_call = not issubclass(event, TraceOnly | RunEvent)
+        definitions[event.__name__]["properties"] |= beside | (pairing if is_call else {})
     definitions["Returned"] = _returned()
     definitions["Line"] = {
         "title": "Line",

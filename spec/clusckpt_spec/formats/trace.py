@@ -165,6 +165,17 @@ class Moment(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     done: Seconds | str | None = None
 
 
+class Pairing(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+    """The ID of a call that is logged in two lines: as `begin` before it, and as `end` after it.
+
+    Both lines have the call, its parameters and their own `at`. They are read as one `TraceLine`.
+    A call without its second line has an unknown outcome.
+    """
+
+    begin: int | str | None = None
+    end: int | str | None = None
+
+
 class TraceLine(msgspec.Struct, frozen=True):
     """One line after the header: the event, the status it returned, what was observed.
 

@@ -14,8 +14,10 @@ from typing import Final, Literal
 
 from msgspec.structs import replace
 
+from clusckpt.files.call_pairs import cut_half, joined_calls
 from clusckpt.files.cut_json import cut_object, object_in, split_glued
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.locations import FileLine
 from clusckpt.files.logger_fields import is_other_message
 from clusckpt.files.messages import counted
 from clusckpt.files.source_text import (
@@ -47,6 +49,8 @@ _LARGE_TIME: Final = re.compile(r'"at": *[0-9]{12}')
 
 _IMPLAUSIBLE_SECONDS: Final = {"skew": 50, "capture_delay": 500}
 """From these values on, a header field was probably written in the unit of the times."""
+
+_CUT_HALVES: Final = {"begin": "its call had not begun", "end": "its call has an unknown outcome"}
 
 
 class Log:
@@ -129,6 +133,7 @@ def read_logs(logs: Sequence[Log]) -> TraceFile:
     for log in logs:
         reader.read(log, number if log is logs[0] else 0)
     reader.reject_typing_errors()
+    reader.join_calls()
     if skipped := reader.messages:
         text = f'skipped {counted(len(skipped), "message")} without "call", from this line on'
         reader.warnings.append(LogWarning("other messages", skipped[0], text))
@@ -211,6 +216,22 @@ class _Reader:
                     self._doubtful.append((self.cuts[-1], error))
             elif rest or text.endswith("\n"):
                 raise error
+
+    def join_calls(self) -> None:
+        """Join the calls that have two lines. If one of these is cut, it needs no completion."""
+        joined, cuts, self.cuts = joined_calls(self.lines, self._source_of), self.cuts, []
+        for cut in cuts:
+            if half := cut_half(cut.left):
+                text = f"the line is cut short; {_CUT_HALVES[half]}"
+                self.warnings.append(LogWarning("cut line", cut.number, text))
+            else:
+                index = sum(line is not None for line in joined[: cut.index])
+                self.cuts.append(CutLine(cut.number, index, cut.left))
+        self.lines = [*filter(None, joined)]
+
+    def _source_of(self, number: int) -> FileLine:
+        file = next(file for file in reversed(self.files) if file.first_line <= number)
+        return FileLine(file.path, number - file.first_line + 1)
 
     def reject_typing_errors(self) -> None:
         """A cut line with a line break must end a timed log. Otherwise it just lacks a bracket."""

@@ -7,11 +7,13 @@ import re
 from collections.abc import Container, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Final
 
 import msgspec
 
+from clusckpt.files.call_pairs import HalfLine, joined_calls
 from clusckpt.files.cluster_file import check_format
 from clusckpt.files.conversion import to_struct
 from clusckpt.files.cut_json import CutObject
@@ -26,7 +28,7 @@ from clusckpt.files.trace_checks import (
     ClusterNames,
     header_faults,
 )
-from clusckpt.files.trace_line import CachingLineParser, parse_object
+from clusckpt.files.trace_line import JSON_ARRAY, CachingLineParser, parse_object
 from clusckpt_spec.formats.check import LogFile, LogWarning
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import (
@@ -63,9 +65,19 @@ def open_trace(path: str | Path) -> Iterator[OpenTrace]:
             raise empty_file_error(path)
         header = parse_header(first[1], str(path), first[0])
         parser = CachingLineParser(str(path), ClusterNames.of(header.cluster))
-        yield OpenTrace(
-            header, (parser.parsed(line, number) for number, line in numbered), parser.calls
-        )
+        yield OpenTrace(header, _parsed(parser, numbered, str(path)), parser.calls)
+
+
+def _parsed(
+    parser: CachingLineParser, numbered: Iterable[tuple[int, str]], path: str
+) -> Iterator[TraceLine]:
+    """Yield the lines. A call in two lines can end anywhere, so the rest is then read at once."""
+    lines = (parser.parsed(text, number) for number, text in numbered)
+    for line in lines:
+        if isinstance(line, HalfLine):
+            yield from filter(None, joined_calls([line, *lines], partial(FileLine, path)))
+        else:
+            yield line
 
 
 def content_lines(lines: Iterable[tuple[int, str]]) -> Iterator[tuple[int, str]]:
@@ -80,7 +92,8 @@ def content_lines(lines: Iterable[tuple[int, str]]) -> Iterator[tuple[int, str]]
 
 
 MAY_BE_EXTENDED: Final = re.compile(
-    r'"(?:done|Started|Stopped|exact|whole_tree|(?i:unknown)|at(?=": *[0-9]{12}))"|\\u00[4-7]'
+    r'"(?:done|begin|end|Started|Stopped|exact|whole_tree|(?i:unknown)|at(?=": *[0-9]{12}))"'
+    r"|\\u00[4-7]"
 )
 """Matches every line for which `is_extended` holds, even with escapes, and very large times."""
 
@@ -179,7 +192,7 @@ def parse_trace(text: str, path: str) -> Trace:
     (number, first), *rest = numbered
     header = parse_header(first, path, number)
     parser = CachingLineParser(path, ClusterNames.of(header.cluster))
-    return Trace(header, tuple(parser.parsed(line, line_number) for line_number, line in rest))
+    return Trace(header, tuple(_parsed(parser, rest, path)))
 
 
 def dump_trace(trace: Trace) -> str:
@@ -221,7 +234,7 @@ def parse_header(text: str, path: str, number: int) -> Header:
     try:
         content = parse_object(text, path, number)
     except UnusableInput as unusable:
-        if TRACE_FORMAT in text:
+        if TRACE_FORMAT in text or JSON_ARRAY.match(text):
             raise
         problem = f"{unusable.came} instead of a trace header"
         raise UnusableInput(path, number, problem, _HEADER_EXPECTED, _HEADER_ADVICE) from unusable

@@ -14,6 +14,7 @@ from typing import Any, Final, Literal, get_args
 import msgspec
 
 from clusckpt.files.call_aliases import event_of_cmdlet, suggest_events
+from clusckpt.files.call_pairs import PAIRING_FIELDS, half_line, pop_pairing
 from clusckpt.files.conversion import SEE_FORMAT_DOCS, to_struct
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import (
@@ -76,6 +77,9 @@ SUCCESS_OR_OMITTED: Final = frozenset({None, 0, "ERROR_SUCCESS"})
 CUT_BY_POWERSHELL: Final = re.compile(r'"(?:System\.Collections\.|System\.Object\[\]"|@\{)')
 """What ConvertTo-Json writes in place of an object that is nested too deeply."""
 
+JSON_ARRAY: Final = re.compile(r"\s*+\[\s*+(?:\{|$)")
+"""Matches the first line of a trace that was saved as one array, with or without indentation."""
+
 POWERSHELL_ADVICE: Final = "in PowerShell, use ConvertTo-Json -Depth 10 -Compress"
 
 NO_MOMENT = Moment()
@@ -83,7 +87,7 @@ NO_MOMENT = Moment()
 
 
 def parse_line(text: str, path: str, number: int, names: ClusterNames) -> TraceLine:
-    """Parse and validate one line after the header.
+    """Parse and validate one line after the header. With `begin` or `end`, it is a `HalfLine`.
 
     Args:
         text: The line.
@@ -104,11 +108,13 @@ def parse_line(text: str, path: str, number: int, names: ClusterNames) -> TraceL
             raise UnusableInput(
                 path, number, problem, allowed, "the fields of a logger are not read"
             )
+    pairing = pop_pairing(fields)
     try:
-        return line_of(fields, path, number, names)
+        line = line_of(fields, path, number, names)
     except UnusableInput as error:
         error.advice = POWERSHELL_ADVICE if CUT_BY_POWERSHELL.search(text) else error.advice
         raise
+    return half_line(line, pairing, FileLine(path, number)) if pairing else line
 
 
 def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNames) -> TraceLine:
@@ -170,6 +176,9 @@ def parse_object(text: str, path: str, number: int) -> dict[str, object]:
     if text.strip() == "{":
         problem, allowed = "a JSON object that spans several lines", "one JSON object per line"
         raise UnusableInput(path, number, problem, allowed, POWERSHELL_ADVICE)
+    if JSON_ARRAY.match(text):
+        advice = "write each item on a line of its own, as jq -c '.[]' does"
+        raise UnusableInput(path, number, "a JSON array", "one JSON object per line", advice)
     content = parse_json(text, path, number)
     if not isinstance(content, dict):
         fault = Fault(invalid(content), "one JSON object per line", SEE_FORMAT_DOCS)
@@ -374,7 +383,8 @@ _MALFORMED_LINE_ERRORS: Final = (AttributeError, KeyError, RecursionError, TypeE
 
 _MOMENT: Final = frozenset(Moment.__struct_fields__)
 _OWN_FIELDS: Final = _MOMENT.union(
-    ("call", "returned", "observed"), *(event.__struct_fields__ for event in LINE_CALLS.values())
+    ("call", "returned", "observed", *PAIRING_FIELDS),
+    *(event.__struct_fields__ for event in LINE_CALLS.values()),
 ) - {"caller"}
 
 _NOWHERE: Final = FileLine("")
@@ -408,6 +418,7 @@ def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceL
             fields = without_logger_fields(fields)
         returned, seen = fields.pop("returned", None), fields.pop("observed", None)
         moment = NO_MOMENT
+        pairing = pop_pairing(fields) if "begin" in fields or "end" in fields else None
         if not _MOMENT.isdisjoint(fields):
             when = {name: fields.pop(name) for name in Moment.__struct_fields__ if name in fields}
             moment = msgspec.convert(when, Moment)
@@ -419,6 +430,8 @@ def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceL
         observed = None if seen is None else msgspec.convert(seen, Observation)
         at, done = times_of(moment, _NOWHERE)
         line = TraceLine(number, event, returned, observed, at, moment.clock, moment.extra, done)
+        if pairing:
+            line = half_line(line, pairing, _NOWHERE)
         if line_key(line) in allowed:
             return line
         observed = observed and _normalized(observed)
