@@ -16,6 +16,8 @@ MAX_ADAPTER_CHARACTERS = 600
 """The limit for an adapter's error text, which often ends with how to fix the error."""
 
 _NOT_PRINTABLE_ASCII = re.compile("[^\n\x20-\x7e]")
+_LAST_WORD = re.compile(r"\w*\Z")
+_MAX_WORD_CHARACTERS = 20
 
 
 def escaped(text: str) -> str:
@@ -39,6 +41,24 @@ def printable(text: str) -> str:
     return _NOT_PRINTABLE_ASCII.sub(lambda match: escaped(match.group()), text)
 
 
+def whole_words(text: str, limit: int) -> str:
+    """Return at most `limit` characters from the start of a text, without splitting a word.
+
+    A long word is split, because too little would be left without it.
+
+    >>> whole_words("start, and then", 8), whole_words("start, and then", 10)
+    ('start, ', 'start, and')
+    >>> whole_words("value = 1234567890123", 20)
+    'value = 123456789012'
+    """
+    start = text[:limit]
+    if not text[limit : limit + 1].isalnum():
+        return start
+    longest = min(_MAX_WORD_CHARACTERS, limit // 2)
+    word = len(_LAST_WORD.findall(start[-longest - 1 :])[0])
+    return start[: limit - word] if word <= longest else start
+
+
 def cut(text: str, limit: int = MAX_SHOWN_CHARACTERS) -> str:
     """Escape text and truncate it, so that no message grows with its input.
 
@@ -47,7 +67,7 @@ def cut(text: str, limit: int = MAX_SHOWN_CHARACTERS) -> str:
     """
     if len(text) <= limit:
         return escaped(text)
-    return f"{escaped(text[:limit])}…"
+    return f"{escaped(whole_words(text, limit))}…"
 
 
 def quoted(text: str) -> str:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from os.path import commonprefix
 
-from clusckpt.files.messages import escaped
+from clusckpt.files.messages import escaped, whole_words
 
 
 def without_middle(text: str, width: int) -> str:
@@ -16,7 +16,7 @@ def without_middle(text: str, width: int) -> str:
     if len(text) <= width:
         return text
     head = (width - 1) // 2
-    return f"{text[:head]}…{text[head + 1 - width :]}"
+    return f"{whole_words(text, head)}…{whole_words(text[::-1], width - head - 1)[::-1]}"
 
 
 def around_difference(text: str, other: str, width: int) -> str:
@@ -31,7 +31,11 @@ def around_difference(text: str, other: str, width: int) -> str:
     shared = len(commonprefix((text, escaped(other))))  # noqa: RUF071 - these are not paths
     start = without_middle(text[:shared], max(width // 2, width - len(text) + shared))
     shown = start + text[shared:]
-    return shown if len(shown) <= width else f"{shown[: width - 1]}…"
+    if len(shown) <= width:
+        return shown
+    kept = whole_words(shown, width - 1)
+    # The word in which the texts differ is needed, even in part.
+    return f"{kept if len(kept) > len(start) else shown[: width - 1]}…"
 
 
 def first_items(items: Sequence[str], total: int, width: int) -> str:

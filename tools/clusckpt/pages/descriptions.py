@@ -21,7 +21,7 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.register import RuleID, rule
 
-_PART_WIDTH: Final = 80
+_PART_WIDTH: Final = 100
 """The most characters of a key or value in the first line of a report."""
 
 _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {

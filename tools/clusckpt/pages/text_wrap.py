@@ -8,6 +8,8 @@ import unicodedata
 from functools import cache
 from typing import Final
 
+from clusckpt.files.messages import whole_words
+
 TEXT_SIZE: Final = 14
 """The default font size in a diagram, in pixels."""
 
@@ -33,7 +35,7 @@ def wrap_text(text: str, width: float, max_lines: int, size: float = TEXT_SIZE) 
         lines.append(rest[:end].rstrip())
         rest = rest[end:].lstrip()
     if end < len(rest):
-        rest = f"{rest[: _fitting_length(rest, room - _width('…'))].rstrip()}…"
+        rest = f"{whole_words(rest, _fitting_length(rest, room - _width('…'))).rstrip()}…"
     return [*lines, rest]
 
 
