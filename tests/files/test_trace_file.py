@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import dump_trace, load_trace, open_trace, parse_trace
+from clusckpt.files.trace_file import dump_trace, load_trace, open_trace, parse_trace, trace_file
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.events import (
     ClusterResourceControl,
@@ -131,6 +131,28 @@ def test_lines_are_read_lazily(tmp_path: Path) -> None:
 
     assert trace.header.cluster == CLUSTER
     assert first == TraceLine(2, NodeCrash("N1"))
+
+
+@pytest.mark.parametrize(("limit", "parses"), [(10_000, 1), (100, 3)])
+def test_only_a_large_file_is_parsed_on_each_pass(tmp_path, monkeypatch, limit, parses) -> None:
+    path = tmp_path / "a"
+    path.write_text(f'{HEADER}\n{{"call": "NodeCrash", "node": "N1"}}\n')
+    monkeypatch.setattr("clusckpt.files.trace_file.MAX_KEPT_CHARACTERS", limit)
+    lines = trace_file(path).lines
+    passes = [[*lines] for _ in range(3)]
+
+    assert passes == [[TraceLine(2, NodeCrash("N1"))]] * 3
+    assert len({id(line) for (line,) in passes}) == parses
+
+
+def test_invalid_line_of_a_small_file_raises_when_it_is_reached(tmp_path: Path) -> None:
+    path = tmp_path / "a"
+    path.write_text(f'{HEADER}\n{{"call": "NodeCrash", "node": "N1"}}\nbroken')
+    lines = iter(trace_file(path).lines)
+
+    assert next(lines) == TraceLine(2, NodeCrash("N1"))
+    with pytest.raises(UnusableInput, match=":3: got invalid JSON"):
+        next(lines)
 
 
 def test_long_trace_is_read_in_constant_memory(tmp_path: Path) -> None:

@@ -5,9 +5,10 @@ A trace is read line by line, so only the length of each line is limited.
 
 import re
 from collections.abc import Container, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
+from itertools import accumulate
 from pathlib import Path
 from typing import Final
 
@@ -128,17 +129,38 @@ class TraceFile:
         return any(isinstance(line.event, event) for line in self.lines)
 
 
+MAX_KEPT_CHARACTERS: Final = 16 * 1024 * 1024
+"""The size up to which the parsed lines of a plain trace are kept in memory."""
+
+
 class _RereadableLines:
-    """An iterable that reads the lines of a trace file again on each pass."""
+    """The plain lines of a trace file. A small file is parsed once, and a large one on each pass.
+
+    It is not a `Sequence` in either case, so the size of a file cannot change how it is checked.
+    """
 
     def __init__(self, path: str | Path) -> None:
         self._path = path
         self.calls: Container[type[AnyEvent]] | None = None
+        self._kept: tuple[TraceLine, ...] | None = None
+        # An invalid line raises in the pass that reaches it, as in a large file.
+        with suppress(UnusableInput):
+            self._kept = tuple(self._read()) if _is_small(path) else None
 
     def __iter__(self) -> Iterator[TraceLine]:
+        return self._read() if self._kept is None else iter(self._kept)
+
+    def _read(self) -> Iterator[TraceLine]:
         with open_trace(self._path) as trace:
             yield from trace.lines
         self.calls = trace.calls
+
+
+def _is_small(path: str | Path) -> bool:
+    """Count characters, because the size of a gzip file says little about its contents."""
+    with text_lines(path) as every:
+        sizes = accumulate(len(line) for _, line in every)
+        return all(size <= MAX_KEPT_CHARACTERS for size in sizes)
 
 
 def trace_file(path: str | Path) -> TraceFile:
@@ -154,7 +176,7 @@ def trace_file(path: str | Path) -> TraceFile:
 
 
 def streamed_trace(path: str) -> TraceFile:
-    """Open a trace whose lines are read again on each pass."""
+    """Open a file of plain lines, which is streamed if it is large."""
     with open_trace(path) as trace:
         return TraceFile(path, trace.header, _RereadableLines(path))
 
