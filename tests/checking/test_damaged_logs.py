@@ -143,7 +143,7 @@ def test_corrupt_and_oversized_gzip_are_errors(monkeypatch):
 
     assert "corrupt gzip" in result(HEADER, packed[:-8] + b"1234" + packed[-4:])
     assert "more than 1000 bytes" in result(HEADER, gzip.compress(b" " * 1001))
-    assert result(HEADER, gzip.compress(b" " * 1000)) == "conforms"
+    assert result(HEADER, gzip.compress(b" " * 1000)) == "conforms, no events"
 
 
 @pytest.mark.parametrize("unit", [1, 10**3, 10**6, 10**9])

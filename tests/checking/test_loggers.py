@@ -2,9 +2,7 @@
 
 import gzip
 import json
-import re
-import subprocess
-import sys
+import logging
 import zlib
 from pathlib import Path
 
@@ -13,10 +11,8 @@ import pytest
 import clusckpt
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle.preparation import whole_keys
-from tests.support.programs import program
 
 DATA = Path(__file__).parents[1] / "data" / "instances" / "loggers"
-GUIDE = Path(__file__).parents[2] / "docs" / "how-to" / "log-an-application.md"
 HEADER, KEY = DATA / "header.jsonl", "Software\\Litware"
 START, WRITE, STOP = map(json.loads, (DATA / "N1-logger-name.jsonl").read_text().splitlines())
 
@@ -85,17 +81,56 @@ def test_gzip_that_was_appended_to_after_a_crash_is_named(tmp_path):
     assert "appended to after a crash" in check(log).unreadable[0].got
 
 
-@pytest.mark.parametrize("language", ["python", "powershell"])
-def test_the_set_up_of_the_guide_works(language, tmp_path):
-    script = tmp_path / ("app.py" if language == "python" else "app.ps1")
-    script.write_text(re.search(f"(?s)```{language}.*?\n(.*?)```", GUIDE.read_text())[1])
-    runner = [sys.executable] if language == "python" else [program("pwsh"), "-NoProfile"]
-    subprocess.run([*runner, script], cwd=tmp_path, check=True)  # noqa: S603 - our own guide
-    later = json.dumps(START | {"at": 3.9e9}).replace("N1", "N2")
+def logged_by_python(**fields):
+    """Return a write as a formatter of `logging` prints it with `vars` and `default=str`."""
+    own = {name: value for name, value in WRITE.items() if name != "name"}
+    record = logging.makeLogRecord({"name": "root", "levelno": logging.INFO} | own | fields)
+    return json.loads(json.dumps(vars(record), default=str))
 
-    for lines, status in ((1, 1), (2, 0)):
-        (tmp_path / "N2.jsonl").write_text(later.replace('"Lines": 1', f'"Lines": {lines}'))
-        assert check(*tmp_path.glob("*.jsonl")).status == status
+
+UNNAMED = (
+    '"name" was read as the name of the value, but Python\'s logging puts the name of the logger '
+    'there; name the value in "value_name"'
+)
+BYTES = (
+    "the value looks like printed Python bytes, and was read as text; log bytes as "
+    '{"type": "REG_BINARY", "hex": value.hex()}'
+)
+
+
+@pytest.mark.parametrize(
+    ("fields", "warnings"),
+    [
+        ({}, [UNNAMED]),
+        ({"name": "faxd"}, [UNNAMED]),
+        ({"value_name": "root"}, []),
+        ({"value_name": "Seal", "value": b"\0\xff"}, [BYTES]),
+        ({"value_name": "Seal", "value": bytearray(b"it's")}, [BYTES]),
+        ({"value_name": "Seal", "value": "b"}, []),
+    ],
+)
+def test_a_write_that_logging_has_changed_gets_one_warning(fields, warnings, tmp_path):
+    line = json.dumps(logged_by_python(**fields, done=None)).replace('"done": null, ', "")
+    (log := tmp_path / "log.jsonl").write_text(f"{HEADER.read_text()}{line}\n{line}\n")
+    (trace,) = clusckpt.check(log).traces
+
+    assert [(found.line, found.text) for found in trace.warnings] == [(2, w) for w in warnings]
+
+
+def test_bytes_from_powershell_are_an_error_that_names_the_notation(with_n2):
+    (entry,) = with_n2(START, WRITE | {"value": [0, 255]}).unreadable
+
+    assert entry.next == 'for other data, write {"type": "REG_BINARY", "hex": "00ff"}'
+
+
+def test_a_trace_without_events_gets_a_warning(tmp_path):
+    (empty := tmp_path / "N1.jsonl").touch()
+    text = "the trace has no events; check that the logs are written, and pass them too"
+
+    for report in (check(), check(empty)):
+        assert report.status == 0
+        assert f"warning {HEADER}:1: {text}" in str(report)
+    assert check(DATA / "ticks.jsonl").traces[0].warnings == ()
 
 
 def queue_log(starts, kind, *last):

@@ -172,6 +172,9 @@ class LogWarning(_Part, frozen=True):
         "times",
         "clocks",
         "other messages",
+        "no events",
+        "no write",
+        "logger",
     ]
     line: int
     text: str

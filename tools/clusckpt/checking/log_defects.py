@@ -7,10 +7,12 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.files.messages import listed, quoted
+from clusckpt.files.messages import format_value, listed, quoted
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import Violation
-from clusckpt_model.names import fold, is_under
+from clusckpt_model.names import Folded, fold, is_under
+from clusckpt_model.registry import value_of
+from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import LogWarning
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -18,11 +20,15 @@ from clusckpt_spec.formats.trace import Header, TraceLine
 _YEAR: Final = 365 * 86400
 _YEAR_2001: Final = 1e9
 _MAX_SECONDS: Final = 1e11
+_STARTING: Final = frozenset({"OnlinePending", "Pending", "Initializing"})
 
 
 def log_defects(trace: TraceFile, violation: Violation | None) -> Iterator[LogWarning]:
     """Yield the first defect of each kind."""
     header = trace.header
+    if next(iter(trace.lines), None) is None:
+        text = "the trace has no events; check that the logs are written, and pass them too"
+        yield LogWarning("no events", 1, text)
     if not (violation or header.skew or isinstance(trace.lines, Sequence)):
         return
     lines = [line for line in trace.lines if line.at is not None or _is_run_event(line)]
@@ -103,14 +109,14 @@ def _missing_starts(
     """Yield the lines that belong to no run, for the resource of the violating line."""
 
     @cache
-    def resources_with(key: str) -> set[str]:
+    def resources_with(key: str) -> set[Folded]:
         return {
             fold(resource.name)
             for resource in header.cluster.resources
             if any(is_under(root.key, key) for root in resource.registry_checkpoints)
         }
 
-    def resources_of(event: events.AnyEvent) -> set[str]:
+    def resources_of(event: events.AnyEvent) -> set[Folded]:
         if isinstance(event, events.RunEvent):
             return {fold(event.resource)}
         return resources_with(event.key) if isinstance(event, events.RegistryWrite) else set()
@@ -118,11 +124,15 @@ def _missing_starts(
     logged = {name for line in filter(_is_run_event, lines) for name in resources_of(line.event)}
     relevant = resources_of(wrong.event) or logged
     is_running: dict[tuple[str, str], bool] = {}
+    is_starting: dict[Folded, bool] = {}
     for line in sorted(lines, key=lambda line: line.at or 0):
         for name in resources_of(line.event):
             run, is_start = (node_of(line), name), isinstance(line.event, events.Started)
             # An application can still write after `Stopped`, and any instance may be the writer.
-            has_writer = any((run[0], user) in is_running for user in resources_of(line.event))
+            has_writer = any(
+                (run[0], user) in is_running or is_starting.get(user)
+                for user in resources_of(line.event)
+            )
             has_start = is_start or (is_running.get(run) if _is_run_event(line) else has_writer)
             if name in relevant and not has_start:
                 text = (
@@ -132,27 +142,54 @@ def _missing_starts(
                 yield LogWarning("no start", line.number, text)
             if _is_run_event(line):
                 is_running[run] = is_start
+        is_starting |= _starts_in_progress(line)
+
+
+def _starts_in_progress(line: TraceLine) -> dict[Folded, bool]:
+    """Return the resources whose start a line begins or ends. They can write before `Started`."""
+    states = line.observed.states if line.observed else {}
+    # A poll can show `Online` before the application has logged its start.
+    polled = {fold(name): state in _STARTING for name, state in states.items() if state != "Online"}
+    if isinstance(line.event, events.RunEvent):
+        return polled | {fold(line.event.resource): False}
+    if isinstance(line.event, events.OnlineClusterResource):
+        return {fold(line.event.resource): True} | polled
+    return polled
 
 
 def _missing_logs(trace: TraceFile, violation: Violation) -> Iterator[LogWarning]:
     """A node without lines may just have been idle, so a second sign is needed."""
     header, logged = trace.header, {*map(node_of, trace.lines)}
     silent = [node for node in header.cluster.nodes if fold(node) not in logged]
-    if not silent or not (violation.mismatch or violation.is_about_status):
-        return
-    keys = [values for tree in header.registry.values() for values in tree.values()]
-    written = {(fold(name), value) for values in keys for name, value in values.items()} | {
-        (fold(line.event.name), line.event.value)
+    unwritten = _unwritten_value(trace, violation)
+    has_sign = (
+        unwritten
+        or any(group.owner in silent for group in header.cluster.groups)
+        or 0 < len(trace.files) <= len(header.cluster.nodes)
+    )
+    if silent and has_sign and (violation.mismatch or violation.is_about_status):
+        text = f"no line is from {listed(silent)}; if the application ran there, a log is missing"
+        yield LogWarning("no log", violation.line, text)
+    elif unwritten and not trace.cuts:  # A cut line has its own warning, and may be that write.
+        text = (
+            f"no line wrote {unwritten}, and the header does not have it; if a process was killed "
+            'during that write, log each write twice: with "begin" before it and "end" after it'
+        )
+        yield LogWarning("no write", violation.line, text)
+
+
+def _unwritten_value(trace: TraceFile, violation: Violation) -> str:
+    """Describe a wrong value that no key has had under that name; empty if there is none."""
+    keys = [values for tree in trace.header.registry.values() for values in tree.values()]
+    known = {item for values in keys for item in values.items()} | {
+        (line.event.name, line.event.value)
         for line in trace.lines
         if isinstance(line.event, events.RegSetValueEx)
     }
+    # The same data has several spellings.
+    written = {value_of(fold(name), value) for name, value in known}
     seen = (violation.mismatch.seen if violation.mismatch else None) or {}
-    if (
-        any(
-            value is not None and (fold(name), value) not in written for name, value in seen.items()
-        )
-        or any(group.owner in silent for group in header.cluster.groups)
-        or 0 < len(trace.files) <= len(header.cluster.nodes)
-    ):
-        text = f"no line is from {listed(silent)}; if the application ran there, a log is missing"
-        yield LogWarning("no log", violation.line, text)
+    for name, value in seen.items():
+        if value is not None and value_of(fold(name), value) not in written:
+            return f"{describe_name(name)} = {format_value(value)}"
+    return ""

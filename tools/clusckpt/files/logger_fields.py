@@ -1,5 +1,6 @@
 """The fields that logging libraries add to a line. Any other unknown field is an error."""
 
+import re
 from functools import lru_cache
 from typing import Final, get_args
 
@@ -26,6 +27,28 @@ _CALLS: Final = tuple(event.__name__ for event in get_args(AnyEvent | RunEvent))
 _NAMELESS_CALLS: Final = tuple(call for call in _CALLS if call not in _VALUE_CALLS)
 _MESSAGES: Final = {"msg", "message", "messagetemplate", "renderedmessage", "event", "@m", "@mt"}
 _OURS: Final = {"call", "observed", "returned", "value_name"}
+
+_PYTHON_BYTES: Final = re.compile(r""""value": *"(?:bytearray\()?b(?:'|\\")""")
+_LOGGER_AS_NAME: Final = re.compile(r'"levelno"|"name": *"root"')
+
+
+def logger_mistake(text: str) -> str:
+    """Describe how Python's `logging` has probably changed the write in a line; empty if not.
+
+    Such a line is valid, so this is only a warning.
+    """
+    if _PYTHON_BYTES.search(text):
+        return (
+            "the value looks like printed Python bytes, and was read as text; log bytes as "
+            '{"type": "REG_BINARY", "hex": value.hex()}'
+        )
+    is_unnamed = '"level' in text and '"value_name"' not in text and _LOGGER_AS_NAME.search(text)
+    if is_unnamed and any(f'"{call}"' in text for call in _VALUE_CALLS):
+        return (
+            '"name" was read as the name of the value, but Python\'s logging puts the name of the '
+            'logger there; name the value in "value_name"'
+        )
+    return ""
 
 
 @lru_cache(maxsize=256)

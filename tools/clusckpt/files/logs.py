@@ -18,7 +18,7 @@ from clusckpt.files.call_pairs import cut_half, joined_calls
 from clusckpt.files.cut_json import cut_object, object_in, split_glued
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
-from clusckpt.files.logger_fields import is_other_message
+from clusckpt.files.logger_fields import is_other_message, logger_mistake
 from clusckpt.files.messages import counted
 from clusckpt.files.source_text import (
     STANDARD_INPUT,
@@ -99,6 +99,7 @@ class Log:
                 or "\0" in text
                 or "}{" in text
                 or ("{" in text and not _HAS_CALL.search(text))
+                or logger_mistake(text)
                 for _, text in self
             )
         return False
@@ -137,6 +138,7 @@ def read_logs(logs: Sequence[Log]) -> TraceFile:
     if skipped := reader.messages:
         text = f'skipped {counted(len(skipped), "message")} without "call", from this line on'
         reader.warnings.append(LogWarning("other messages", skipped[0], text))
+    reader.warnings += (LogWarning("logger", line, text) for text, line in reader.mistakes.items())
     files = tuple(reader.files) if len(logs) > 1 else ()
     return TraceFile(
         path, reader.header, tuple(reader.lines), files, tuple(reader.cuts), tuple(reader.warnings)
@@ -163,6 +165,7 @@ class _Reader:
         self.warnings: list[LogWarning] = []
         self._doubtful: list[tuple[CutLine, UnusableInput]] = []
         self.messages: list[int] = []
+        self.mistakes: dict[str, int] = {}
         self._offset = 0
 
     def read(self, log: Log, skipped: int) -> None:
@@ -178,6 +181,8 @@ class _Reader:
                     self._recover(parser, text, number, error)
                 else:
                     self.lines.append(replace(line, number=offset + number) if offset else line)
+                    if mistake := logger_mistake(text):
+                        self.mistakes.setdefault(mistake, offset + number)
         except TruncatedGzip:
             number = max(number, 1)
             message = "the gzip data is cut short here, so later lines may be lost"
