@@ -7,6 +7,7 @@ import pytest
 
 import clusckpt
 from clusckpt.files.trace_file import parse_trace
+from tests.support.commands import run
 
 DATA = Path(__file__).parents[1] / "data" / "instances"
 KEY = "Software\\Acme"
@@ -103,16 +104,101 @@ def test_a_start_takes_time_only_where_the_log_gives_a_reason(lines, verdict):
 def test_a_pass_names_the_overwrite():
     lost, review = checked(FIRST, started(6, "B", "N1", Port=2)).advice
 
-    assert lost.startswith(f"A lost Port = 1 in {KEY} on N1 at line 3, when B started")
+    assert lost.startswith(f"A lost Port = 1 in {KEY} on N1 at <trace 1>:3, when B started")
     assert "clusckpt review" in review
     assert checked(FIRST, started(6, "B", "N2", Port=2)).advice == ()
+
+
+def test_an_overwrite_names_only_what_was_lost_and_advice_that_works(tmp_path, monkeypatch):
+    """A0 has written both of its jobs again by the time that A1 logs its start."""
+    monkeypatch.chdir(DATA / "guide" / "overwrite")
+    report = clusckpt.check("header.jsonl", "N0.jsonl", "N1.jsonl", strict=True)
+    design = tmp_path / "cluster.json"
+    cluster = json.loads(Path("header.jsonl").read_text())["cluster"]
+    for resource in cluster["resources"]:
+        resource["possible_owners"] = cluster["nodes"]
+    design.write_text(json.dumps(cluster))
+    lost, review = report.traces[0].advice
+
+    assert lost == (
+        'A0 lost Database = "data0" in Software\\Litware on N0 at N0.jsonl:33, when A1 started '
+        "there and restored the same key"
+    )
+    assert review == (
+        "CKPT-INSTANCES allows such an overwrite; give each instance its own key. For a repair "
+        'plan, save the "cluster" object of the header as cluster.json, add the possible_owners '
+        "of each resource, and run: clusckpt review cluster.json"
+    )
+    assert (result := run("review", design)).returncode == 1
+    assert "repair" in result.stdout.lower()
+
+
+def test_a_value_is_lost_unless_it_is_replaced_before_the_start_ends():
+    later = checked(FIRST, started(6, "B", "N1", Port=2), write(7))
+
+    assert later.advice[0].startswith("A lost Port = 1 ")
+    assert checked(FIRST, write(5), started(6, "B", "N1", Port=9)).advice == ()
+    assert (
+        checked(FIRST, write(5), started(6, "B", "N1", Port=2))
+        .advice[0]
+        .startswith("A lost Port = 9 ")
+    )
+
+
+def test_an_overwrite_names_three_values_and_counts_the_rest():
+    writes = [write(2 + index) | {"name": name} for index, name in enumerate("WXYZ")]
+    lost, _ = checked(FIRST, *writes, started(9, "B", "N1", Port=2)).advice
+
+    assert lost.startswith(
+        f"A lost Port = 1 in {KEY}, W = 9 in {KEY}, X = 9 in {KEY} and 2 other values on N1 at "
+    )
+
+
+def test_a_value_that_no_line_wrote_is_named(monkeypatch):
+    """N1 was killed after a write, and before the only line for it."""
+    monkeypatch.chdir(DATA / "guide" / "killed")
+    report = clusckpt.check("header.jsonl", "N0.jsonl", "N1.jsonl", strict=True)
+
+    assert report.status == 1
+    assert (
+        "warning N0.jsonl:15: no line wrote A0_job2 = 380002, and the header does not have it; if "
+        'a process was killed during that write, log each write twice: with "begin" before it and '
+        '"end" after it'
+    ) in str(report).splitlines()
+
+
+@pytest.mark.parametrize("old", [1, {"type": "REG_DWORD", "hex": "01000000"}])
+def test_an_old_value_is_not_called_unwritten(old):
+    trace = checked(FIRST, write(2), RAN[1], started(9, "A", "N2", Port=old))
+
+    assert (trace.verdict, trace.warnings) == ("violates", ())
+
+
+REQUEST = {"at": 7, "call": "OnlineClusterResource", "resource": "A", "returned": 997}
+
+
+@pytest.mark.parametrize(
+    ("before", "kinds"),
+    [
+        ([poll(7, "OnlinePending", "N2")], []),
+        ([poll(7, "OnlinePending", "N2"), poll(7.5, "Online", "N2")], []),
+        ([REQUEST], []),
+        ([], ["no start"]),
+        ([REQUEST | {"at": 0.5}], ["no start"]),
+    ],
+)
+def test_a_write_during_a_logged_start_needs_no_earlier_started(before, kinds):
+    pid = write(8, "N2") | {"name": "Pid"}
+    trace = checked(FIRST, CRASH, *before, pid, started(9, "A", "N2", Port=2, Pid=9))
+
+    assert (trace.verdict, [warning.kind for warning in trace.warnings]) == ("violates", kinds)
 
 
 def test_a_trace_without_times_names_the_overwrite_too():
     online = [{"call": "OnlineClusterResource", "resource": name} for name in "AB"]
     advice = checked(*online, {"call": "NodeCrash", "node": "N2"}).advice
 
-    assert advice[0].startswith(f"A lost Port = 1 in {KEY} on N1 at line 4")
+    assert advice[0].startswith(f"A lost Port = 1 in {KEY} on N1 at <trace 1>:4")
 
 
 @pytest.mark.parametrize(

@@ -1,53 +1,106 @@
 """Report where one instance's restore has overwritten another's data, which the rules allow."""
 
 from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
 from typing import Final
 
 from msgspec.structs import replace
 
+from clusckpt.checking.descriptions import locate
 from clusckpt.files.messages import counted, escaped, format_value
+from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle.following import FollowerFactory, Position, ProductFollower, follow_watched
 from clusckpt_model.initial import initial_state
-from clusckpt_model.names import Folded, fold
-from clusckpt_model.registry import RegistryKey
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
+from clusckpt_model.registry import RegistryKey, key_path, value_of
 from clusckpt_model.registry.serialization import describe_name, written_tree
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.rules.capture import local_copy
 from clusckpt_model.rules.restore import touches
-from clusckpt_model.state import Checkpoint, ClusterState, Copy
+from clusckpt_model.state import Checkpoint, ClusterState
 from clusckpt_spec.api.states import ResourceState
-from clusckpt_spec.formats.events import ClusterResourceControl
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import Platform
+from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.formats.values import WrittenValue
 
 MAX_OVERWRITES: Final = 3
+MAX_NAMED_VALUES: Final = 3
 
-_REVIEW: Final = (
-    "CKPT-INSTANCES allows such an overwrite; give each instance its own key. clusckpt review "
-    "finds the collision in a design"
-)
+_Data = dict[tuple[FoldedPath, Folded], tuple[object, str]]
+"""The data and the description of each value, by key and name. A container has an empty key."""
+
+_Parties = tuple[str, str, str]
+"""The resource that lost data, the resource that started, and their node."""
 
 
 def overwrite_advice(
-    header: Header, lines: Iterable[TraceLine], rules: Rulebook, create: FollowerFactory
+    trace: TraceFile, lines: Iterable[TraceLine], rules: Rulebook, create: FollowerFactory
 ) -> list[str]:
-    """Describe the first overwrites in a run that explains a trace."""
-    state = initial_state(header)
-    follower = create(replace(header, missing=()), rules)
+    """Describe the first overwrites in `lines`, a run that explains a trace."""
+    state = initial_state(trace.header)
+    follower = create(replace(trace.header, missing=()), rules)
+    is_in_header = follower.has_shared_data
     if len(state.resources) <= 1 or not (
-        follower.has_shared_data or any(isinstance(x.event, ClusterResourceControl) for x in lines)
+        is_in_header or any(isinstance(x.event, events.ClusterResourceControl) for x in lines)
     ):
         return []
-    watcher = _OverwriteWatcher()
+    watcher = _OverwriteWatcher(trace.header.cluster.platform)
     follow_watched(follower, lines, [watcher])
-    return [*watcher.found.values(), _REVIEW] if watcher.found else []
+    added = "" if is_in_header else " and the checkpoints that the trace adds"
+    review = (
+        "CKPT-INSTANCES allows such an overwrite; give each instance its own key. For a repair "
+        f'plan, save the "cluster" object of the header as cluster.json, add the possible_owners '
+        f"of each resource{added}, and run: clusckpt review cluster.json"
+    )
+    found = [start.describe(trace) for start in watcher.found[:MAX_OVERWRITES]]
+    return [*found, review] if found else []
+
+
+@dataclass(slots=True)
+class _Start:
+    """One start, as it affects a resource that is running on the node.
+
+    A run can have many writes between the first step of a start and the last. `own` is what the
+    running resource would have without the start: its earlier data, with those writes. So a value
+    that a write has replaced is not `lost`.
+    """
+
+    parties: _Parties
+    line: int
+    roots: list[FoldedPath]
+    own: _Data
+    is_logged: bool = False
+    lost: tuple[str, ...] = ()
+
+    def apply(self, write: events.RegistryWrite, path: FoldedPath) -> None:
+        if isinstance(write, events.RegDeleteTree):
+            self.own = {at: item for at, item in self.own.items() if not lies_under(path, at[0])}
+        elif isinstance(write, events.RegDeleteValue):
+            self.own.pop((path, fold(write.name)), None)
+        elif isinstance(write, events.RegSetValueEx) and any(
+            lies_under(root, path) for root in self.roots
+        ):
+            self.own[path, fold(write.name)] = _item(write.key, write.name, write.value)
+
+    def describe(self, trace: TraceFile) -> str:
+        victim, starter, node = self.parties
+        named, others = self.lost[:MAX_NAMED_VALUES], self.lost[MAX_NAMED_VALUES:]
+        more = f" and {counted(len(others), 'other value')}" if others else ""
+        return escaped(
+            f"{victim} lost {', '.join(named)}{more} on {node} at "
+            f"{locate(trace.path, trace.files, self.line)}, when {starter} started there and "
+            "restored the same key"
+        )
 
 
 class _OverwriteWatcher:
-    """Compares the data of each online resource before and after a line that is not a write."""
+    """Compares the data of each online resource before and after the whole start of another."""
 
-    def __init__(self) -> None:
-        self.is_done = False
-        self.found: dict[tuple[Folded, int], str] = {}
+    def __init__(self, platform: Platform) -> None:
+        self.is_done, self._platform = False, platform
+        self.found: list[_Start] = []
+        self._latest: dict[_Parties, _Start] = {}
         self._before: ClusterState | None = None
 
     def before(self, position: Position) -> None:
@@ -55,40 +108,61 @@ class _OverwriteWatcher:
         self._before = position.sample() if is_needed and position.may_restore else None
 
     def after(self, position: Position) -> None:
+        line, event = position.line, position.line.event
         if self._before is not None:
-            self.found |= _overwrites(self._before, position.sample(), position.line.number)
-        self.is_done = len(self.found) >= MAX_OVERWRITES
+            self._compare(self._before, position.sample(), line)
+        elif isinstance(event, events.RegistryWrite):
+            for (*_, node), start in self._latest.items():
+                if fold(node) == fold(event.node):
+                    start.apply(event, key_path(event.key, event.view, self._platform))
 
     def finish(self, _follower: ProductFollower, /) -> None:
         pass
 
+    def _compare(self, before: ClusterState, after: ClusterState, line: TraceLine) -> None:
+        logged = (getattr(line, "source", None) or line).event
+        started = fold(logged.resource) if isinstance(logged, events.Started) else None
+        for parties, entries in _sharers(before, after, started):
+            node, is_logged = fold(parties[2]), fold(parties[1]) == started
+            start = self._latest.get(parties)
+            # A start goes on while its line does, or until the `Started` that it leads to.
+            if not start or (start.line != line.number and (start.is_logged or not is_logged)):
+                roots = [entry.folded_root for entry in entries if entry.root]
+                start = _Start(parties, line.number, roots, _data(before, node, entries))
+            kept = {(at, item[0]) for at, item in _data(after, node, entries).items()}
+            start.lost = tuple(
+                text for at, (data, text) in start.own.items() if (at, data) not in kept
+            )
+            start.line, start.is_logged = line.number, start.is_logged or is_logged
+            self._latest[parties] = start
+            self.found = [other for other in self.found if other is not start]
+            self.found += [start] if start.lost else []
+        # One more than is reported, because the last start may not have ended.
+        self.is_done = len(self.found) > MAX_OVERWRITES
 
-def _overwrites(
-    before: ClusterState, after: ClusterState, line: int
-) -> Iterator[tuple[tuple[Folded, int], str]]:
-    """Yield each loss by resource and line, because a line can have several steps."""
+
+def _sharers(
+    before: ClusterState, after: ClusterState, started: Folded | None
+) -> Iterator[tuple[_Parties, list[Checkpoint]]]:
+    """Yield the checkpoints of each online resource that a starting one shares on its node.
+
+    The resource of a `Started` line is starting in each step of that line, whatever its state.
+    """
     for name in sorted({*before.resources} & {*after.resources}):
         resource, node = after.resources[name], after.owner_of(name)
         if before.owner_of(name) != node or not _is_online(name, before, after):
             continue
-        for _, entry in sorted(resource.checkpoints.items()):
-            starting = [
-                other.name
-                for key, other in after.hosted_on(node)
-                if other.state in {ResourceState.ONLINE, ResourceState.ONLINE_PENDING}
-                if not (_is_online(key, before) and before.owner_of(key) == node)
-                if any(touches(theirs, entry) for theirs in other.checkpoints.values())
-            ]
-            old, new = (local_copy(state, node, entry) for state in (before, after))
-            if starting and (lost := [*_lost(entry, old, new)]):
-                more = f" and {counted(len(lost) - 1, 'other value')}" if lost[1:] else ""
-                yield (
-                    (name, line),
-                    escaped(
-                        f"{resource.name} lost {lost[0]}{more} on {after.nodes[node].name} at line "
-                        f"{line}, when {starting[0]} started there and restored the same key"
-                    ),
-                )
+        for key, other in after.hosted_on(node):
+            is_up = other.state in {ResourceState.ONLINE, ResourceState.ONLINE_PENDING}
+            was_there = _is_online(key, before) and before.owner_of(key) == node
+            if key != name and is_up and (key == started or not was_there):
+                entries = [
+                    entry
+                    for _, entry in sorted(resource.checkpoints.items())
+                    if any(touches(theirs, entry) for theirs in other.checkpoints.values())
+                ]
+                if entries:
+                    yield (resource.name, other.name, after.nodes[node].name), entries
 
 
 def _is_online(name: Folded, *states: ClusterState) -> bool:
@@ -96,13 +170,18 @@ def _is_online(name: Folded, *states: ClusterState) -> bool:
     return all(found and found.state is ResourceState.ONLINE for found in resources)
 
 
-def _lost(entry: Checkpoint, old: Copy | None, new: Copy | None) -> Iterator[str]:
-    if not isinstance(old, RegistryKey):
-        yield from [f"the keys of {entry.given}"] if old not in {None, new} else ()
-        return
-    tree = written_tree(new, entry.root) if isinstance(new, RegistryKey) else {}
-    kept = {(fold(key), fold(name), value) for key in tree for name, value in tree[key].items()}
-    for key, values in sorted(written_tree(old, entry.root).items()):
-        for name in sorted(values):
-            if (fold(key), fold(name), values[name]) not in kept:
-                yield f"{describe_name(name)} = {format_value(values[name])} in {key}"
+def _data(state: ClusterState, node: Folded, entries: Iterable[Checkpoint]) -> _Data:
+    data: _Data = {}
+    for entry in entries:
+        copy = local_copy(state, node, entry)
+        if isinstance(copy, RegistryKey):
+            for key, values in sorted(written_tree(copy, entry.root).items()):
+                path = key_path(key)
+                data |= {(path, fold(name)): _item(key, name, values[name]) for name in values}
+        elif copy is not None:
+            data[(), fold(entry.given)] = copy, f"the keys of {entry.given}"
+    return data
+
+
+def _item(key: str, name: str, value: WrittenValue) -> tuple[object, str]:
+    return value_of("", value), f"{describe_name(name)} = {format_value(value)} in {key}"

@@ -135,7 +135,7 @@ class _Additions:
         if self._done.has_passed and not is_from_system(trace.header):
             with self._part("look for overwritten instances"):
                 found = self._done.deciding
-                advice += overwrite_advice(trace.header, found.lines, checked.rules, found.follower)
+                advice += overwrite_advice(trace, found.lines, checked.rules, found.follower)
         advice += tolerance_notes(trace.header, report.reading)
         with self._part("look for a recreated key"):
             if additions.loses_recreated_key(trace, checked):
