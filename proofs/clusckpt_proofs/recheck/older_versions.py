@@ -28,6 +28,7 @@ RELEASED = {
     "0.5.0": "261e4cab4a02 51aa6a9df3d5 62400d899569 b79db4ad1304 2e19c1e696e5 a471161660f0",
     "0.6.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
     "0.7.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
+    "0.8.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
 }
 """For each release, the `names_digest` of the obligations that it certified under each reading."""
 

@@ -78,6 +78,7 @@ MODULES = (
     "tests.hives",
     "tests.hives.against_hivex",
     "tests.installations",
+    "tests.model.test_seven_rules_machine",
     "tests.mutants",
     "tests.oracle.factored.campaign",
     "tests.oracle.simulated_campaign",
@@ -86,6 +87,9 @@ MODULES = (
     "tests.rule_links",
     "tests.screenshot",
     "tests.slips",
+    "tests.support.oracle.histories.model_logs",
+    "tests.support.proofs.large_designs",
+    "tests.support.route_matrix",
 )
 """What released documents run with `python -m`. Many write files, or take long."""
 
@@ -116,6 +120,11 @@ DOCUMENTS = {
     "0.6.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "0.7.0/check.json": "clusckpt_spec.formats.check:CheckReport",
     "0.7.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.8.0/check-instances.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.8.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.8.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.8.0/review-owners.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.8.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -140,6 +149,8 @@ DATA += sorted(f"0.4.0/{path.name}" for path in RELEASED.glob("0.4.0/trace*.json
 DATA += sorted(f"0.5.0/{path.name}" for path in RELEASED.glob("0.5.0/trace*.jsonl"))
 DATA += sorted(f"0.6.0/{path.name}" for path in RELEASED.glob("0.6.0/trace*.jsonl"))
 DATA += sorted(f"0.7.0/{path.name}" for path in RELEASED.glob("0.7.0/trace*.jsonl"))
+DATA += [name for name in DOCUMENTS if name.startswith("0.8.0/")]
+DATA += sorted(f"0.8.0/{path.name}" for path in RELEASED.glob("0.8.0/trace*.jsonl"))
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
 ROOT = "Software\\Acme"

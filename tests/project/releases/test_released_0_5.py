@@ -279,7 +279,9 @@ def test_query_result_has_its_formula():
 
 
 @in_folder
-@pytest.mark.parametrize(("version", "count"), [("0.5.0", "52"), ("0.6.0", "58"), ("0.7.0", "58")])
+@pytest.mark.parametrize(
+    ("version", "count"), [("0.5.0", "52"), ("0.6.0", "58"), ("0.7.0", "58"), ("0.8.0", "58")]
+)
 def test_certificates_are_accepted(capsys, version, count):
     """No stored certificate is rejected.
 

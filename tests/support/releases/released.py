@@ -23,7 +23,7 @@ from tests.support.programs import perl
 RELEASED = Path(__file__).parents[2] / "data" / "released"
 RELEASES = (
     RELEASED,
-    *(RELEASED / version for version in ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0")),
+    *(RELEASED / f"0.{minor}.0" for minor in range(2, 9)),
 )
 
 
