@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from clusckpt.design.repairs import RepairStrategy
 from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource
-from tests.support.powershell.harness import ENVIRONMENT, HERE, prepare
+from tests.support.powershell.harness import ENVIRONMENT, HERE, SHORT_RUN, prepare
 from tests.support.powershell.repairs import (
     APART,
     NODES,
@@ -41,7 +41,7 @@ def run_as_file(folder, cluster, hook=""):
     script.write_text(script_for(cluster).replace("Set-StrictMode", mock), encoding="utf-8")
     return subprocess.run(  # noqa: S603
         [*command[:-2], str(script), "-Apply"],
-        env=os.environ | ENVIRONMENT,
+        env=os.environ | ENVIRONMENT | SHORT_RUN,
         # A background job inherits an ignored SIGINT.
         preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
         capture_output=True,

@@ -53,11 +53,14 @@ TYPES: Final = {
 ENVIRONMENT: Final = {
     "NO_COLOR": "1",
     "POWERSHELL_TELEMETRY_OPTOUT": "1",
-    # A run is too short for optimized code to repay the time that .NET takes to compile it.
+    # Profile-guided optimization costs more than it saves, even in a run of a minute.
     "DOTNET_TieredPGO": "0",
-    "DOTNET_TC_BackgroundWorkerTimeoutMs": "0",
-    "DOTNET_TC_CallCounting": "0",
 }
+SHORT_RUN: Final = {"DOTNET_TC_BackgroundWorkerTimeoutMs": "0", "DOTNET_TC_CallCounting": "0"}
+"""A short run ends before optimized code repays the time that .NET takes to compile it."""
+
+LONG_RUN: Final = {"DOTNET_gcConcurrent": "0", "DOTNET_GCgen0size": "4000000"}
+"""A long run collects garbage less often (the size is hexadecimal: 64 MiB), and in one thread."""
 
 Registry = Mapping[str, Mapping[str, Mapping[str, str | int]]]
 """Registry contents by node, key path relative to HKEY_LOCAL_MACHINE, and value name."""
@@ -177,7 +180,7 @@ def run(
     **options,
 ) -> RunResult:
     """Run a script with `given` on standard input. The options are those of `prepare`."""
-    environment = {k: v for k, v in ENVIRONMENT.items() if not (is_long and k.startswith("DOTNET"))}
+    environment = ENVIRONMENT | (LONG_RUN if is_long else SHORT_RUN)
     with TemporaryDirectory() as name:
         folder = Path(name)
         done = subprocess.run(  # noqa: S603

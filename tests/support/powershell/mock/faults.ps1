@@ -54,14 +54,20 @@ $hook = {
     }
 }
 
-function Invoke-Action([string] $Action, [string] $Folder) {
+# Every scenario runs the same file, so that PowerShell parses and compiles the script only once.
+$repairFolder = [IO.Directory]::CreateDirectory((Join-Path $env:TEMP 'repair'))
+$repairFile = Join-Path $repairFolder.FullName 'repair.ps1'
+[IO.File]::WriteAllText($repairFile, $Script)
+$repairCommand = Get-Command $repairFile
+
+function Invoke-Action([string] $Action) {
     if ($Action -eq 'return') { return $start.groups | ForEach-Object { Move-TestGroup $_.name $_.owner } }
     $global:StandIn.Answers = @('yes') * 12
     $global:StandIn.Hook, $global:Trial.Data, $global:LASTEXITCODE = $hook, (Get-Data), 0
     $changes = $global:StandIn.Done.Count
     $lines = [Collections.Generic.List[string]]::new()
     try {
-        & (Join-Path $Folder 'repair.ps1') -Apply -Back:($Action -eq 'undo') 6>&1 | ForEach-Object { $lines.Add("$_") }
+        & $repairCommand -Apply -Back:($Action -eq 'undo') 6>&1 | ForEach-Object { $lines.Add("$_") }
         $status = $global:LASTEXITCODE
     } catch { $status = 1; $lines.Add("$_") }
     $global:StandIn.Hook = $null
@@ -81,15 +87,17 @@ function Invoke-Action([string] $Action, [string] $Folder) {
 function Invoke-Scenario([string] $Fault, [int] $At, [string] $Sequence) {
     New-StandIn $start
     $null = & ([scriptblock]::Create($Setup))
-    $folder = [IO.Directory]::CreateDirectory((Join-Path $env:TEMP ([guid]::NewGuid()))).FullName
-    [IO.File]::WriteAllText((Join-Path $folder 'repair.ps1'), $Script)
+    # The script reads what earlier runs left in its folder.
+    $repairFolder.Delete($true)
+    $repairFolder.Create()
+    [IO.File]::WriteAllText($repairFile, $Script)
     $global:Trial = @{ Fault = $Fault; Countdown = $At; Armed = $false; Step = ''; Later = @(); Files = @(); Database = @() }
-    $null = $Before | Where-Object { $_ } | ForEach-Object { Invoke-Action $_ $folder }
+    $null = $Before | Where-Object { $_ } | ForEach-Object { Invoke-Action $_ }
     $global:Trial.Armed = $true
-    $runs = @(Invoke-Action $Faulty $folder)
+    $runs = @(Invoke-Action $Faulty)
     $global:Trial.Armed = $false
     if (-not $global:Trial.Step) { return }
-    $runs += @(-split $Sequence | ForEach-Object { Invoke-Action $_ $folder })
+    $runs += @(-split $Sequence | ForEach-Object { Invoke-Action $_ })
     @{ fault = $Fault; step = $global:Trial.Step; at = $At; later = $global:Trial.Later; runs = $runs }
 }
 
