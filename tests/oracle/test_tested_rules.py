@@ -141,9 +141,7 @@ def test_no_rule_about_data_is_tested_if_no_resource_starts(checkpoint_oracle):
     assert tested == (RuleID.MOVE_GROUP,)
 
 
-@pytest.mark.parametrize(
-    ("quirk", "status"), [("", 0), pytest.param("skip capture", 1, marks=pytest.mark.repeated)]
-)
+@pytest.mark.parametrize(("quirk", "status"), [("", 0), ("skip capture", 1)])
 def test_the_quick_suite_tests_capture_with_a_failure(quirk, status):
     report = clusckpt.conform(
         cluster_class(quirk, ["wait", "fail", "state"]), suite="quick", shrink=False

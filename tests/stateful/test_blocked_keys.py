@@ -78,7 +78,7 @@ def test_a_key_whose_name_is_too_long_is_not_blocked(monkeypatch):
     assert key not in {getattr(line.event, "key", "") for line in lines}
 
 
-@pytest.mark.repeated
+@pytest.mark.thorough
 def test_conform_finds_a_denied_subkey_that_is_not_read():
     """The default budget is enough."""
     (finding,) = clusckpt.conform(UNREAD, shrink=False).findings

@@ -57,7 +57,6 @@ def test_bugs_in_shipped_operations_are_found(bug, number):
 
 
 @pytest.mark.thorough
-@pytest.mark.repeated
 def test_correctly_merged_operations_conform():
     system = partial(shipping_replicator.Replicator, variant="merges_writes_into_the_last")
 

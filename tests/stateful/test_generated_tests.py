@@ -16,13 +16,11 @@ from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES
 from clusckpt.testkit.systems.objects import ObjectSystem
 from tests.support.machines import bounded
-from tests.support.selection import sampled
 from tests.support.stateful import diff_replicator
 from tests.support.stateful.journal_replicator import BUGS, VARIANTS, Replicator
 
 THREE_NODES = replace(CheckpointMachine.cluster, nodes=("N1", "N2", "N3"))
 SEARCH = settings(bounded(100, 50), phases=[Phase.generate])
-SHRUNK = ("watch_not_recursive", "replay_deletes_by_prefix", "offline_drops_pending")
 
 
 def machine_for(factory):
@@ -47,18 +45,13 @@ def test_the_machine_finds_each_bug(bug):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("bug", [bug for bug in BUGS if bug not in SHRUNK])
-@pytest.mark.repeated
-def test_conform_finds_each_bug(bug):
-    assert clusckpt.conform(partial(Replicator, bug=bug), shrink=False).verdict == "violates"
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize("bug", sampled(BUGS, *SHRUNK))
+@pytest.mark.parametrize("bug", BUGS)
 def test_conform_finds_and_shrinks_each_bug(bug):
     """The first line of a finding's trace is its header."""
-    (finding,) = clusckpt.conform(partial(Replicator, bug=bug)).findings
+    report = clusckpt.conform(partial(Replicator, bug=bug))
+    (finding,) = report.findings
 
+    assert report.verdict == "violates"
     assert len(finding.trace) - 1 <= 10
 
 
@@ -157,7 +150,7 @@ def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):
         run_state_machine_as_test(machine, settings=SEARCH)
 
 
-@pytest.mark.parametrize("bug", sampled(DIFF_BUGS, "watch_recreated"))
+@pytest.mark.parametrize("bug", DIFF_BUGS)
 def test_conform_shrinks_bugs_beyond_fixed_pools_and_one_root(bug):
     (finding,) = clusckpt.conform(partial(diff_replicator.Replicator, bug=bug)).findings
 

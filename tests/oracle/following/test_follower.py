@@ -26,7 +26,6 @@ from tests.support.oracle.factored import clusters
 from tests.support.oracle.factored.comparison import compare, random_rules
 from tests.support.oracle.factored.groups import GroupRun
 from tests.support.oracle.factored.traces import random_trace
-from tests.support.selection import sampled
 
 randoms = st.randoms(use_true_random=True)
 
@@ -38,7 +37,7 @@ def _small_reference():
         yield
 
 
-@pytest.mark.parametrize("name", sampled(READINGS, "mscs-page", "windows-observed"))
+@pytest.mark.parametrize("name", READINGS)
 @settings(max_examples=30)
 @given(random=randoms)
 def test_states_and_verdict_match_the_reference_follower(name, random):

@@ -16,7 +16,6 @@ from clusckpt_spec.formats.cluster import (
 )
 from tests.support.powershell.harness import HERE, RunResult, run
 from tests.support.powershell.repairs import BOX, NODES, OWN, REGISTRY, SHARED, design, script_for
-from tests.support.selection import sampled
 
 ONLY_IN_THE_STORED_COPY = r"""
 $global:StandIn.Registry.N1['Software\X'].Account = @{ Kind = 'String'; Content = 'data-of-A' }
@@ -163,11 +162,7 @@ def harm(case, result, *, is_race):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize(
-    "pair",
-    sampled([*product(CASES, FAULTS)], ("rename", "move"), ("container", "stop")),
-    ids="-".join,
-)
+@pytest.mark.parametrize("pair", [*product(CASES, FAULTS)], ids="-".join)
 def test_no_fault_makes_the_script_lose_data(pair, record_property):
     """The rules hold in the run with the fault, in each rerun and in the undo."""
     name, faults = pair

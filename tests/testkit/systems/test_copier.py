@@ -53,7 +53,6 @@ def test_a_correct_copier_conforms(system, options):
     assert report.excluded_inputs == (("empty-keys",) if system is Replicator else ())
 
 
-@pytest.mark.repeated
 def test_a_correct_copier_passes_on_clusters_with_dependencies():
     machine = type("Machine", (machine_for(Deleting),), {"cluster": clusters()})
 
