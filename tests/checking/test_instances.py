@@ -169,9 +169,16 @@ def test_a_value_that_no_line_wrote_is_named(monkeypatch):
 
 @pytest.mark.parametrize("old", [1, {"type": "REG_DWORD", "hex": "01000000"}])
 def test_an_old_value_is_not_called_unwritten(old):
-    trace = checked(FIRST, write(2), RAN[1], started(9, "A", "N2", Port=old))
+    trace = checked(FIRST, write(2), write(200) | {"value": 8}, started(201, "A", "N2", Port=old))
 
     assert (trace.verdict, trace.warnings) == ("violates", ())
+
+
+def test_an_unwritten_value_is_blamed_on_the_log_only_after_a_death():
+    wrong = started(9, "A", "N2", Port=7)
+
+    assert [warning.kind for warning in checked(FIRST, wrong).warnings] == ["no write"]
+    assert checked(*RAN, wrong).warnings == ()
 
 
 REQUEST = {"at": 7, "call": "OnlineClusterResource", "resource": "A", "returned": 997}

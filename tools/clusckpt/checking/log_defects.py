@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from functools import cache
-from itertools import islice
+from itertools import islice, pairwise
 from typing import Final
 
 from msgspec.structs import replace
@@ -170,12 +170,25 @@ def _missing_logs(trace: TraceFile, violation: Violation) -> Iterator[LogWarning
     if silent and has_sign and (violation.mismatch or violation.is_about_status):
         text = f"no line is from {listed(silent)}; if the application ran there, a log is missing"
         yield LogWarning("no log", violation.line, text)
-    elif unwritten and not trace.cuts:  # A cut line has its own warning, and may be that write.
+    # A cut line has its own warning, and may be that write.
+    elif unwritten and not trace.cuts and _has_death(trace):
         text = (
             f"no line wrote {unwritten}, and the header does not have it; if a process was killed "
             'during that write, log each write twice: with "begin" before it and "end" after it'
         )
         yield LogWarning("no write", violation.line, text)
+
+
+def _has_death(trace: TraceFile) -> bool:
+    """Return whether a resource starts twice without `Stopped` in between."""
+    runs = sorted(
+        (fold(event.resource), line.at or 0, line.number, isinstance(event, events.Started))
+        for line in trace.lines
+        if isinstance(event := line.event, events.Started | events.Stopped)
+    )
+    return any(
+        first[0] == second[0] and first[-1] and second[-1] for first, second in pairwise(runs)
+    )
 
 
 def _unwritten_value(trace: TraceFile, violation: Violation) -> str:
