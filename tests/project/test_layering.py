@@ -57,6 +57,7 @@ MODEL_LAYERS = (
     "steps",
     "settling",
     "cluster",
+    "logs",
 )
 TOOLS_LAYERS = (
     "data",

@@ -129,7 +129,7 @@ def test_the_trusted_parts_have_the_stated_sizes():
     text = (REPOSITORY / "ARCHITECTURE.md").read_text(encoding="utf-8")
     stated = re.findall(r"\| `(\S+)` \| ([\d,]+) \|", text)
 
-    assert len(stated) == 3
+    assert len(stated) == 4
     for name, size in stated:
         files = (REPOSITORY / name).rglob("*.py") if "." not in name else [REPOSITORY / name]
         lines = sum(path.read_bytes().count(b"\n") for path in files)

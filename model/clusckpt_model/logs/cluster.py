@@ -1,0 +1,285 @@
+"""The variables of a cluster, and what is known of its log before any search."""
+
+from collections import defaultdict
+from collections.abc import Hashable, Iterator, Sequence
+from contextlib import suppress
+from functools import cache
+from math import inf
+from typing import Final
+
+from clusckpt_model.containers import container_id
+from clusckpt_model.initial import initial_state
+from clusckpt_model.logs.actions import State, Var
+from clusckpt_model.logs.moments import Moment, by_end, first_not_before, orders_by_time, precedes
+from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, lies_under
+from clusckpt_model.registry import key_path, walk
+from clusckpt_model.rules import Rulebook
+from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
+
+PENDING_SECONDS: Final = 180
+"""How long a start or a stop may last if no line shows it: the default PendingTimeout."""
+
+CAPTURE_SECONDS: Final = 60
+"""The longest ordinary capture delay, if the header states none."""
+
+OFFLINE, FAILED, DELETED = "Offline", "Failed", "deleted"
+STARTING, ONLINE, STOPPING = RUNNING = "OnlinePending", "Online", "OfflinePending"
+
+DEADLINES: Final = "deadlines"
+"""The table of times. No line that begins after one of them can be taken."""
+
+AT_ONCE, EVENTUALLY, OPTIONAL = -inf, 1e300, inf
+"""The deadlines of a capture that has no time: before the next line, mandatory, and optional."""
+
+QUORUM_IS_FULL: Final = Var("quorum", "is full")
+
+_CONTAINERS: Final = Folded("\0containers")
+
+Write = events.RegistryWrite | events.CryptGenKey
+
+Item = tuple[FoldedPath, Folded | None]
+"""A registry value or, without a name, the existence of a key."""
+
+
+class Group:
+    """A group and its variables. It is *logging* if one of its resources is."""
+
+    def __init__(self, name: str, nodes: Sequence[Folded]) -> None:
+        """Declare the variables."""
+        self.name, self.members, self.hosts = name, list[Resource](), [*nodes]
+        self.is_logging = False
+        self.shown_on = set[Folded]()  # the nodes on which some line could show it
+        table = f"group {name}"
+        self.owner, self.target = Var(table, "owner"), Var(table, "target")
+        self.left = Var(table, "left")  # the node that the last request told it to leave
+        self.pinned = Var(table, "pinned")  # it does not move without a request or a crash
+        self.moved_unseen = Var(table, "moved unseen")  # no line has shown its new node yet
+        self.busy_with = Var(table, "busy with")  # the last line that gave it work
+
+
+class Resource:
+    """A resource and its variables. It is *logging* if it has `Started` or `Stopped` lines."""
+
+    def __init__(self, name: str, group: Group, hosts: Sequence[Folded]) -> None:
+        """Declare the variables."""
+        self.name, self.group, self.hosts, self.is_logging = name, group, hosts, False
+        self.checkpoints = list[Checkpoint]()
+        self.providers, self.dependents = list[Resource](), list[Resource]()  # indirect ones too
+        self.starters = list[Resource]()  # whose `Started` shows it online: itself, or dependents
+        table = self._table = f"resource {name}"
+        self.state = Var(table, "state")
+        self.wanted = Var(table, "wanted")  # its persistent state is Online
+        self.held = Var(table, "held")  # it does not start again by itself on this node
+        self.must_stop = Var(table, "must stop")  # a request has asked for that
+        self.cause = Var(table, "cause")  # the kind of line that its next start follows
+        self.unconfirmed = Var(table, "unconfirmed")  # no line has shown this start yet
+        self.started_by = Var(table, "started by")  # a deadline, if it was seen online before that
+        self.gave_up_on = Var(table, "gave up on")  # the node of an abandoned start
+        self.may_stop, self.may_die = Var(table, "may stop"), Var(table, "may die")  # unlogged
+        self.leave_by = Var(table, "leave by")  # the time by which a request has stopped it
+        self.started_on = Var(table, "started on")  # until a line shows the end of that lifetime
+        self.unnoticed_on = Var(table, "unnoticed on")  # it died there, and no line shows that
+        self.polled = Var(table, "polled")  # the last state that a poll has shown in this run
+        self.stale = Var(table, "stale")  # an earlier state that polls may still show
+        self.stop_deadline = Var(DEADLINES, table)
+        self.open_writes = f"open writes of {name}"  # a table
+
+    def died_on(self, node: Folded) -> Var:
+        """Return whether its last lifetime on a node ended without a line."""
+        return Var(self._table, ("died on", node))
+
+
+class Checkpoint:
+    """A root or a key container that a resource lists at some time, and its variables."""
+
+    def __init__(self, resource: Resource, given: str, path: FoldedPath) -> None:
+        """Declare the variables. The object itself names the place of the stored copy."""
+        self.resource, self.given, self.path = resource, given, path
+        self.is_container = path[0] == _CONTAINERS
+        table = self.table = f"checkpoint {len(resource.checkpoints)} of {resource.name}"
+        self.listed, self.has_copy = Var(table, "listed"), Var(table, "has copy")
+        self.restored = Var(table, "restored")  # from its restore to the end of that run
+        self.severed = Var(table, "severed")  # the root was deleted while online
+        self.due = Var(DEADLINES, table)  # the deadline of the oldest change that is not captured
+        self.snapshot_due = Var(DEADLINES, f"snapshot of {table}")
+        self.deadlines = self.due, self.snapshot_due
+
+
+def container_path(container: str) -> FoldedPath:
+    """Return a path for a key container. It is treated as a key with one value."""
+    return _CONTAINERS, container_id(container)
+
+
+def down(node: Folded) -> Var:
+    """Return the variable that is set while a node is down."""
+    return Var("down", node)
+
+
+def status_of(line: TraceLine) -> int | str | None:
+    """Return the number of a line's status, `UNKNOWN`, or None if it has none."""
+    returned = line.returned
+    return Status[returned].value if isinstance(returned, str) and returned != UNKNOWN else returned
+
+
+class Log:
+    """A cluster with the lines of its log. `other_lines` are those that are not just writes."""
+
+    def __init__(
+        self, header: Header, moments: Sequence[Moment], rules: Rulebook, delay: float | None
+    ) -> None:
+        """Find every resource and checkpoint. `delay` is the longest capture delay, if any."""
+        self.header, self.rules, self.reading = header, rules, rules.reading
+        self.skew, self.delay = header.skew or 0, inf if delay is None else delay
+        self.moments = sorted(moments, key=by_end)
+        self.is_timed = any(orders_by_time(moment.line) for moment in moments)
+        self.other_lines = [
+            moment
+            for moment in self.moments
+            if moment.line.observed or not isinstance(moment.line.event, Write)
+        ]
+        self.start = start = initial_state(header)
+        self.nodes = sorted(start.nodes)
+        self.groups = {name: Group(g.name, self.nodes) for name, g in sorted(start.groups.items())}
+        self.resources, self.checkpoints = dict[Folded, Resource](), list[Checkpoint]()
+        for _, entry in sorted(start.resources.items()):
+            resource = self._add_resource(entry.name, entry.group, sorted(entry.possible_owners))
+            for _, own in sorted(entry.checkpoints.items()):
+                self._add_root(resource, own.given, own.folded_root or container_path(own.given))
+        self._index: dict[Hashable, list[Moment]] = defaultdict(list)
+        for moment in self.other_lines:
+            self._learn(moment)
+        for name in sorted(start.resources):
+            self._add_providers(self.resources[name], name)
+        for resource in self.resources.values():
+            shown_by = [resource] if resource.is_logging else resource.dependents
+            resource.starters += (other for other in shown_by if other.is_logging)
+        self.data_tables: dict[tuple[Hashable, FoldedPath], int] = {}
+        self.table = cache(self._table)
+
+    def _add_resource(self, name: str, group: Folded, hosts: Sequence[Folded]) -> Resource:
+        if fold(name) not in self.resources:
+            resource = self.resources[fold(name)] = Resource(name, self.groups[group], hosts)
+            resource.group.members.append(resource)
+            resource.group.hosts = [node for node in resource.group.hosts if node in hosts]
+        return self.resources[fold(name)]
+
+    def _add_root(self, resource: Resource, given: str, path: FoldedPath) -> None:
+        if all(path != other.path for other in resource.checkpoints):
+            resource.checkpoints.append(Checkpoint(resource, given, path))
+            self.checkpoints.append(resource.checkpoints[-1])
+
+    def _add_providers(self, resource: Resource, of: Folded) -> None:
+        for name in sorted(self.start.resources[of].dependencies):
+            if (provider := self.resources[name]) not in resource.providers:
+                resource.providers.append(provider)
+                provider.dependents.append(resource)
+                self._add_providers(resource, name)
+
+    def _learn(self, moment: Moment) -> None:
+        event, seen = moment.line.event, moment.line.observed
+        if isinstance(event, events.CreateClusterResource):
+            self._add_resource(event.resource, fold(event.group), self.nodes)
+        resource = self.resource_of(event)
+        if resource and isinstance(event, events.RunEvent):
+            resource.is_logging = resource.group.is_logging = True
+            resource.group.shown_on.add(moment.node)
+        elif resource and isinstance(event, events.FailClusterResource | events.Died):
+            resource.group.shown_on.update(self.nodes)
+        elif resource and isinstance(event, events.ClusterResourceControl):
+            for path in self.added_paths(event):
+                self._add_root(resource, event.input or "", path)
+        for name in (*seen.owners, *seen.groups) if seen else ():
+            self.groups[fold(name)].shown_on.update(self.nodes)
+        for polled in filter(None, map(self.resources.get, map(fold, seen.states if seen else ()))):
+            polled.group.shown_on.update(self.nodes)
+        for subject in {resource, self.group_of(event), moment.node, (resource, moment.node)}:
+            self._index[type(event), subject].append(moment)
+
+    def added_paths(self, event: events.ClusterResourceControl) -> Iterator[FoldedPath]:
+        """Yield the root or container that a control code adds, if it adds one."""
+        code = control_code(event.code).name
+        with suppress(InvalidPath):
+            if event.input and code.startswith("ADD_CRYPTO"):
+                yield container_path(event.input)
+            elif event.input and code.startswith("ADD"):
+                yield key_path(event.input, "32" if "32" in code else "native", self.start.platform)
+
+    def resource_of(self, event: events.Event) -> Resource | None:
+        """Return the resource that an event names, if it names one."""
+        return self.resources.get(fold(getattr(event, "resource", "")))
+
+    def group_of(self, event: events.Event) -> Group | None:
+        """Return the group that an event is about, if there is one."""
+        resource = self.resource_of(event)
+        return resource.group if resource else self.groups.get(fold(getattr(event, "group", "")))
+
+    def next(self, moment: Moment, kind: type, subject: Hashable, skip: int = 0) -> Moment | None:
+        """Return the first line of one kind that may follow a moment, or with `skip` a later one.
+
+        The subject is a resource, a group, a node, or a pair of a resource and a node.
+        """
+        own = self._index.get((kind, subject), ())
+        index = first_not_before(own, moment) + skip
+        return own[index] if index < len(own) else None
+
+    def lines_after(self, moment: Moment) -> Iterator[Moment]:
+        """Yield those of `other_lines` that follow a moment in every order."""
+        indexes = range(first_not_before(self.other_lines, moment), len(self.other_lines))
+        return (later for n in indexes if precedes(moment, later := self.other_lines[n]))
+
+    def is_just_after(self, moment: Moment, kind: type, subject: Hashable, seconds: float) -> bool:
+        """Return whether such a line may have happened in the seconds before a moment."""
+        own = self._index.get((kind, subject), ())
+        index = first_not_before(own, moment)
+        nearest = (m for m in own[max(index - 1, 0) : index + 1] if not precedes(moment, m))
+        return any(self.is_near(other, moment, seconds) for other in nearest)
+
+    def is_near(self, one: Moment, other: Moment | None, seconds: float = PENDING_SECONDS) -> bool:
+        """Return whether the second moment exists, and may begin so soon after the first."""
+        if other is None:
+            return False
+        return other.begin <= one.end + seconds + (one.clock != other.clock) * self.skew
+
+    def _table(self, place: Hashable, path: FoldedPath) -> int:
+        """Return the table of a key on a node or in a copy. Each root has its own, for copying."""
+        roots = (own.path for own in self.checkpoints if lies_under(own.path, path))
+        return self.data_tables.setdefault(
+            (place, max(roots, key=len, default=())), len(self.data_tables)
+        )
+
+    def item(self, place: Hashable, path: FoldedPath, name: Folded | None = None) -> Var:
+        """Return the variable for a value or, without a name, for the existence of a key."""
+        return Var(self.table(place, path), (path, name))
+
+    def initial_items(self, node: Folded) -> Iterator[tuple[Item, object]]:
+        """Yield the keys, values and containers of a node at the start, with their data."""
+        for path, key in walk(self.start.nodes[node].registry):
+            yield (path, None), True
+            yield from (((path, name), (v.type, v.content)) for name, v in key.values.items())
+        for name, container in self.start.nodes[node].containers.items():
+            yield ((_CONTAINERS, name), None), True
+            yield ((_CONTAINERS, name), Folded("")), container.keys
+
+    def initial_state(self) -> State:
+        """Return the state in which every resource is offline, with a copy of its owner's data."""
+        items = {node: [*self.initial_items(node)] for node in self.nodes}
+        values = {self.item(node, *item): data for node in items for item, data in items[node]}
+        for name, group in self.groups.items():
+            values[group.owner] = self.start.groups[name].owner
+            values[group.pinned] = None if group.is_logging else True
+        for name, resource in self.resources.items():
+            entry = self.start.resources.get(name)
+            values[resource.state] = OFFLINE if entry else DELETED
+            for own in resource.checkpoints[: len(entry.checkpoints) if entry else 0]:
+                values[own.listed] = True
+                for item, data in items[self.start.owner_of(name)]:
+                    if lies_under(own.path, item[0]):
+                        values[self.item(own, *item)], values[own.has_copy] = data, True
+        tables: dict[Hashable, dict[Hashable, object]] = defaultdict(dict)
+        for var, value in values.items():
+            if value is not None:
+                tables[var.table][var.name] = value
+        return dict(tables)

@@ -1,0 +1,395 @@
+"""Writes and reads, and the hidden steps that copy data: restores and captures."""
+
+from collections import Counter, defaultdict
+from collections.abc import Hashable, Iterator, Mapping
+from functools import cache, lru_cache
+from typing import Final, NamedTuple
+
+from clusckpt_model.logs.actions import Action, AtMost, Effect, NoneOf, Option, Test, Var
+from clusckpt_model.logs.cluster import (
+    AT_ONCE,
+    EVENTUALLY,
+    ONLINE,
+    OPTIONAL,
+    QUORUM_IS_FULL,
+    RUNNING,
+    STARTING,
+    STOPPING,
+    Checkpoint,
+    Item,
+    Log,
+    Resource,
+    Write,
+    container_path,
+    status_of,
+)
+from clusckpt_model.logs.lifetimes import logged_ends
+from clusckpt_model.logs.moments import Moment, precedes
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
+from clusckpt_model.registry import key_path, value_of
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import UNKNOWN, Observation, ObservedKey, ObservedTree
+from clusckpt_spec.formats.values import WrittenValue
+
+_AGAIN: Final = "restored, but it may be restored again"
+
+
+def copied(log: Log, root: FoldedPath, source: Hashable, target: Hashable) -> Action:
+    """Replace the tree of a root in one place by that of another."""
+    action = Action()
+    for inner in dict.fromkeys(own.path for own in log.checkpoints if lies_under(root, own.path)):
+        action.sets(Var(log.table(target, inner)), Var(log.table(source, inner)))
+    return action
+
+
+def _created(log: Log, node: Folded, path: FoldedPath) -> Action:
+    return Action(effects=[Effect(log.item(node, path[: n + 1]), True) for n in range(len(path))])  # noqa: FBT003
+
+
+def written_back(log: Log, own: Checkpoint, node: Folded) -> Action:
+    """Write a stored copy to a node, if there is one. That changes the tree of other instances."""
+    action = copied(log, own.path, own, node).includes(_created(log, node, own.path[:-1]))
+    for other in log.checkpoints:
+        if other.resource is not own.resource and overlap(own.path, other.path):
+            action.includes(_touched(log, other, node))
+            is_due = [log.reading.restore_triggers_capture, *_is_watched(log, other, node)]
+            action.sets(other.due, AtMost(AT_ONCE), when=is_due)
+    return Action().includes(action, when=own.has_copy.is_set)
+
+
+def _is_watched(log: Log, own: Checkpoint, node: Folded) -> list[Test | bool]:
+    """Return the condition under which a change must be captured. A container is only saved."""
+    resource, is_monitored = own.resource, log.reading.monitors_containers or not own.is_container
+    return [
+        is_monitored,
+        own.restored.is_set,
+        resource.group.owner.is_(node),
+        resource.state.is_(ONLINE),
+    ]
+
+
+def _touched(log: Log, own: Checkpoint, node: Folded) -> Action:
+    """A change may be captured, even if the resource is starting or stopping."""
+    is_restored = [not log.reading.overwrites_pending_changes, *_is_watched(log, own, node)[:-1]]
+    return Action().sets(own.due, AtMost(OPTIONAL), when=is_restored)
+
+
+def transfers(log: Log, own: Checkpoint, *, has_snapshots: bool) -> Iterator[Action]:
+    """Yield the hidden steps of a checkpoint. A capture can read first, and store later."""
+    resource, names, snapshot = own.resource, (own.resource.name, own.given), ("snapshot", own)
+    has_room = QUORUM_IS_FULL.is_unset
+    for node in resource.hosts:
+        here, exists = resource.group.owner.is_(node), log.item(node, own.path).is_set
+        is_owed = [
+            here,
+            resource.state.is_(STARTING),
+            own.restored.is_(None, _AGAIN),
+            own.listed.is_set,
+        ]
+        restore = Action(events.RestoreCheckpoint(*names)).needs("restore", is_owed)
+        yield (
+            restore.includes(written_back(log, own, node)).sets(own.restored).clears(*own.deadlines)
+        )
+
+        is_intact = log.reading.may_monitor_recreated_root or own.severed.is_unset
+        can_read = [here, own.restored.is_set, is_intact, exists, own.due.is_set]
+        capture = Action(events.CaptureCheckpoint(*names)).needs("capture", [*can_read, has_room])
+        capture.includes(copied(log, own.path, node, own))
+        yield capture.sets(own.has_copy).clears(*own.deadlines)
+
+        failure = Action().needs("capture", ~exists, own.severed.is_set, ~has_room)
+        yield failure.needs("capture", [here, own.due.is_below(OPTIONAL)]).sets(own.due, OPTIONAL)
+        if has_snapshots:
+            read = Action(events.TakeSnapshot(*names)).includes(
+                copied(log, own.path, node, snapshot)
+            )
+            read.needs("capture", [*can_read, own.snapshot_due.is_unset])
+            yield read.sets(own.snapshot_due, own.due).clears(own.due)
+    if has_snapshots:
+        store = Action(events.StoreSnapshot(*names)).includes(copied(log, own.path, snapshot, own))
+        store.needs("capture", [own.snapshot_due.is_set, has_room])
+        yield store.sets(own.has_copy).clears(own.snapshot_due)
+
+
+@lru_cache(maxsize=1024)
+def _content(written: WrittenValue | None) -> object:
+    return None if written is None else ((value := value_of("", written)).type, value.content)
+
+
+class _NextStart(NamedTuple):
+    """How a write or a read on some node lies to the next `Started` line of a resource.
+
+    Attributes:
+        is_here: that line is on the same node.
+        is_far: it is, but more than three minutes later, and no line ends a run before it.
+        overlaps, is_overtaken: the call overlaps such a line on the same node, or on another.
+    """
+
+    is_here: bool = False
+    is_far: bool = False
+    overlaps: bool = False
+    is_overtaken: bool = False
+
+
+class _Change(NamedTuple):
+    """What all writes of one kind to one key have in common."""
+
+    checkpoints: list[Checkpoint]
+    effects: list[Effect]
+    on_change: list[Effect]
+    deadlines: list[Effect]
+
+
+class Accesses:
+    """The actions for the writes and reads of one log."""
+
+    def __init__(self, log: Log) -> None:
+        """Find the data that occurs only once, and all that each deletion of a tree can delete."""
+        self._log, self._covering = log, cache(self._find_covering)
+        self._change, self._author = cache(self._find_change), cache(self._author_guards)
+        self._written = {
+            moment: self._item_and_data(event)
+            for moment in log.moments
+            if isinstance(event := moment.line.event, Write)
+        }
+        self._counts = Counter(self._written.values())
+        self._counts.update(pair for node in log.nodes for pair in log.initial_items(node))
+        self._has_requests = any(m.line.event.traits.origin == "request" for m in log.other_lines)
+        self._below = defaultdict[FoldedPath, dict[Item, None]](dict)
+        deleted = {path for (path, name), data in self._counts if name is None and data is None}
+        for (path, name), _ in self._counts if deleted else ():
+            keys = [path[: n + 1] for n in range(len(path))]
+            for depth, top in enumerate(keys):
+                if top in deleted:
+                    self._below[top] |= dict.fromkeys(
+                        [(path, name), *((k, None) for k in keys[depth:])]
+                    )
+
+    def path_of(self, event: Write) -> FoldedPath:
+        """Return the key or container that a write changes."""
+        if isinstance(event, events.CryptGenKey):
+            return container_path(event.container)
+        return key_path(event.key, event.view, self._log.start.platform)
+
+    def _item_and_data(self, event: Write) -> tuple[Item, object]:
+        path = self.path_of(event)
+        if isinstance(event, events.RegSetValueEx):
+            return (path, fold(event.name)), _content(event.value)
+        if isinstance(event, events.RegDeleteValue):
+            return (path, fold(event.name)), None
+        if isinstance(event, events.CryptGenKey):
+            return (path, Folded("")), event.keys
+        return (path, None), isinstance(event, events.RegCreateKeyEx) or None
+
+    def _find_covering(self, path: FoldedPath, *, or_below: bool = False) -> list[Checkpoint]:
+        covers = overlap if or_below else lies_under
+        return [own for own in self._log.checkpoints if covers(own.path, path)]
+
+    def _find_change(self, node: Folded, path: FoldedPath, kind: type) -> _Change:
+        log, is_tree = self._log, kind is events.RegDeleteTree
+        checkpoints = self._covering(path, or_below=is_tree)
+        action = Action() if is_tree or kind is events.RegDeleteValue else _created(log, node, path)
+        action.clears(*(log.item(node, *item) for item in self._below[path]), when=is_tree)
+        on_change, deadlines = Action(), Action()
+        for own in checkpoints:
+            resource, is_watched = own.resource, _is_watched(log, own, node)
+            action.includes(_touched(log, own, node))
+            deadlines.sets(own.due, when=is_watched)
+            is_severed = is_tree and lies_under(path, own.path) and log.rules.severs_deleted_roots
+            action.sets(
+                own.severed, when=[is_severed, *is_watched, log.item(node, own.path).is_set]
+            )
+            # The sources let a change undo a restore, but `Started` is taken at its word.
+            is_early = [resource.state.is_(STARTING), *is_watched[1:-1]]
+            if log.reading.overwrites_pending_changes:
+                on_change.clears(own.restored, when=is_early)
+            elif not resource.starters:
+                on_change.sets(own.restored, _AGAIN, when=is_early)
+        return _Change(checkpoints, action.effects, on_change.effects, deadlines.effects)
+
+    def write(
+        self, moment: Moment, event: Write
+    ) -> tuple[list[Action], Action | None, Action | None]:
+        """Return the ways to take a write, its return if that matters, and its late effect.
+
+        A write that is refused changes nothing, but it is a sign of life.
+        """
+        log, node, status = self._log, moment.node, status_of(moment.line)
+        (path, name), data = written = self._written[moment]
+        change, target = self._change(node, path, type(event)), log.item(node, path, name)
+        sign, effect, returns = Action(event), Action(event), None
+        for own in change.checkpoints:
+            start = self._next_start(own.resource, moment, node)
+            alive, alone, early = self._author(own, node, path, start)
+            sign.guards += alive.guards + alone.guards
+            effect.guards += early.guards
+            if start.is_overtaken and moment.begin < moment.end:
+                returns = (returns or Action()).includes(alone)
+            if self._has_requests and own.resource.is_logging:
+                has_left = own.resource.started_on.is_not(node), *self._others(own, node, path)
+                sign.needs("request", ~own.resource.leave_by.is_below(moment.begin), *has_left)
+
+        # Writing the same data again is not a change. Data that occurs only once is always one.
+        is_unique = name is not None and data is not None and self._counts[written] == 1
+        is_change = () if is_unique else (target.is_not(data),)
+        due = AtMost(self._deadline(EVENTUALLY if moment.is_open else moment.end))
+        effect.effects = [Effect(target, data), *change.effects]
+        effect.effects += [Effect(var, due, when + is_change) for var, _, when in change.deadlines]
+        effect.effects += [
+            Effect(var, new, when + is_change) for var, new, when in change.on_change
+        ]
+        if moment.is_open:
+            return [sign], None, self._leave_open(moment, change, sign, effect)
+        effect.guards[:0] = sign.guards
+        if data is None and status == Status.ERROR_FILE_NOT_FOUND:
+            return [sign.needs("data", target.is_unset)], returns, None
+        if data is None and status == Status.ERROR_SUCCESS:
+            effect.needs("data", target.is_set)
+        if status is None or status == Status.ERROR_SUCCESS:
+            return [effect], returns, None
+        return [Action().includes(sign), *[effect] * (status == UNKNOWN)], returns, None
+
+    def _deadline(self, end: float) -> float:
+        log = self._log
+        if not log.rules.delays_captures:
+            return AT_ONCE
+        return (
+            OPTIONAL
+            if log.reading.may_skip_capture
+            else min(end + log.delay + log.skew, EVENTUALLY)
+        )
+
+    def _leave_open(self, moment: Moment, change: _Change, call: Action, effect: Action) -> Action:
+        """A write that never returned belongs to the runs that cover its key, or to its node."""
+        of_node = Var(("open writes", moment.node), moment.first)
+        call.sets(of_node)
+        owners = [of_node]
+        for resource in dict.fromkeys(
+            r for own in change.checkpoints for r in own.resource.starters
+        ):
+            owners.append(Var(resource.open_writes, moment.first))
+            is_running = [resource.state.is_(*RUNNING), resource.group.owner.is_(moment.node)]
+            call.sets(owners[-1], when=is_running).clears(of_node, when=is_running)
+        late = Action(effect.event, subject=moment).needs("unknown", *(v.is_set for v in owners))
+        return late.includes(effect).clears(*owners)
+
+    def _next_start(self, resource: Resource, moment: Moment, node: Folded) -> _NextStart:
+        log, is_here, is_far, overlaps, is_overtaken = self._log, False, False, False, False
+        for starter in resource.starters:
+            first = start = log.next(moment, events.Started, starter)
+            if first and first.node != node and not precedes(moment, first):
+                is_overtaken, start = True, log.next(moment, events.Started, starter, skip=1)
+            if start and start.node == node:
+                is_here, overlaps = True, overlaps or not precedes(moment, start)
+                ends = () if log.is_near(moment, start) else logged_ends(log, moment, starter, node)
+                is_far = not log.is_near(moment, start) and not any(
+                    precedes(e, start) for e in ends
+                )
+        return _NextStart(is_here, is_far, overlaps, is_overtaken)
+
+    def _others(self, own: Checkpoint, node: Folded, path: FoldedPath) -> list[list[Test]]:
+        """Return the options for "another running instance covers the key on that node"."""
+        others = (other for other in self._covering(path) if other.resource is not own.resource)
+        return [[*_is_running(other.resource, node), other.restored.is_set] for other in others]
+
+    def _author_guards(
+        self, own: Checkpoint, node: Folded, path: FoldedPath, start: _NextStart
+    ) -> tuple[Action, Action, Action]:
+        """Return the guards on who can make a write, and on whether it can survive a start."""
+        resource, others = own.resource, self._others(own, node, path)
+        alive, alone, early, here = Action(), Action(), Action(), resource.group.owner.is_(node)
+        if not resource.group.is_logging:
+            return alive, alone, early
+        is_starting = [start.overlaps, resource.state.is_(STARTING, ONLINE), here]
+        excuses = own.listed.is_unset, _is_running(resource, node), is_starting, *others
+        alive.needs("sign of life", resource.unnoticed_on.is_not(node), *excuses)
+        for starter in resource.starters:
+            is_alone = starter.died_on(node).is_unset, starter.started_on.is_(None, node)
+            alone.needs("two lifetimes", *is_alone, *excuses)
+        is_confirmed = resource.unconfirmed.is_unset
+        reasons: list[Option] = [start.overlaps, *([not start.is_far, *other] for other in others)]
+        # After a death, a pending poll can be one that lags behind the old lifetime's `Started`.
+        reasons.append([is_confirmed, start.is_here or resource.died_on(node).is_unset])
+        is_over = [resource.state.is_not(STARTING), is_confirmed]
+        early.needs("early write", is_over, own.restored.is_unset, ~here, *reasons)
+        return alive, alone, early
+
+    def read(self, moment: Moment, seen: Observation) -> Action:
+        """Return the action that checks the keys, containers and stored copies of a line."""
+        log, reader, data = self._log, Action(), Action()
+        keys: list[tuple[Folded, FoldedPath]] = []
+        for node, tree in seen.registry.items():
+            data.includes(self._matches(fold(node), {key_path(k): tree[k] for k in tree}, seen))
+            keys += ((fold(node), key_path(key)) for key in tree)
+        for node, containers in seen.containers.items():
+            for container, label in containers.items():
+                keys.append((fold(node), container_path(container)))
+                data.needs("data", log.item(*keys[-1], Folded("")).is_(label))
+        for name, copies in seen.stored.items():
+            for root, copy in copies.items():
+                data.includes(self._copy_matches(log.resources[fold(name)], root, copy, seen))
+        covered = {(own, node): path for node, path in keys for own in self._covering(path)}
+        for (own, node), path in covered.items():
+            if not isinstance(moment.line.event, events.RunEvent):
+                reader.includes(self._reader(moment, own, node, path))
+            elif log.resource_of(moment.line.event) not in own.resource.starters:
+                reader.guards += self._reader(moment, own, node, path).guards
+        return reader.includes(data)
+
+    def _reader(self, moment: Moment, own: Checkpoint, node: Folded, path: FoldedPath) -> Action:
+        """A read can see a restore only shortly before `Started`, and can be a sign of life."""
+        resource, action = own.resource, Action()
+        start, here = self._next_start(resource, moment, node), resource.group.owner.is_(node)
+        is_confirmed = resource.unconfirmed.is_unset
+        action.needs("restore", not start.is_far, is_confirmed, own.restored.is_unset, ~here)
+        if isinstance(moment.line.event, events.Observe) and moment.clock == node:
+            is_new = (start.is_here and not start.is_far) or is_confirmed
+            excuses = own.listed.is_unset, [is_new, resource.state.is_(STARTING, ONLINE), here]
+            others = self._others(own, node, path)
+            action.needs("sign of life", resource.unnoticed_on.is_not(node), *excuses, *others)
+        # A write that is slow to return has happened by now, so its delay has begun.
+        is_due = [own.due.is_below(OPTIONAL), resource.state.is_(ONLINE), here]
+        return action.sets(own.due, AtMost(self._deadline(moment.end)), when=is_due)
+
+    def _copy_matches(
+        self, resource: Resource, root: str, copy: ObservedTree | None, seen: Observation
+    ) -> Action:
+        named = [own for own in resource.checkpoints if fold(own.given) == fold(root)]
+        if copy is None:
+            return Action().needs("data", [own.has_copy.is_unset for own in named])
+        action = Action().needs("data", *(own.has_copy.is_set for own in named))
+        for own in named[:1]:  # Its keys are spelled in the view in which the root was added.
+            tree = {own.path + key_path(key)[len(key_path(root)) :]: copy[key] for key in copy}
+            action.includes(self._matches(own, tree, seen))
+        return action
+
+    def _matches(
+        self, place: Hashable, tree: Mapping[FoldedPath, ObservedKey], seen: Observation
+    ) -> Action:
+        """A read returns what is there. With `exact` or `whole_tree`, there is nothing else."""
+        log, items = self._log, dict[Item, object]()
+        for path, values in tree.items():
+            items |= {(path, fold(name)): _content(data) for name, data in (values or {}).items()}
+            items[path, None] = values is not None or None
+        action = Action().needs(
+            "data", [log.item(place, *i).is_(data) for i, data in items.items()]
+        )
+        listed = {
+            path for path in tree if tree[path] is not None and (seen.exact or seen.whole_tree)
+        }
+        allowed = {*items, *((path[:n], None) for path in listed for n in range(len(path)))}
+
+        def is_extra(item: Item) -> bool:
+            above = (item[0][:n] for n in range(len(item[0]) + 1)) if seen.whole_tree else item[:1]
+            return item not in allowed and not listed.isdisjoint(above)
+
+        inner = {own.path for path in listed for own in self._covering(path, or_below=True)}
+        tables = sorted({log.table(place, path) for path in sorted(listed | inner)})
+        action.guards += (NoneOf("data", table, is_extra) for table in tables)
+        return action
+
+
+def _is_running(resource: Resource, node: Folded) -> list[Test]:
+    state, owner = resource.state, resource.group.owner
+    return [state.is_(ONLINE, STOPPING), owner.is_(node), resource.unconfirmed.is_unset]

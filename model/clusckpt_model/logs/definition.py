@@ -1,0 +1,206 @@
+"""Collect the actions of a log, and search for a run by trying everything."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from clusckpt_model.logs import lifetimes, polls, requests
+from clusckpt_model.logs.actions import Action, InTime, State, Var
+from clusckpt_model.logs.cluster import (
+    CAPTURE_SECONDS,
+    DEADLINES,
+    OFFLINE,
+    ONLINE,
+    OPTIONAL,
+    Group,
+    Log,
+    Write,
+    down,
+    status_of,
+)
+from clusckpt_model.logs.data import Accesses, transfers
+from clusckpt_model.logs.moments import Moment, Part, by_end, moments_of, precedes
+from clusckpt_model.logs.requests import ACCEPTED, REQUESTS
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import UNKNOWN, Observation, Trace, TraceLine
+
+Run = list[tuple[Moment | None, Action]]
+"""The actions in order, each with its moment, or with None for a hidden step."""
+
+
+class Definition:
+    """The actions of one log.
+
+    Attributes:
+        moments: every part of every line, in one possible order, with the ways to take it.
+        hidden: the steps that may come between any two of them.
+        initial, final: the first state, and an action whose guards the last state must pass.
+    """
+
+    def __init__(self, log: Log) -> None:
+        """Translate the lines."""
+        self.log, self.accesses = log, Accesses(log)
+        lines = (moment.line for moment in log.other_lines)
+        self.has_snapshots = log.rules.delays_captures and any(map(shows_copy, lines))
+        self.hidden = [*self.hidden_steps()]
+        self.moments: list[tuple[Moment, list[Action]]] = []
+        for moment in log.moments:
+            self._add(moment)
+        self.moments.sort(key=lambda part: by_end(part[0]))
+        self.initial, self.final = log.initial_state(), lifetimes.end_of_log(log)
+
+    @classmethod
+    def of(cls, trace: Trace, rules: Rulebook = WINDOWS_OBSERVED_RULES) -> "Definition":
+        """Return the actions of a trace."""
+        header = trace.header
+        delay = CAPTURE_SECONDS if header.capture_delay is None else header.capture_delay
+        return cls(Log(header, moments_of(header, trace.lines), rules, delay))
+
+    def hidden_steps(self) -> Iterator[Action]:
+        """Yield the steps of the Cluster service."""
+        for checkpoint in self.log.checkpoints:
+            yield from transfers(self.log, checkpoint, has_snapshots=self.has_snapshots)
+        yield from lifetimes.hidden_steps(self.log)
+
+    def _add(self, moment: Moment) -> None:
+        """Add the parts of a line. Each meets the deadlines, and waits for the one before it."""
+        event, seen = moment.line.event, moment.line.observed
+        parts = self._write(moment, event) if isinstance(event, Write) else self._call(moment)
+        if seen:
+            read, look = self.accesses.read(moment, seen), self.polled(moment, seen)
+            # `Started` sees what it starts with, and no write can come in between.
+            (parts[0][1][0] if isinstance(event, events.RunEvent) else look).includes(read)
+            if isinstance(event, events.Observe):
+                parts = [(moment, [look])]
+            elif look.guards:
+                parts.append((moment.as_part(Part.OBSERVATION), [look]))
+        in_time, previous = InTime("deadline", DEADLINES, moment.begin), None
+        for position, (part, actions) in enumerate(parts):
+            taken = Var("taken", (moment.first, position))
+            for action in actions:
+                if previous:
+                    action.guards[:0] = Action().needs("order", previous.is_set).guards
+                if position + 1 < len(parts):
+                    action.sets(taken)
+                action.guards.append(in_time)
+            previous = previous if part.part is Part.SETTLED_LATER else taken
+        self.moments += parts
+
+    def _write(self, moment: Moment, event: Write) -> list[tuple[Moment, list[Action]]]:
+        actions, returns, late_effect = self.accesses.write(moment, event)
+        if late_effect:
+            self.hidden.append(late_effect)
+        if returns is None:
+            return [(moment, actions)]
+        end = moment.as_part(Part.RETURN)
+        return [(moment, actions), (replace(end, first=end.last, early=end.last), [returns])]
+
+    def _call(self, moment: Moment) -> list[tuple[Moment, list[Action]]]:
+        log, event, actions = self.log, moment.line.event, [*self.effects(moment)]
+        if moment.is_open:  # It may take effect at any later time.
+            is_issued = Var("open calls", moment.first)
+            for action in actions:
+                late = Action(action.event, subject=moment).needs("unknown", is_issued.is_set)
+                self.hidden.append(late.includes(action).clears(is_issued))
+            return [(moment, [Action().sets(is_issued)])]
+        parts = [(moment, [Action(), *actions] if moment.line.returned == UNKNOWN else actions)]
+        group = log.group_of(event)
+        if group and type(event) in REQUESTS and status_of(moment.line) in ACCEPTED:
+            parts.append((moment.as_part(Part.RETURN), [requests.returned(log, moment, group)]))
+        if event.traits.starts != "none" or isinstance(event, REQUESTS):
+            for busy in [group] if group else log.groups.values():
+                if self.is_prompt(moment, busy) and not all(r.is_logging for r in busy.members):
+                    settled = requests.settled(log, moment, busy)
+                    parts.append((requests.settled_by(log, moment, busy), [settled]))
+        return parts
+
+    def effects(self, moment: Moment) -> Iterator[Action]:
+        """Yield the ways in which a line other than a write takes effect, if it does."""
+        log, event, status = self.log, moment.line.event, status_of(moment.line)
+        resource, group = log.resource_of(event), log.group_of(event)
+        if group and type(event) in REQUESTS:
+            yield from requests.accepted(log, moment, group) if status in ACCEPTED else ()
+            if status is None or status not in ACCEPTED:
+                yield requests.refused(log, moment, group)
+        elif status not in ACCEPTED or isinstance(event, events.Observe):
+            yield Action()
+        elif resource and isinstance(event, events.Started):
+            yield lifetimes.started(log, moment, resource)
+        elif resource and isinstance(event, events.Stopped):
+            yield lifetimes.stopped(log, moment, resource)
+        elif resource and isinstance(event, events.Died):
+            yield lifetimes.logged_death(log, moment, resource, OFFLINE).clears(resource.wanted)
+        elif resource and isinstance(event, events.FailClusterResource):
+            may_recover = self.may_recover(moment, resource.group)
+            yield from requests.failed(log, moment, resource, may_recover=may_recover)
+        else:
+            yield from self.cluster_effects(moment)
+
+    def cluster_effects(self, moment: Moment) -> Iterator[Action]:
+        """Yield the ways to take a line about the whole cluster.
+
+        Raises:
+            ValueError: for an event that the definition leaves out, such as a backup.
+        """
+        log, event, action = self.log, moment.line.event, Action(moment.line.event)
+        if isinstance(event, events.NodeCrash):
+            action = lifetimes.crash(log, moment, moment.node)
+        elif isinstance(event, events.NodeJoin):
+            action.needs("join", down(moment.node).is_set).clears(down(moment.node))
+            for group in log.groups.values():
+                is_stranded = ([group.owner.is_(node), down(node).is_set] for node in log.nodes)
+                for test in is_stranded:
+                    action.sets(group.busy_with, moment.first, when=test)
+        elif isinstance(event, events.CaptureDelayPasses):
+            for own in log.checkpoints:
+                is_captured = [~due.is_below(OPTIONAL) for due in own.deadlines]
+                action.needs("capture", is_captured, own.resource.state.is_not(ONLINE))
+        else:
+            message = f"the definition does not cover {type(event).__name__}"
+            raise ValueError(message)  # noqa: TRY004 - the type is valid in a trace
+        yield action
+
+    def polled(self, moment: Moment, seen: Observation) -> Action:
+        """Check the parts of an observation that are not data."""
+        action = Action()
+        for group in self.log.groups.values() if seen.states or seen.owners or seen.groups else ():
+            action.includes(polls.polled(self.log, moment, group))
+        return action
+
+    def is_prompt(self, _moment: Moment, _group: Group, /) -> bool:
+        """Return whether a group has to finish the work of a line. In the ordinary run it has."""
+        return True
+
+    def may_recover(self, moment: Moment, group: Group) -> bool:
+        """Return whether a failed resource may restart or fail over without a request."""
+        return requests.shows_recovery(self.log, moment, group)
+
+
+def shows_copy(line: TraceLine) -> bool:
+    """Return whether a line reads a stored copy. Only then can a capture be seen in two steps."""
+    return line.event.traits.can_change("backups") or bool(line.observed and line.observed.stored)
+
+
+def find_run(definition: Definition) -> Run | None:
+    """Return a run that explains a log, or None if the log violates the rules.
+
+    The search is depth first, and visits each pair of remaining moments and state once.
+    """
+    moments, visited = frozenset(moment for moment, _ in definition.moments), set()
+    stack: list[tuple[frozenset[Moment], State, Run]] = [(moments, definition.initial, [])]
+    while stack:
+        remaining, state, run = stack.pop()
+        values = frozenset((table, *entry) for table in state for entry in state[table].items())
+        if (remaining, values) in visited:
+            continue
+        visited.add((remaining, values))
+        if not remaining and definition.final.is_enabled(state):
+            return run
+        moves: Run = [(None, action) for action in definition.hidden]
+        for moment, actions in definition.moments:
+            if moment in remaining and not any(precedes(other, moment) for other in remaining):
+                moves += ((moment, action) for action in actions)
+        for taken, action in moves:
+            if action.is_enabled(state):
+                stack.append((remaining - {taken}, action.after(state), [*run, (taken, action)]))
+    return None

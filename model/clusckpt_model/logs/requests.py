@@ -1,0 +1,308 @@
+"""The operator's requests, and when the Cluster service must have finished their work.
+
+A request only records what is wanted. The hidden steps of `lifetimes` carry it out.
+"""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import chain, takewhile
+from typing import Final
+
+from clusckpt_model.logs.actions import Action, Option
+from clusckpt_model.logs.cluster import (
+    DELETED,
+    FAILED,
+    OFFLINE,
+    ONLINE,
+    PENDING_SECONDS,
+    RUNNING,
+    STARTING,
+    STOPPING,
+    Group,
+    Log,
+    Resource,
+    down,
+    status_of,
+)
+from clusckpt_model.logs.lifetimes import (
+    EXPECTED,
+    REQUESTED,
+    logged_death,
+    logged_ends,
+    noticed,
+    seen_online,
+)
+from clusckpt_model.logs.moments import FLOAT_TOLERANCE, Moment, Part, precedes
+from clusckpt_model.logs.polls import PENDING, Poll
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import UNKNOWN
+
+REQUESTS: Final = (
+    events.MoveClusterGroup,
+    events.OnlineClusterResource,
+    events.OfflineClusterResource,
+)
+"""To test an event's exact type. `Started` and `Stopped` are subclasses of the last two."""
+
+ACCEPTED: Final = frozenset({None, Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING, UNKNOWN})
+"""The statuses with which a call may have had its effect."""
+
+_STOPPED_FROM: Final[dict[object, tuple[str, ...]]] = {
+    Status.ERROR_IO_PENDING: (ONLINE,),
+    Status.ERROR_SUCCESS: (ONLINE, OFFLINE),
+    Status.ERROR_RESOURCE_FAILED: (FAILED,),
+}
+
+
+def accepted(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
+    """Yield the ways in which a request can be accepted."""
+    event, resource = moment.line.event, log.resource_of(moment.line.event)
+    is_served = [down(node).is_unset for node in log.nodes]
+    for action in (
+        _resource_requests(log, moment, resource) if resource else _moves(log, moment, group)
+    ):
+        action.needs("request", *is_served).sets(group.busy_with, moment.first)
+        yield action.clears(group.pinned, when=group.is_logging)
+    if moment.node and status_of(moment.line) != Status.ERROR_IO_PENDING:  # It is there already.
+        yield (
+            Action(event)
+            .needs("request", group.owner.is_(moment.node))
+            .needs("request", *is_served)
+        )
+
+
+def _moves(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
+    is_calm = [group.target.is_unset, *(r.state.is_not(STARTING, STOPPING) for r in group.members)]
+    for node in [moment.node] if moment.node else group.hosts:
+        can_host = [node in group.hosts, group.owner.is_not(node), down(node).is_unset]
+        action = Action(moment.line.event).needs("request", [*can_host, *is_calm])
+        action.needs("move", group.moved_unseen.is_unset)
+        for own in group.members:
+            action.sets(own.cause, EXPECTED).includes(_asked_to_leave(log, moment, own))
+        yield action.sets(group.target, node).sets(group.left, group.owner)
+
+
+def _resource_requests(log: Log, moment: Moment, resource: Resource) -> Iterator[Action]:
+    is_start, group = isinstance(moment.line.event, events.OnlineClusterResource), resource.group
+    others, states = (
+        resource.providers if is_start else resource.dependents,
+        (ONLINE, OFFLINE, FAILED),
+    )
+    # An application can log `Stopped` before the request that caused it is logged.
+    before = (
+        states
+        if is_start or group.is_logging
+        else _STOPPED_FROM.get(status_of(moment.line), states)
+    )
+    common = Action().needs("request", resource.state.is_(*before))
+    if is_start:
+        common.needs("request", *([group.owner.is_(n), down(n).is_unset] for n in resource.hosts))
+    for own in (resource, *others):
+        if is_start:
+            common.sets(own.cause, REQUESTED, when=own.state.is_not(*RUNNING)).includes(
+                noticed(own)
+            )
+            common.clears(own.held, own.must_stop, own.gave_up_on)
+        else:
+            common.sets(own.must_stop, when=own.state.is_(ONLINE)).sets(own.held).clears(own.cause)
+            common.includes(_asked_to_leave(log, moment, own))
+    # No source says whether the persistent state of the others changes too.
+    for changed in ([resource, *others], [resource])[: 1 + bool(others)]:
+        action = Action(moment.line.event).includes(common)
+        for own in changed:
+            action.sets(own.wanted, is_start or None)
+        yield action
+
+
+def _asked_to_leave(log: Log, moment: Moment, resource: Resource) -> Action:
+    """If no later line ends a lifetime, it stops unlogged, and within three minutes."""
+    later = [log.next(moment, kind, resource) for kind in (events.Started, events.Stopped)]
+    later += (end for node in log.nodes for end in logged_ends(log, moment, resource, node))
+    is_last = [resource.is_logging and not any(later), resource.state.is_(ONLINE)]
+    action = Action().sets(resource.may_stop, when=is_last)
+    return action.sets(resource.leave_by, moment.end + PENDING_SECONDS + log.skew, when=is_last)
+
+
+def refused(log: Log, moment: Moment, group: Group) -> Action:
+    """Take a request that the state of the cluster rules out."""
+    event, resource = moment.line.event, log.resource_of(moment.line.event)
+    members = [resource] if resource else group.members
+    reasons: list[Option] = [own.state.is_(STARTING, STOPPING) for own in members]
+    reasons += (
+        [down(node).is_set for node in log.nodes],
+        (resource or False) and resource.state.is_(DELETED),
+    )
+    for owner in log.nodes:
+        if resource is None:
+            targets = (
+                [moment.node] if moment.node else [node for node in log.nodes if node != owner]
+            )
+        else:
+            targets = [owner]
+        hosts = resource.hosts if resource else group.hosts
+        is_barred = [group.owner.is_(owner), *(n not in hosts or down(n).is_set for n in targets)]
+        reasons += [] if isinstance(event, events.OfflineClusterResource) else [is_barred]
+    return Action().needs("request", *reasons, [resource is None, group.target.is_set])
+
+
+def returned(log: Log, moment: Moment, group: Group) -> Action:
+    """Status 0 means that a request was carried out, and 997 that it has begun.
+
+    An application can log its own line later than that, unless the request has `done`.
+    """
+    event, status, action = moment.line.event, status_of(moment.line), Action()
+    resource, is_done = log.resource_of(event), status == Status.ERROR_SUCCESS
+    if status in {None, UNKNOWN} or (group.is_logging and not (is_done and moment.line.done)):
+        return action
+    if resource is None:
+        action.needs("request", not is_done, group.target.is_unset)
+        for own in (r for r in group.members if is_done and not r.is_logging):
+            action.needs("request", own.state.is_not(OFFLINE), own.wanted.is_unset, own.held.is_set)
+        return action
+    if isinstance(event, events.OfflineClusterResource):
+        may_wait = not is_done and bool(resource.dependents)
+        return action.needs(
+            "request", resource.state.is_not(*(RUNNING if is_done else [ONLINE])), may_wait
+        )
+    if is_done:
+        return seen_online(log, moment, resource, "request")
+    return action.needs("request", resource.state.is_not(OFFLINE))
+
+
+def failed(log: Log, moment: Moment, resource: Resource, *, may_recover: bool) -> Iterator[Action]:
+    """Yield the ways in which a resource can fail. Its dependents keep running, or all stop."""
+    for stopping in ([], resource.dependents)[: 1 + bool(resource.dependents)]:
+        action = logged_death(log, moment, resource, FAILED)
+        action.needs("request", resource.state.is_(*RUNNING)).sets(
+            resource.group.busy_with, moment.first
+        )
+        for other in stopping:
+            action.sets(other.must_stop, when=other.state.is_(ONLINE))
+        yield action.clears(resource.group.pinned, when=may_recover).sets(
+            resource.held, when=not may_recover
+        )
+    if status_of(moment.line) is None:
+        yield Action().needs("request", resource.state.is_not(*RUNNING))
+
+
+def shows_recovery(log: Log, moment: Moment, group: Group) -> bool:
+    """Return whether a poll after a failure could show a restart or a failover."""
+    polls = (Poll.of(later.line.observed, group) for later in _later_lines(log, moment, group))
+    return any(poll.owner or poll.shows(*RUNNING, PENDING) for poll in polls)
+
+
+def settled(log: Log, moment: Moment, group: Group) -> Action:
+    """Require that the resources without a log have reached their persistent states."""
+    action, is_superseded = Action(subject=group), group.busy_with.is_not(moment.first)
+    if not group.is_logging:  # Otherwise a move waits for the application's lines.
+        is_homeless = [down(node).is_set for node in group.hosts]
+        is_home = ([group.target.is_unset, group.owner.is_(n), down(n).is_unset] for n in log.nodes)
+        action.needs("settled", is_superseded, is_homeless, *is_home)
+    is_away: list[Option] = [[group.owner.is_(node), down(node).is_set] for node in log.nodes]
+    is_failure = isinstance(moment.line.event, events.FailClusterResource)
+    for own in (resource for resource in group.members if not resource.is_logging):
+        state = own.state
+        rests: list[Option] = [[state.is_(ONLINE), own.must_stop.is_unset], state.is_(DELETED)]
+        rests += (
+            [state.is_(OFFLINE, FAILED), why] for why in (own.wanted.is_unset, own.held.is_set)
+        )
+        rests += (
+            [is_failure, state.is_(FAILED)],
+            own.unconfirmed.is_set,
+            group.owner.is_not(*own.hosts),
+        )
+        for other in own.providers:  # It waits for a provider that will not come by itself.
+            is_absent = other.state.is_not(ONLINE) if other.is_logging else other.held.is_set
+            rests.append([state.is_not(ONLINE, STOPPING), is_absent])
+        for other in own.dependents:  # It waits for an application to stop.
+            rests.append([other.is_logging, state.is_(ONLINE, STOPPING), other.state.is_(*RUNNING)])
+        action.needs("settled", is_superseded, *is_away, group.target.is_set, *rests)
+        action.sets(own.held, when=[state.is_(FAILED), ~is_superseded])
+    return action
+
+
+def _later_lines(log: Log, moment: Moment, group: Group) -> Iterator[Moment]:
+    """Yield a line itself, and those after it until the next one that gives its group work."""
+    yield moment
+    for later in log.lines_after(moment):
+        event = later.line.event
+        is_work = isinstance(event, (*REQUESTS, events.FailClusterResource))
+        if is_work and log.group_of(event) is group and status_of(later.line) in ACCEPTED:
+            return
+        yield later
+
+
+def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
+    """Return when the work that a line gives a group is over.
+
+    That is when the line ends, or else the last line that shows the work unfinished. Slow work may
+    also last until the next poll, if that is within three minutes. Whoever reads the registry
+    before that poll has waited for the work. A failover is slow, and so is a call that returns 997.
+    """
+    event, end = moment.line.event, moment.as_part(Part.SETTLED)
+    is_slow = not isinstance(event, REQUESTS) or status_of(moment.line) == Status.ERROR_IO_PENDING
+    is_failure, unfinished = isinstance(event, events.FailClusterResource), moment
+    nearby = (log.next(moment, kind, group) for kind in REQUESTS)
+    requests, looks_finished = [own for own in nearby if own and precedes(moment, own)], False
+    for later in _later_lines(log, moment, group):
+        if looks_finished and any(not precedes(later, own) for own in requests):
+            break  # What this line shows may be the work of the next request.
+        poll = Poll.of(later.line.observed, group)
+        is_unfinished = _shows_unfinished(log, moment, later, poll, group)
+        looks_finished = not is_unfinished and (
+            looks_finished or (any(poll) and later is not moment)
+        )
+        is_crash = later is not moment and isinstance(later.line.event, events.NodeCrash)
+        is_next = is_slow and (later is moment or precedes(unfinished, later))
+        is_soon = is_next and log.is_near(unfinished, later)
+        if is_unfinished:
+            unfinished, end, is_slow = later, _until(log, moment, later), True
+        elif is_crash and not is_soon:
+            break
+        elif is_crash:  # It may have cut the work short.
+            end = end if unfinished is moment else _until(log, moment, later)
+        # A failed resource can wait long for its restart.
+        elif is_next and poll.shows(ONLINE) if is_failure else is_soon and any(poll):
+            is_slow, read = (
+                False,
+                _first_read(log, unfinished, later, may_be_same=unfinished is moment),
+            )
+            end = end if read is moment else _until(log, moment, read or later, is_read=bool(read))
+    return end
+
+
+def _first_read(log: Log, begin: Moment, end: Moment, *, may_be_same: bool) -> Moment | None:
+    """Return the first read of a node's data that follows one line, and may precede another."""
+    between = takewhile(lambda moment: not precedes(end, moment), log.lines_after(begin))
+    lines = chain([begin] if may_be_same else [], between)
+    return next(
+        (m for m in lines if (seen := m.line.observed) and (seen.registry or seen.containers)), None
+    )
+
+
+def _until(log: Log, moment: Moment, end: Moment, *, is_read: bool = False) -> Moment:
+    """Return a part of a line that can last until just after another, or just before a read."""
+    part = moment.as_part(Part.SETTLED_LATER)
+    if end is moment:
+        return part
+    section, time, rank = end.first if is_read else end.last
+    last = section, time, rank + (-0.1 if is_read else 0.9)
+    late = section, time + (log.skew + FLOAT_TOLERANCE), end.late[2]
+    early = moment.early[0], moment.early[1] - log.skew, -1
+    return replace(part, clock=end.clock, first=early, early=early, last=last, late=late)
+
+
+def _shows_unfinished(log: Log, cause: Moment, later: Moment, poll: Poll, group: Group) -> bool:
+    event, is_behind = cause.line.event, False
+    if log.group_of(later.line.event) is group:
+        is_behind = status_of(later.line) == Status.ERROR_INVALID_STATE
+        is_behind |= later.line.event.traits.origin == "service"
+    if isinstance(event, events.NodeCrash | events.FailClusterResource):
+        is_behind |= poll.owner == cause.node or poll.shows(FAILED, OFFLINE)
+    elif (
+        isinstance(event, events.MoveClusterGroup) and status_of(cause.line) != Status.ERROR_SUCCESS
+    ):
+        is_behind |= bool(poll.owner and cause.node and poll.owner != cause.node)
+        is_behind |= poll.shows(OFFLINE) and log.is_near(cause, later)
+    return is_behind or poll.shows(STARTING, STOPPING, PENDING)

@@ -1,0 +1,32 @@
+"""Each example in the manual's table of guards is rejected by its guard, and by no other."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from clusckpt_model import logs
+from clusckpt_model.logs import definition
+from clusckpt_model.logs.definition import Definition, find_run
+from tests.support.oracle.histories.tiny_logs import guard_examples, tiny_log
+
+EXAMPLES = guard_examples()
+
+
+def test_the_manual_lists_every_guard():
+    source = "".join(path.read_text("utf-8") for path in Path(logs.__file__).parent.glob("*.py"))
+
+    assert {*re.findall(r'(?:needs|InTime|NoneOf)\(\s*"(.*?)"', source)} == {*EXAMPLES}
+
+
+@pytest.mark.parametrize("guard", EXAMPLES)
+def test_example_conforms_only_without_its_guard(guard, monkeypatch):
+    log = Definition.of(tiny_log(*EXAMPLES[guard]))
+    assert find_run(log) is None
+
+    for action in (*log.hidden, log.final, *(way for _, ways in log.moments for way in ways)):
+        action.guards = [own for own in action.guards if own.name != guard]
+    if guard == "order":
+        monkeypatch.setattr(definition, "precedes", lambda *_: False)
+
+    assert find_run(log) is not None

@@ -1,0 +1,83 @@
+"""Read the short notation for logs that docs/reference/events.md uses in its table of guards."""
+
+import json
+import re
+from pathlib import Path
+
+from clusckpt.files.trace_file import parse_trace
+
+KEY = "Software\\Acme"
+MANUAL = Path(__file__).parents[4] / "docs" / "reference" / "events.md"
+
+
+def guard_examples():
+    """Return the lines of each example in the manual, by the name of its guard."""
+    table = MANUAL.read_text(encoding="utf-8").partition("| Guard |")[2].partition("\n\n")[0]
+    rows = (row.split(" | ") for row in table.splitlines()[2:])
+    return {name.removeprefix("| "): re.findall("`(.*?)`", example) for name, _, example in rows}
+
+
+def tiny_log(*lines, **header):
+    """Return a trace. A line is a text such as `2 set N1 5`, or a dictionary."""
+    words = {word for line in lines if isinstance(line, str) for word in line.split()}
+    root = {"registry_checkpoints": [{"key": KEY}]}
+    resources = [{"name": "A", "group": "G", **root}]
+    resources += [{"name": "B", "group": "H", **root}] * ("B" in words)
+    resources += [{"name": "D", "group": "G", "dependencies": ["A"]}] * ("D" in words)
+    groups = [{"name": "G", "owner": "N1"}, *[{"name": "H", "owner": "N2"}] * ("B" in words)]
+    cluster = {"nodes": ["N1", "N2"], "groups": groups, "resources": resources}
+    first = {
+        "format": "clusckpt-trace/1",
+        "cluster": {"format": "clusckpt-cluster/1", **cluster, **header.pop("cluster", {})},
+        "registry": {"N1": {KEY: {"X": 1}}, "N2": {KEY: {"X": 2}}},
+    }
+    entries = [_entry(*line.split()) if isinstance(line, str) else line for line in lines]
+    return parse_trace("\n".join(map(json.dumps, [first | header, *entries])), "tiny")
+
+
+def _entry(time, word, *arguments):
+    fields = _FIELDS[word](*arguments) if word in _FIELDS else {"node": arguments[0]}
+    times = {"at": float(time)} | ({} if "unknown" in arguments else {"done": float(time)})
+    return {"call": word, **times, **fields}
+
+
+def _seen(node, value):
+    return {"observed": {"registry": {node: {KEY: {"X": int(value)}}}}}
+
+
+def _run(resource, node, value=None):
+    return {"resource": resource, "node": node, **(_seen(node, value) if value else {})}
+
+
+def _set(node, value, returned=0):
+    fields = {"node": node, "key": KEY, "name": "X", "value": int(value), "returned": returned}
+    return {"call": "RegSetValueEx", **fields}
+
+
+def _poll(name, label):
+    part = "owners" if label.startswith("N") else "groups" if name in "GH" else "states"
+    return {"call": "Observe", "observed": {part: {name: label}}}
+
+
+def _request(call, *fields):
+    def entry(*arguments):
+        status = arguments[len(fields)] if arguments[len(fields) :] else "997"
+        named = dict(zip(fields, arguments, strict=False))
+        return {"call": call, **named, "returned": int(status) if status.isdigit() else status}
+
+    return entry
+
+
+_FIELDS = {
+    "Started": _run,
+    "Stopped": _run,
+    "Died": lambda resource: {"resource": resource},
+    "FailClusterResource": lambda resource: {"resource": resource},
+    "CaptureDelayPasses": dict,
+    "set": _set,
+    "read": lambda node, value: {"call": "Observe", "clock": node, **_seen(node, value)},
+    "poll": _poll,
+    "online": _request("OnlineClusterResource", "resource"),
+    "offline": _request("OfflineClusterResource", "resource"),
+    "move": _request("MoveClusterGroup", "group", "node"),
+}
