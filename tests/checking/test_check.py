@@ -15,6 +15,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import TraceFile, load_trace, parse_trace
 from clusckpt.oracle.evidence import _verdict
 from clusckpt.oracle.following.factored.follower import ProductFollower
+from clusckpt.oracle.preparation import prepare
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
@@ -215,9 +216,10 @@ def test_the_conform_field_applies_to_every_part_of_the_report():
     """No resource is pending in such a trace, so the slice and the diagram show the violation."""
     trace = _trace(ONLINE, WRITE, DELAY, _moved(1), conform={"settled": True})
     file = TraceFile("trace", trace.header, trace.lines)
+    prepared = prepare(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
     checked = check_trace(file, CheckOptions(WINDOWS_OBSERVED))
 
     assert checked.slice is not None
     assert checked.slice.lines[-1] == 5
     assert [step.line for step in draw_trace(checked).diagram.steps if step.violation] == [5]
-    assert _verdict(trace, WINDOWS_OBSERVED_RULES) == "violates"
+    assert _verdict(prepared, WINDOWS_OBSERVED_RULES) == "violates"

@@ -10,7 +10,7 @@ import pytest
 import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import dump_trace, parse_trace
-from clusckpt.oracle.preparation.history import history_of
+from clusckpt.oracle.preparation.history import History
 from clusckpt.pages.diagram_builder import build_diagram
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt_spec.formats import events
@@ -189,14 +189,23 @@ def test_timeline_draws_the_duration_of_each_call(tmp_path):
     assert "<dd>took 0.5 s</dd>" in html
 
 
+def test_timeline_shows_a_request_that_an_application_carries_out(tmp_path):
+    trace, page = tmp_path / "trace.jsonl", tmp_path / "report.html"
+    lines = started("N1"), move(returned=997), stopped("N1"), started("N2", 7)
+    trace.write_text(text_of(*lines), encoding="utf-8")
+    run("check", str(trace), "--format", "html", "--output", str(page))
+
+    assert "Accepted: Group G is moved to N2" in page.read_text(encoding="utf-8")
+
+
 def test_timeline_keeps_a_short_call_short_during_a_long_one():
     writes = write(2, at=2, done=2.1), write(3, at=3, done=3.1)
     trace = trace_of(ONLINE, move(at=1, done=9), *writes)
-    lines = history_of(trace.header, trace.lines).steps
+    lines = History(trace.header, trace.lines).steps
     steps = build_diagram(trace.header, lines, clusckpt.WINDOWS_OBSERVED_RULES).steps
 
-    # The move spans both writes, and the row of its own result.
-    assert [step.overlaps for step in steps if step.duration] == [(0, 0), (0, 0), (2, 1)]
+    # The move begins first, and spans both writes.
+    assert [step.overlaps for step in steps if step.duration] == [(0, 2), (0, 0), (0, 0)]
 
 
 TWO = [resource("R", KEY), resource("S", OTHER)]
@@ -240,13 +249,17 @@ CASES = {
         ],
         "conforms",
     ),
-    "pending after a move that succeeded": (
+    "still starting after a move that succeeded": (
         [
             ONLINE,
             move(at=1, done=9),
             polled("OfflinePending", at=5),
             polled("OnlinePending", at=10),
         ],
+        "conforms",
+    ),
+    "still stopping after a move that succeeded": (
+        [ONLINE, move(at=1, done=9), polled("OfflinePending", at=10)],
         "violates",
     ),
     "a write before a lasting move is lost": (
@@ -372,9 +385,9 @@ CASES = {
         ],
         "conforms",
     ),
-    "an ignored move, and a later start on its target": (
+    "the start on the target of a move fails, and the group comes back": (
         [started("N1"), move(), stopped("N1"), started("N1"), stopped("N1"), started("N2")],
-        "violates",
+        "conforms",
     ),
     "an unknown write takes effect late, just before a death": (
         [

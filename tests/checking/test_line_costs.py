@@ -9,7 +9,7 @@ from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
 from clusckpt.oracle.common.budget import BASE_UNITS, work_budget
 from clusckpt.oracle.decision.passes import ordinary_report
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
-from clusckpt.oracle.following.ordinary.follower import TraceUnderRules
+from clusckpt.oracle.preparation import PreparedTrace
 from tests.support.benchmarks import line_costs
 from tests.support.benchmarks.line_costs import trace_of
 from tests.support.benchmarks.width import save
@@ -28,7 +28,7 @@ def units(tmp_path, lines):
     """Return the work that the ordinary run of a legal trace takes."""
     trace = load_trace(save(tmp_path / "trace.jsonl", lines))
     with work_budget(BASE_UNITS) as budget:
-        report = ordinary_report(TraceUnderRules(trace.header, trace.lines, WINDOWS_OBSERVED_RULES))
+        report = ordinary_report(PreparedTrace(trace.header, trace.lines, WINDOWS_OBSERVED_RULES))
     assert report.kind is VerdictKind.CONFORMS
     return budget.spent
 

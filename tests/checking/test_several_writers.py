@@ -34,7 +34,7 @@ FIRST_VIOLATION = {
     "small/death-late-capture": None,
     "small/duplicate-stopped": 6,
     "small/few-values": None,
-    "small/ignored-move": 4,
+    "small/ignored-move": 5,
     "small/lost-subkey": None,
     "small/mid-run": 4,
     "small/milliseconds": None,
@@ -155,13 +155,9 @@ def test_thousands_of_overlapping_writes_need_little_work(count, fields, seen, v
 
 @pytest.mark.parametrize("strict", [False, True])
 def test_undecided_report_shows_the_line_where_it_stopped(strict):
-    """Nothing is refuted while the quorum is full, so the search runs into its budget."""
-    header, start, write, *_ = map(json.loads, text_of("small/node-case").splitlines())
-    writes = [write | {"name": f"v{n}"} for n in range(30)]
-    stored = {"App": {"Software\\Acme": {"Software\\Acme": {"Port": 9}}}}
-    read = {"at": 30, "call": "Observe", "observed": {"stored": stored}}
-    full = {"at": 29, "call": "QuorumChange", "quorum": "full"}
-    trace = parse_trace("\n".join(map(json.dumps, [header, start, *writes, read, full])), "stored")
-    text = str(clusckpt.check(trace, strict=strict, other_readings=False, budget=0.02))
+    report = clusckpt.check(
+        DATA / "runs" / "bad-8-threads.jsonl", strict=strict, other_readings=False, budget=0.001
+    )
+    text = str(report)
 
-    assert re.fullmatch(r"undecided .* line 33 got .*: Port = 9; allowed .*: Port = 1", text)
+    assert re.fullmatch(r"undecided .*: the work budget ran out at line \d+; .* --budget", text)

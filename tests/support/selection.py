@@ -34,8 +34,9 @@ MAIN: Final = (
     "tests/checking/test_histories.py",
     "tests/oracle/ordering/test_linearizability.py",
     "tests/oracle/test_api.py",
-    "tests/oracle/test_blame.py",
-    "tests/oracle/test_judgement.py",
+    "tests/oracle/blame",
+    "tests/oracle/decision/test_judgement.py",
+    "tests/oracle/preparation",
     "tests/oracle/test_replay.py",
     "tests/pytest_plugin",
     # The review.

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from clusckpt import WINDOWS_OBSERVED_RULES
 from clusckpt.oracle.decision.passes import ordinary_report
 from clusckpt.oracle.following.factored.states import LineApplier
-from clusckpt.oracle.following.ordinary.follower import TraceUnderRules
+from clusckpt.oracle.preparation import PreparedTrace
 from clusckpt_model.steps import step
 from clusckpt_spec.formats import events
 from tests.support.oracle.factored.groups import NODES, GroupRun
@@ -54,9 +54,9 @@ def slow_trace(seed):
 @pytest.mark.parametrize("seed", SEEDS)
 def test_postponed_steps_change_no_verdict_of_the_ordinary_run(seed):
     header, *traces = slow_trace(seed)
-    reports = [ordinary_report(TraceUnderRules(header, lines, RULES)) for lines in traces]
+    reports = [ordinary_report(PreparedTrace(header, lines, RULES)) for lines in traces]
     with patch.object(LineApplier, "_used_cells", return_value=None):
-        expected = [ordinary_report(TraceUnderRules(header, lines, RULES)) for lines in traces]
+        expected = [ordinary_report(PreparedTrace(header, lines, RULES)) for lines in traces]
 
     assert [(one.kind, one.explained) for one in reports] == [
         (one.kind, one.explained) for one in expected

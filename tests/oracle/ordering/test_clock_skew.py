@@ -2,7 +2,7 @@
 
 from clusckpt.oracle import Report, VerdictKind, replay
 from clusckpt.oracle.common.budget import work_budget
-from clusckpt.oracle.preparation.history import history_of
+from clusckpt.oracle.preparation.history import History
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -129,4 +129,4 @@ def test_line_without_a_timestamp_is_not_reordered() -> None:
         TraceLine(4, MOVE, 0, None, 10.0, "N2"),
     ]
 
-    assert not history_of(Header(TRACE_FORMAT, CLUSTER, skew=60.0), lines).has_choices
+    assert not History(Header(TRACE_FORMAT, CLUSTER, skew=60.0), lines).has_choices

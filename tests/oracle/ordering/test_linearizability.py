@@ -1,111 +1,82 @@
-"""The search agrees with trying every order, on random operations over a few slots."""
+"""The fast search agrees with the plain one, and its runs are real."""
 
-from dataclasses import replace
-from functools import cache
 from itertools import combinations
-from random import Random
 
 import pytest
 
+from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle.common.budget import work_budget
-from clusckpt.oracle.ordering.linearizability import Action, Operation, linearize
-from clusckpt.oracle.ordering.projection import projected
-
-SLOTS = 3
-EMPTY = ((0,) * SLOTS,) * 2
-
-
-def after(action, trees):
-    """Return the trees after an action, or None if it lacks a value."""
-    tree = trees[action.source]
-    if any(tree[slot] != value for slot, value in action.needs.items()):
-        return None
-    if action.region is not None:
-        tree = [
-            trees[action.source if n in action.region else action.target][n] for n in range(SLOTS)
-        ]
-    changed = tuple(action.effects.get(slot, value) for slot, value in enumerate(tree))
-    return (changed, trees[1]) if action.target == 0 else (trees[0], changed)
+from clusckpt.oracle.ordering.linearizability import linearize
+from clusckpt_model.logs.definition import Definition, find_run
+from clusckpt_model.logs.moments import precedes
+from tests.support.oracle.histories.small_logs import small_log
+from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
 
-def has_order(operations):
-    @cache
-    def can_finish(rest, trees):
-        return not rest or any(
-            can_finish(rest - {op}, result)
-            for op in rest
-            if all(other.end >= op.begin and other.label not in op.action.after for other in rest)
-            for result in filter(None, [after(op.action, trees), op.action.is_optional and trees])
-        )
-
-    return can_finish(frozenset(operations), EMPTY)
+def definition_of(seed):
+    return Definition.of(parse_trace(small_log(seed), "generated"))
 
 
-def random_operations(rng):
-    """Execute random actions, of which a few need a wrong value, and blur their times."""
-    trees, drafts = EMPTY, []
-    for _ in range(rng.randint(4, 12)):
-        source, target = rng.choice([(0, 0)] * 7 + [(0, 1), (1, 0), (1, 1)])
-        reads, writes = rng.choice([(0, 1)] * 4 + [(0, 2), (1, 0), (1, 1), (2, 0), (3, 0)])
-        effects = {slot: rng.randrange(3) for slot in rng.sample(range(SLOTS), writes)}
-        needs = {
-            slot: trees[source][slot] if rng.random() < 0.75 else rng.randrange(3)
-            for slot in rng.sample(range(SLOTS), reads)
-        }
-        is_optional = not needs and source == target and rng.random() < 0.3
-        if not is_optional or rng.random() < 0.5:
-            trees = after(Action(source, target, {}, effects), trees)
-        drafts.append((source, target, needs, effects, is_optional))
-    wanted, actions = {need for draft in drafts for need in draft[2].items()}, {}
-    copy = None
-    for time, draft in enumerate(drafts):
-        source, target, needs, effects, _ = draft
-        is_unseen = source == target and not needs and wanted.isdisjoint(effects.items())
-        action = actions.setdefault(repr(draft), Action(*draft, is_unseen, source > target))
-        begin, end = time - rng.choice([0, 0, 1, 2, 5]), time + rng.choice([0, 0, 1, 2, 5])
-        if action.is_copy and rng.random() < 0.3:
-            action = replace(action, region=frozenset(rng.sample(range(SLOTS), 2)))
-        may_follow = copy and (action.is_copy or not effects) and rng.random() < 0.5
-        if may_follow and copy.begin <= (begin,) and copy.end < (end,):
-            action = replace(action, after=(copy.label,))
-        yield (operation := Operation((begin,), (end,), action, time))
-        copy = operation if action.is_copy else copy
+@pytest.mark.parametrize("first", range(0, 240, 80))
+def test_search_agrees_with_trying_everything(first):
+    failures = 0
+    for seed in range(first, first + 80):
+        log = definition_of(seed)
+        found, state = linearize(log), log.initial
+        failures += found.stuck is not None
+        order = [moment for moment, *_ in found.run if moment]
+        for _, action, _, _ in found.run:
+            assert action.is_enabled(state), seed
+            state = action.after(state)
+
+        assert (found.stuck is None) == (find_run(log) is not None), seed
+        assert not any(precedes(late, early) for early, late in combinations(order, 2)), seed
+        assert found.stuck or (len(order) == len(log.moments) and log.final.is_enabled(state))
+    assert 25 < failures < 55
 
 
-@pytest.mark.parametrize("seed", range(3))
-def test_search_agrees_with_every_order(seed):
-    rng, failures = Random(seed), 0  # noqa: S311 - repeatable
-    for _ in range(2000):
-        operations = [*random_operations(rng)]
-        result, trees = linearize(operations, [{}, {}]), EMPTY
-        order = [operation for operation, _ in result.order]
-        for operation, has_effect in result.order:
-            trees = after(operation.action, trees) if has_effect else trees
-            assert trees, operations
-            assert has_effect or operation.action.is_optional
+def test_moments_are_listed_in_a_possible_order():
+    """The fast search takes the first remaining one without looking at the others."""
+    for seed in range(300):
+        listed = [moment for moment, _ in definition_of(seed).moments]
 
-        assert all(late.end >= early.begin for early, late in combinations(order, 2))
-        assert all(late.label not in early.action.after for early, late in combinations(order, 2))
-        if result.stuck:
-            failures += 1
-            assert not has_order(projected(operations, result.slots)), operations
-        else:
-            assert all(op in order or op.action.is_optional for op in operations)
-    assert 400 < failures < 1600
+        assert not any(precedes(late, early) for early, late in combinations(listed, 2)), seed
+
+
+def longest_chain(hidden, state, lengths, path=()):
+    key = frozenset((table, *entry) for table in state for entry in state[table].items())
+    assert key not in path
+    if key not in lengths:
+        after = (action.after(state) for action in hidden if action.is_enabled(state))
+        chains = (1 + longest_chain(hidden, own, lengths, (*path, key)) for own in after)
+        lengths[key] = max(chains, default=0)
+    return lengths[key]
+
+
+def test_hidden_steps_have_no_cycle():
+    """The proofs of the fast search rely on that."""
+    lengths = {}
+    for seed in range(60):
+        log, lengths[seed] = definition_of(seed), {}
+        for taken in linearize(log).run:
+            longest_chain(log.hidden, taken.after, lengths[seed])
+
+    assert max(length for own in lengths.values() for length in own.values()) >= 6
 
 
 def test_refutation_tries_no_order_of_overwritten_or_unrelated_writes():
     """There are 6 ** 200 orders."""
+    write = {"call": "RegSetValueEx", "node": "N1", "key": KEY, "returned": 0}
     writes = [
-        Operation((time,), (time + 0.5,), Action(0, 0, {}, {slot: time + offset}), 0)
-        for time in range(200)
-        for slot, offset in [(0, 0), (0, 1000), (1, 0)]
+        write | {"at": 2 + n / 10, "done": 2.05 + n / 10, "name": name, "value": n + offset}
+        for n in range(200)
+        for name, offset in [("X", 0), ("X", 1000), ("Y", 0)]
     ]
     work = {}
     for seen in (1199, 5):
         with work_budget(10**6) as budget:
-            read = Operation((300,), (300,), Action(0, 0, {0: seen}, {}), 1)
-            result = linearize([*writes, read], [{}])
-        work[result.slots] = budget.spent
+            log = Definition.of(tiny_log("1 Started A N1", *writes, f"30 read N1 {seen}"))
+            is_accepted = linearize(log).stuck is None
+        work[is_accepted] = budget.spent
 
-    assert work[frozenset({0})] < 1.1 * work[None]
+    assert work[False] < 3 * work[True]

@@ -2,8 +2,6 @@
 
 import pytest
 
-from clusckpt.files.trace_line import LINE_CALLS
-from clusckpt.oracle.ordering.doubts import TREATMENTS
 from tests.support.oracle.histories.model_logs import (
     FEATURES,
     LAYOUTS,
@@ -12,10 +10,6 @@ from tests.support.oracle.histories.model_logs import (
     verdict,
     wrong_verdicts,
 )
-
-
-def test_every_event_is_classified():
-    assert {*TREATMENTS} == {*LINE_CALLS.values()}
 
 
 @pytest.mark.parametrize(("seed", "feature"), [*enumerate(FEATURES)])

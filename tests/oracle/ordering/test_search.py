@@ -8,21 +8,21 @@ from random import Random
 import pytest
 from msgspec import structs
 
-from clusckpt.checking.decision import decision_for
-from clusckpt.checking.options import CheckOptions
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common.budget import work_budget
 from clusckpt.oracle.common.steps import Ordering, precedes
-from clusckpt.oracle.decision.whole_trace import BudgetedLines
+from clusckpt.oracle.decision.passes import full_report, ordinary_report
 from clusckpt.oracle.following.factory import follower_for
 from clusckpt.oracle.following.follower import Follower
 from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
 from clusckpt.oracle.ordering import search
-from clusckpt.oracle.preparation.history import history_of
+from clusckpt.oracle.preparation import prepare
+from clusckpt.oracle.preparation.history import History
 from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from tests.support.benchmarks.survives import survives
+from tests.support.oracle.histories.agreement import verdict
 from tests.support.oracle.histories.recorder import BUGS, Shape, key_of, record
 
 RULEBOOKS = (WINDOWS_OBSERVED_RULES, MSCS_PAGE_RULES, KB174070_RULES)
@@ -41,12 +41,9 @@ def trace_of(header, lines):
     return parse_trace("\n".join(map(json.dumps, (header, *lines))), "generated")
 
 
-def verdict(text, *, strict=False):
-    """Return the verdict word of `check`, with a question mark if it needs an assumption."""
-    trace = parse_trace(text, "generated")
-    options = CheckOptions(other_readings=False, strict=strict)
-    done = decision_for(trace.header, BudgetedLines(trace.lines), options)
-    return done.judgement.kind.value + "?" * bool(done.assumptions)
+def report_on(trace, rules, *, is_ordinary=False):
+    prepared = prepare(trace.header, trace.lines, rules)
+    return ordinary_report(prepared) if is_ordinary else full_report(prepared)
 
 
 def small_history(seed, *, lasting_requests):
@@ -138,7 +135,6 @@ def _distances(request, monkeypatch):
         monkeypatch.setattr(search, "_SAVE_EVERY", 1)
 
 
-@pytest.mark.usefixtures("_distances")
 def test_search_agrees_with_every_order_of_the_lines():
     kinds = []
     for seed in range(40):
@@ -148,7 +144,7 @@ def test_search_agrees_with_every_order_of_the_lines():
             not report_of(follower_for(plain, rules).follow_all(order)).violation
             for order in every_order(trace)
         )
-        kinds.append(follower_for(trace.header, rules).follow_all(trace.lines).kind)
+        kinds.append(report_on(trace, rules).kind)
 
         assert kinds[-1] is (VerdictKind.CONFORMS if is_possible else VerdictKind.VIOLATES), seed
     assert min(map(kinds.count, (VerdictKind.CONFORMS, VerdictKind.VIOLATES))) >= 10
@@ -164,18 +160,20 @@ def test_search_agrees_with_every_order_of_the_lines():
     ],
     ids=["ordinary", "full", "reference"],
 )
-def test_search_agrees_with_every_order_of_the_steps(create, seeds):
-    """Requests last, so that other calls can find them in progress."""
+def test_the_model_s_own_search_agrees_with_every_order_of_the_steps(create, seeds):
     for seed in seeds:
         trace, rules = small_history(seed, lasting_requests=True), RULEBOOKS[seed % 3]
         rules = MSCS_PAGE_RULES if create is Follower else rules
-        history = history_of(trace.header, trace.lines)
-        choices = [history.variants.get(step.rank, (step,)) for step in history.steps]
+        history = History(trace.header, trace.lines)
+        choices = [*history.ways.values()]
         ordering = Ordering(history.steps)
         is_possible = has_accepted_order(
             create(trace.header, rules), ordering, choices, ordering.start
         )
-        report = report_of(create(trace.header, rules).follow_all(trace.lines))
+        follower = create(trace.header, rules)
+        follower.expect_steps(history.steps, is_ordered=False)
+        found = search.OrderSearch(history.ways, follower)
+        report = report_of(found.result().result().of_run(found.order))
 
         assert report.kind is (VerdictKind.CONFORMS if is_possible else VerdictKind.VIOLATES), seed
         ranks = sorted(step.rank for step in report.run if not step.planned)
@@ -226,9 +224,7 @@ def test_stale_copy_violates_however_the_logs_are_merged(shape):
 def spent(trace):
     """Return the ordinary run's verdict, and its work in units of the budget."""
     with work_budget(10**9) as budget:
-        report = report_of(
-            OrdinaryFollower(trace.header, WINDOWS_OBSERVED_RULES).follow_all(trace.lines)
-        )
+        report = report_on(trace, WINDOWS_OBSERVED_RULES, is_ordinary=True)
     return report.kind, budget.spent
 
 

@@ -9,9 +9,9 @@ from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, evidence, judge
 from clusckpt.oracle.common import rulebook_for, with_choice
-from clusckpt.oracle.decision import count_checkpoints
+from clusckpt.oracle.decision import count_checkpoints, judge_prepared
 from clusckpt.oracle.explanation import slice_of
-from clusckpt.oracle.following import TraceUnderRules
+from clusckpt.oracle.preparation import PreparedTrace
 from clusckpt_model.names import fold_path, parse_path
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import (
@@ -28,14 +28,20 @@ MAX_SMALL_TRACE: Final = 20
 """If a trace has more lines or checkpoints, the other readings check only its slice."""
 
 
+def _prepared(checked: CheckedTrace) -> PreparedTrace:
+    """Return the trace with the lines that the verdict is about."""
+    if checked.findings and checked.findings.trace.history:
+        return checked.findings.trace
+    return PreparedTrace(checked.header, checked.lines, checked.rules)
+
+
 def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | None) -> CheckedTrace:
     """Add the slice of the first violation, if the trace has one."""
     report = checked.judgement.deciding_report
     if checked.judgement.kind not in SLICEABLE or report.violation is None:
         return checked
-    lines = checked.findings.trace.lines if checked.findings and report.run else checked.lines
     found = slice_of(
-        TraceUnderRules(checked.header, lines, checked.rules),
+        _prepared(checked),
         report,
         is_strict=checked.is_strict,
         is_saved=checked.options.writes_slice,
@@ -49,8 +55,8 @@ def with_other_readings(checked: CheckedTrace) -> CheckedTrace:
     judgement = checked.judgement
     if judgement.kind is not JudgementKind.VIOLATES:
         return checked
-    if (step := judgement.deciding_report.violating_step) and step.overlap:
-        return checked  # No reading lets a resource run on two nodes.
+    if (step := judgement.deciding_report.violating_step) and step.broken:
+        return checked  # The guards of a log are the same under every reading.
     others = [other for other in WINDOWS_READINGS if other.name not in judgement.reports]
     if checked.slice is not None:
         short = checked.slice.trace
@@ -61,7 +67,7 @@ def with_other_readings(checked: CheckedTrace) -> CheckedTrace:
             names = ", ".join(allowing)
             note = f"{names} would allow these lines, but observed Windows behaviour differs"
             return replace(checked, advice=(note, *checked.advice))
-    reports = judge(checked.header, checked.lines, others, keep_going=False).reports
+    reports = judge_prepared(_prepared(checked), others).reports
     return replace(checked, judgement=replace(judgement, reports={**reports, **judgement.reports}))
 
 
@@ -70,7 +76,7 @@ def loses_recreated_key(file: TraceFile, checked: CheckedTrace) -> bool:
     if WINDOWS_OBSERVED.name not in checked.judgement.consistent or not _may_delete_root(file):
         return False
     followed = [with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")]
-    judgement = judge(checked.header, checked.lines, followed, followed, keep_going=False)
+    judgement = judge_prepared(_prepared(checked), followed, followed)
     return judgement.kind is JudgementKind.VIOLATES
 
 

@@ -10,7 +10,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from typing import Final
 
-from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, is_refused_write, orders_by_time
+from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, is_refused_write
+from clusckpt_model.logs.moments import orders_by_time
 from clusckpt_model.names import SEPARATOR, Folded, FoldedPath, InvalidPath, fold, parse_path
 from clusckpt_model.registry import canonical, key_path
 from clusckpt_spec.api.control_codes import ControlCode, control_code

@@ -20,7 +20,7 @@ from clusckpt.oracle import JudgementKind
 from clusckpt.oracle.common import OutOfWork, Progress, is_from_system, tolerance_notes
 from clusckpt.oracle.decision import BudgetedLines, Decision, causes, crash_after_stop
 from clusckpt.oracle.explanation import header_hint, verdict_basis
-from clusckpt.oracle.preparation import History, is_failure, without_refused_writes
+from clusckpt.oracle.preparation import is_failure, without_refused_writes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 from clusckpt_spec.formats.trace import TraceLine
 
@@ -120,7 +120,7 @@ class _Additions:
         return checked
 
     def _replayed_lines(self) -> Iterable[TraceLine]:
-        if not self._options.strict or isinstance(self._done.deciding.trace.lines, History):
+        if not self._options.strict or self._done.deciding.trace.history:
             return self._done.lines
         return self._done.deciding.trace.lines
 
@@ -143,12 +143,12 @@ class _Additions:
         if report.violation:
             advice += time_out_advice(trace, report.violation)
             with self._part("try a crash after the last stop"):
-                advice += crash_after_stop(self._done.deciding.trace, report)
+                advice += crash_after_stop(self._done.deciding.search, report)
             with self._part("look for a value that the header lacks"):
                 advice += filter(None, [header_hint(trace.header, trace.lines, report.violation)])
         if (found := self._done.deciding).is_strict and found.ordinary.violation:
             with self._part("look for a cause"):
-                advice += filter(None, [causes.suggestion(found.trace, found.ordinary)])
+                advice += filter(None, [causes.suggestion(found)])
         return advice
 
     def _rejected_failure(self) -> int | None:

@@ -18,7 +18,8 @@ from clusckpt.explain.scenarios import setting_of
 from clusckpt.explain.topology import locate
 from clusckpt.oracle import Report, VerdictKind
 from clusckpt.oracle.blame import report_of
-from clusckpt.oracle.common import Run, rulebook_for
+from clusckpt.oracle.common import rulebook_for
+from clusckpt.oracle.decision import full_report
 from clusckpt.oracle.following import (
     FollowerFactory,
     Position,
@@ -29,7 +30,7 @@ from clusckpt.oracle.following import (
 from clusckpt.oracle.preparation import (
     accepted_lines,
     exact_header,
-    history_of,
+    prepare,
     without_refused_writes,
 )
 from clusckpt_model.names import (
@@ -114,12 +115,18 @@ def incident_in_trace(
     first = list(islice(rest, limit + 1))
     first = list(without_refused_writes(header, first))
     report = None
-    if history := history_of(header, first) and history_of(header, [*first, *rest]):
+    if (trace := prepare(header, first, rules)).history:
         # The first lines in time can be anywhere in the file.
-        history = replace(history, steps=history.steps[: limit + 1])
-        report = report_of(follower_for(header, rules, keep_going=True).follow_all(history))
-    elif header.missing:
-        report = report_of(follower_for(header, rules, keep_going=True).follow_all(first))
+        every = prepare(header, [*first, *rest], rules)
+        kept = {*map(id, islice(every.lines, limit + 1))}
+        trace = prepare(
+            header,
+            [line for line in (every.history or trace.history).lines if id(line) in kept],
+            rules,
+        )
+    if trace.history or header.missing:
+        report = full_report(trace, keep_going=True, has_delay=False)
+    first = list(trace.lines)
     return incident_in_run(header, first, rules, report, limit)
 
 
@@ -278,7 +285,7 @@ def _state_at_write(
                 )
             else:
                 pinned.append(line)
-        if follower_for(header, rules).follow_all(Run(pinned)).kind is VerdictKind.CONFORMS:
+        if follower_for(header, rules).follow_all(pinned).kind is VerdictKind.CONFORMS:
             return state
     return None
 

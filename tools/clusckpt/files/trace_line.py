@@ -39,6 +39,7 @@ from clusckpt.files.trace_checks import (
     length_faults,
     observation_faults,
 )
+from clusckpt_model.logs.moments import orders_by_time
 from clusckpt_model.registry import content_fits_everywhere, value_of
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
@@ -137,11 +138,6 @@ def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNam
         raise source.refusal(("returned",), Fault(problem, "no status", 'remove "returned"'))
     at, done = times_of(moment, source)
     return TraceLine(number, event, returned, observed, at, moment.clock, moment.extra, done)
-
-
-def orders_by_time(line: TraceLine) -> bool:
-    """Return whether a line makes the times alone decide the order of its trace."""
-    return line.done is not None or isinstance(line.event, RunEvent)
 
 
 def is_extended(line: TraceLine) -> bool:

@@ -3,11 +3,11 @@
 A *run* is a sequence of steps of the model. A trace conforms if some run explains every line.
 The packages are the stages, and each imports only earlier ones:
 
-1. `preparation` rewrites the lines as plain events.
-2. `ordering` proposes an order for calls that overlap.
+1. `preparation` turns the lines into a `PreparedTrace`, once.
+2. `ordering` searches the guards of `clusckpt_model.logs` for a run, if the calls have times.
 3. `following` applies each line to every possible state, and rejects a line that leaves none.
 4. `blame` chooses the rule that a rejected line violates.
-5. `decision` runs those stages under a policy, and gives the verdict.
+5. `decision` runs those stages one after the other, and gives the verdict.
 6. `explanation` shortens a violating trace, and finds what a pass has tested.
 
 `common` and `verdict` have the types that they share. `evidence` compares the choices of an
@@ -16,8 +16,8 @@ ambiguity with a trace, and `api` has the wrappers that `clusckpt` exports.
 To see how `check --strict` rejects docs/examples/lost-change.jsonl, read these in turn:
 `decision.whole_trace.decide`, `decision.passes.take_passes`, `BaseFollower.follow_all` in
 `following.follower`, `LineApplier.result` in `following.factored.states`, `Diagnosis.rejection`
-beside it, `following.rejection.wrong_observation`, and `blame.violations.report_of`. Each subclass
-of the follower wraps `_follow` and `_apply`; `following` has a table of them.
+beside it, `following.rejection.wrong_observation`, and `blame.violations.report_of`. For a timed
+log, read `decision.histories` after `take_passes`.
 
 Other packages import only from this package and its direct members, never from their modules.
 `replay` checks a trace under one reading, and `judge` under several:

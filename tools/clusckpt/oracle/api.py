@@ -18,17 +18,17 @@ from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import closest, invalid
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import header_of
-from clusckpt.files.trace_line import LINE_CALLS, event_of, is_extended, line_of, orders_by_time
+from clusckpt.files.trace_line import LINE_CALLS, event_of, is_extended, line_of
 from clusckpt.oracle.common.policy import Policy, is_settled, rulebook_for
 from clusckpt.oracle.decision.judgement import replay as unchecked_replay
 from clusckpt.oracle.decision.live import LiveCheck
-from clusckpt.oracle.decision.passes import counted_report
-from clusckpt.oracle.following.factory import follower_for_any_rules, is_standard
-from clusckpt.oracle.preparation.capture_delay import with_stated_delay
-from clusckpt.oracle.preparation.history import history_of
+from clusckpt.oracle.decision.passes import full_report
+from clusckpt.oracle.following.factory import is_standard
+from clusckpt.oracle.preparation.prepared_trace import prepare
 from clusckpt.oracle.preparation.refused_writes import without_refused_writes
 from clusckpt.oracle.verdict import Report
 from clusckpt_model.initial import initial_state as unchecked_state
+from clusckpt_model.logs.moments import orders_by_time
 from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt_model.rules import rulebook as unchecked_rulebook
 from clusckpt_model.state import PENDING, ClusterState
@@ -195,8 +195,7 @@ def _replay_own_clauses(
             return report
         lines = chain(first, again)
     every = tuple(without_refused_writes(header, tuple(lines)))
-    timed = with_stated_delay(header, history_of(header, every) or every)
-    return counted_report(follower_for_any_rules(header, rules), timed)
+    return full_report(prepare(header, every, rules))
 
 
 def rulebook(reading: Reading) -> Rulebook:

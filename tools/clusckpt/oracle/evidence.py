@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from clusckpt.oracle.common.policy import is_from_system, with_choice
-from clusckpt.oracle.following.factory import follower_for
+from clusckpt.oracle.decision.passes import full_report
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.rules import Rulebook, rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
@@ -48,10 +49,11 @@ def evidence(
     >>> str(found.ambiguity), sorted(found.refuted)
     ('A43', ['since-2008'])
     """
-    kind, asked = record_ambiguities(lambda rules: _verdict(trace, rules), reading)
+    prepared = prepare(trace.header, trace.lines, rulebook(reading))
+    kind, asked = record_ambiguities(lambda rules: _verdict(prepared, rules), reading)
     if kind is not VerdictKind.CONFORMS:
         return
-    known = [(reading, kind), *((other, _verdict(trace, rulebook(other))) for other in built_in)]
+    known = [(reading, kind), *((other, _verdict(prepared, rulebook(other))) for other in built_in)]
     for ambiguity, record in AMBIGUITIES.items():
         if ambiguity not in asked:
             continue
@@ -59,7 +61,7 @@ def evidence(
         for name in (choice.name for choice in record.choices):
             kinds = {kind for other, kind in known if other[ambiguity] == name}
             if VerdictKind.CONFORMS not in kinds:
-                kinds.add(_verdict(trace, rulebook(with_choice(reading, ambiguity, name))))
+                kinds.add(_verdict(prepared, rulebook(with_choice(reading, ambiguity, name))))
             if VerdictKind.CONFORMS in kinds:
                 supported.add(name)
             elif VerdictKind.UNDECIDED not in kinds:
@@ -85,7 +87,7 @@ def record_ambiguities(
     return answer, tuple(choices)
 
 
-def _verdict(trace: Trace, rules: Rulebook) -> VerdictKind:
+def _verdict(trace: PreparedTrace, rules: Rulebook) -> VerdictKind:
     if is_from_system(trace.header):
         rules = replace(rules, of_product=True)
-    return follower_for(trace.header, rules).follow_all(trace.lines).kind
+    return full_report(trace.under(rules), has_delay=False).kind

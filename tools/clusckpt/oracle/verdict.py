@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
 
-from clusckpt.oracle.common.steps import Run, Step, reordered_stretches
+from clusckpt.oracle.common.steps import Step, reordered_stretches
 from clusckpt_model.names import Folded
 from clusckpt_model.registry import RegistryKey
 from clusckpt_model.rules import Part
@@ -128,7 +128,7 @@ class Report:
     decisive: str = ""
     assumed: tuple[Assumption, ...] = ()
     order: tuple[tuple[int, ...], ...] = ()
-    run: Run | None = field(default=None, compare=False, repr=False)
+    run: Sequence[TraceLine] | None = field(default=None, compare=False, repr=False)
     accepted: int = field(default=0, compare=False, repr=False)
 
     def of_run(self, steps: Sequence[TraceLine]) -> "Report":
@@ -149,7 +149,7 @@ class Report:
             ),
             # A line takes its place with its last step: the death before a start can be long ago.
             order=tuple(reordered_stretches([*dict.fromkeys(reversed(numbers))][::-1])),
-            run=Run(steps),
+            run=steps,
             accepted=self.explained,
         )
 

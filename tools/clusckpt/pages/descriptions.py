@@ -13,6 +13,7 @@ from clusckpt.oracle.decision import LOG_MISSING_EVENTS
 from clusckpt.oracle.explanation import describe_observation
 from clusckpt.oracle.verdict import OtherRule, Slice, status_name
 from clusckpt.pages.abbreviation import around_difference, without_middle
+from clusckpt_model.logs.moments import Part
 from clusckpt_model.registry import describe_value
 from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.formats import events
@@ -136,6 +137,9 @@ def describe_step(line: TraceLine) -> str:
         return f"{type(call).__name__} returns"
     if line.variant and line.source.returned == UNKNOWN and not line.opens:
         return f"Without effect: {describe_event(call)}"
+    is_request = call.traits.origin == "request" and not isinstance(call, events.RunEvent)
+    if is_request and isinstance(line.event, events.Observe) and line.moment.part is Part.EFFECT:
+        return f"Accepted: {describe_event(call)}"  # Later steps carry it out.
     return _origin(line) + describe_event(line.event)
 
 

@@ -115,7 +115,7 @@ def _overlaps(lines: Sequence[TraceLine], index: int) -> tuple[int, int]:
 
 def _may_happen_during(step: Step, call: Step) -> bool:
     """A longer call around this one does not count, or a short write would look as long."""
-    is_around = step.begin < call.begin and call.end < step.end
+    is_around = step.moment.begin < call.moment.begin and call.moment.end < step.moment.end
     return not (is_around or precedes(step, call) or precedes(call, step))
 
 

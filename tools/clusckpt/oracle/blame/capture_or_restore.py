@@ -105,10 +105,17 @@ class WrongKey:
             # No restore is due here, but data that exists elsewhere shows one.
             is_restored = (has_started and self._is_stored()) or any(self._nodes_with_wrong_data())
             return (_RESTORE, None) if is_restored else self._registry(or_restore=may_hide_restore)
-        if has_started and self._may_come_from_restore():
+        if has_started and (self._may_come_from_restore() or self._completes_a_start()):
             rule, other = self._after_restore()
             return rule, other or OtherRule(RuleID.LOCAL_REGISTRY, self._after_each_change())
         return self._registry(or_restore=has_started)
+
+    def _completes_a_start(self) -> bool:
+        """Return whether the line ends a start in which the key was restored, and then written."""
+        name = fold(getattr(self._event, "resource", ""))
+        states = (old.state.resources.get(name) for old in self._before)
+        was_pending = any(own and own.state is ResourceState.ONLINE_PENDING for own in states)
+        return was_pending and is_online_trigger(self._event) and _RESTORE in self._changes
 
     def _registry(self, *, or_restore: bool) -> Blame:
         other = OtherRule(_RESTORE, self._after_each_change()) if or_restore else None
@@ -200,7 +207,9 @@ class WrongKey:
         ]
         if not unseen:
             return _RESTORE, None
-        _, capture, name, entry = max(unseen, key=lambda found: found[0])
+        # Of several instances that share the key, the one that starts here has restored it last.
+        starts = fold(getattr(self._event, "resource", ""))
+        _, capture, name, entry = max(unseen, key=lambda found: (found[2] == starts, found[0]))
         # A save at offline only completes a missed capture, but an add makes its own copy.
         if capture is RuleID.KB_SAVE_AT_OFFLINE and self._has_changed_online(entry):
             capture = RuleID.CAPTURE_ONLINE

@@ -105,7 +105,11 @@ def rule_of_mismatch(
     request_rule = _REQUEST_RULES.get(type(event))
     if mismatch.part is Part.STATE and mismatch.got != _ONLINE and request_rule is not None:
         return request_rule
-    if event and is_online_trigger(event) and (removal := rule_of_removal(provenance, mismatch)):
+    if (
+        event
+        and is_online_trigger(event)
+        and (removal := rule_of_removal(provenance, mismatch, event))
+    ):
         return removal
     rules = changes_at(provenance, mismatch.part, mismatch.subject, mismatch.where)
     if not rules:
@@ -117,18 +121,27 @@ def rule_of_mismatch(
     return rules[-1]
 
 
-def rule_of_removal(provenance: Provenance, mismatch: Mismatch) -> RuleID | None:
-    """Return the rule of a delete code, if it removed the checkpoint of a node's key or container.
+def rule_of_removal(
+    provenance: Provenance, mismatch: Mismatch, event: events.Event
+) -> RuleID | None:
+    """Return the rule of a deletion, if it removed the checkpoint of a node's key or container.
 
     If such data is wrong after a start, the removed checkpoint was still restored. That does not
     follow if the checkpoint was added again, or another one has been restored there since.
+    The deletion of a whole resource counts only for the start of its namesake.
     """
+    starting = fold(getattr(event, "resource", ""))
     removals = [
         (moment, rule)
-        for (part, _, name), entries in provenance.latest.items()
+        for (part, subject, name), entries in provenance.latest.items()
         for moment, rule in entries[-1:]
-        if part is Part.COPY and _REMOVAL_RULES.get(mismatch.part) is rule
-        if isinstance(name, CheckpointName) and _covers(name, mismatch.where)
+        if part is Part.COPY and mismatch.part in _REMOVAL_RULES
+        if (subject == starting and rule is RuleID.DELETED_WITH_RESOURCE)
+        or (
+            rule is _REMOVAL_RULES[mismatch.part]
+            and isinstance(name, CheckpointName)
+            and _covers(name, mismatch.where)
+        )
     ]
     if not removals:
         return None

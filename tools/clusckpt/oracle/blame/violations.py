@@ -31,7 +31,7 @@ from clusckpt.oracle.verdict import (
 )
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Part
-from clusckpt_spec.formats.events import KeyEvent, Stopped
+from clusckpt_spec.formats.events import KeyEvent
 from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.register import RuleID
 
@@ -74,16 +74,19 @@ def _blame(rejection: Rejection) -> Blame:
         rule, or_else = _blame_mismatch(before, after[0], mismatch, line, rejection.earlier)
         if mismatch.part is Part.COPY and rule in CAPTURE_RULES:
             or_else = restore_behind_copy(before, after[0], [mismatch, *rejection.mismatches], line)
+        if isinstance(line, Step) and line.shows_offline_change and rule in _LESS_SPECIFIC:
+            return RuleID.OFFLINE_OVERWRITTEN, None
         return rule, or_else
     if rejection.is_about_status:
         if isinstance(line.event, KeyEvent):
             return blame_for_key_status(after, line.event)
         return min(candidate.outcome.rule for candidate in after if candidate.outcome), None
-    if isinstance(line, Step) and line.overlap:
-        is_stop = line.source and isinstance(line.source.event, Stopped)
-        return RuleID.OFFLINE_STATES if is_stop else RuleID.MOVE_GROUP, None
+    if isinstance(line, Step) and line.broken:
+        return line.broken.rule, None
     return rule_of_impossible_event(line.event), None
 
+
+_LESS_SPECIFIC: Final = (RuleID.LOCAL_REGISTRY, RuleID.RESTORE_BEFORE_ONLINE)
 
 _START_RULES: Final = (RuleID.ONLINE_STATES, RuleID.MOVE_GROUP, RuleID.FAILOVER)
 
@@ -113,7 +116,7 @@ def _blame_mismatch(
         rule = event_rule
     if rule is None and mismatch.part is Part.REGISTRY:
         is_start = event_rule in _START_RULES or is_online_trigger(line.event)
-        if is_start and (removal := rule_of_removal(candidate.provenance, mismatch)):
+        if is_start and (removal := rule_of_removal(candidate.provenance, mismatch, line.event)):
             return removal, None
         return WrongKey(before, candidate, mismatch, line).blame(was_right=was_right)
     rule = rule or rule_of_mismatch(candidate.provenance, mismatch, line.event)

@@ -22,7 +22,7 @@ from clusckpt.oracle.common.policy import (
     tolerant_rulebook,
     with_choice,
 )
-from clusckpt.oracle.common.steps import Run, Step, is_planned, precedes
+from clusckpt.oracle.common.steps import Step, is_planned, precedes
 
 __all__ = [
     "BASE_UNITS",
@@ -30,7 +30,6 @@ __all__ = [
     "OutOfWork",
     "Policy",
     "Progress",
-    "Run",
     "Step",
     "TooManyCandidates",
     "default_budget",

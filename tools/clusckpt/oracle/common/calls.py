@@ -5,7 +5,7 @@ from clusckpt_model.names import Folded, fold
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import Event
-from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 
 
 def resource_of(event: Event) -> Folded:
@@ -26,4 +26,5 @@ def is_online_trigger(event: events.Event | type[events.Event]) -> bool:
 def call_failed(line: TraceLine) -> bool:
     """Return whether a line's call returned an error, so that nothing should have changed."""
     succeeded = (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING)
-    return line.returned is not None and status_number(line.returned) not in succeeded
+    returned = line.returned
+    return returned is not None and returned != UNKNOWN and status_number(returned) not in succeeded

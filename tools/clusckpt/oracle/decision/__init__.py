@@ -3,16 +3,18 @@
 Start with `decide` in `whole_trace`. It takes the `passes`: the ordinary run, and if that fails
 the full search. If both reject the trace, it tries the `open_choices`. If only the full search
 accepts it, `causes` names the assumption that the verdict needs, and `advice` what to log.
+`histories` combines the search of the guards with the model, for calls that have times.
 `live` follows a running system, and hands a rejection to `decide`. `own_choices` keeps the open
 choices of such a system consistent over many traces.
 """
 
 from clusckpt.oracle.decision import causes
 from clusckpt.oracle.decision.advice import LOG_MISSING_EVENTS, crash_after_stop
+from clusckpt.oracle.decision.judgement import judge_prepared
 from clusckpt.oracle.decision.live import LiveCheck, Reconsider
 from clusckpt.oracle.decision.open_choices import Unspecified, count_checkpoints, failure_of
 from clusckpt.oracle.decision.own_choices import OwnChoices
-from clusckpt.oracle.decision.passes import Findings
+from clusckpt.oracle.decision.passes import Findings, full_report
 from clusckpt.oracle.decision.whole_trace import BudgetedLines, Decision, decide
 
 __all__ = [
@@ -29,4 +31,6 @@ __all__ = [
     "crash_after_stop",
     "decide",
     "failure_of",
+    "full_report",
+    "judge_prepared",
 ]

@@ -15,13 +15,10 @@ from clusckpt.files.messages import quoted
 from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.partial_order import ONLINE
-from clusckpt.oracle.common.steps import Run, Step
+from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.explicit.logged_failures import RESTORE_FAILED
-from clusckpt.oracle.following.ordinary.follower import TraceUnderRules, longest_delay
-from clusckpt.oracle.ordering.plan import solutions_at
-from clusckpt.oracle.ordering.stays import Semantics
-from clusckpt.oracle.preparation.history import History
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import Report
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Part
@@ -48,7 +45,7 @@ class Gaps:
             the stop as pending, so that its status cannot settle that.
     """
 
-    def __init__(self, trace: TraceUnderRules) -> None:
+    def __init__(self, trace: PreparedTrace) -> None:
         """Read the lines."""
         self._trace, cluster = trace, trace.header.cluster
         self.states: dict[str, list[int]] = defaultdict(list)
@@ -164,10 +161,7 @@ class Gaps:
 
 
 def _recorded(lines: Iterable[TraceLine]) -> Iterator[TraceLine]:
-    """Yield the lines as they are in the file, without the steps and events that they imply."""
-    if isinstance(lines, History | Run):
-        sources = (step.source or step if isinstance(step, Step) else step for step in lines)
-        lines = sorted(sources, key=lambda line: line.number)
+    """Yield the lines as they are in the file, without the events that they imply."""
     for _, same in groupby(lines, key=lambda line: line.number):
         first, *implied = same
         observed = next(filter(None, (line.observed for line in (first, *implied))), None)
@@ -188,28 +182,14 @@ def _lines(numbers: Collection[int]) -> str:
     return f"line{'s' * (len(ordered) > 1)} {', '.join(ranges)}"
 
 
-def crash_after_stop(trace: TraceUnderRules, report: Report) -> list[str]:
+def crash_after_stop(search: GuardSearch | None, report: Report) -> list[str]:
     """Return advice if a wrong start is allowed had a node crashed during the previous stop."""
-    history, start = trace.lines, report.violating_step
-    if not (isinstance(history, History) and report.run and start and start.node):
+    start, wrong = report.violating_step, report.violations[0].mismatch
+    is_data = wrong is not None and wrong.part is Part.REGISTRY
+    stop = search.stop_that_a_crash_excuses(start) if search and start and is_data else None
+    if not (start and stop and isinstance(stop.event, events.Stopped)):
         return []
-    wrong = report.violations[0].mismatch
-    if wrong is None or wrong.part is not Part.REGISTRY:
-        return []
-    name = resource_of(start.event)
-    own = (s for s in reversed(report.run[: report.accepted]) if resource_of(s.event) == name)
-    stop = next((step for step in own if not isinstance(step.event, events.DllOffline)), None)
-    if not (
-        isinstance(stop, Step) and stop.source and isinstance(stop.source.event, events.Stopped)
-    ):
-        return []
-    death = structs.replace(stop, event=events.Died(name), returned=None)
-    other = History(history.header, [death if s.rank == stop.rank else s for s in history.steps])
-    semantics = Semantics(trace.rules, longest_delay(trace.header))
-    solutions = solutions_at(history, semantics, start, other)
-    if not (solutions and all(start.rank in found.placed for found in solutions)):
-        return []
-    node = stop.source.event.node
+    node = stop.event.node
     line = f'{{"call": "NodeCrash", "node": {quoted(node)}, "at": TIME}}'
     advice = (
         f"line {start.number} is allowed if {node} crashed after Stopped (line {stop.number}) and "

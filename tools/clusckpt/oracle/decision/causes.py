@@ -15,11 +15,11 @@ from typing import Final
 from msgspec import structs
 
 from clusckpt.oracle.common.budget import BASE_UNITS, OutOfWork, spend, work_budget
-from clusckpt.oracle.common.steps import Run
-from clusckpt.oracle.decision.advice import Gaps
-from clusckpt.oracle.decision.passes import ordinary_report
-from clusckpt.oracle.following.ordinary.follower import TraceUnderRules
+from clusckpt.oracle.decision.advice import NOTHING, Gaps
+from clusckpt.oracle.decision.histories import GuardSearch
+from clusckpt.oracle.decision.passes import Findings, ordinary_report
 from clusckpt.oracle.preparation.accepted_run import accepted_lines
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, capture_seconds
 from clusckpt.oracle.preparation.resource_failures import is_failure
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_model.names import Folded, fold
@@ -44,7 +44,7 @@ def finding(report: Report) -> str:
 
 
 def assumptions(
-    trace: TraceUnderRules, ordinary: Report, accepted: Report, logged: Sequence[AssumptionRecord]
+    trace: PreparedTrace, ordinary: Report, accepted: Report, logged: Sequence[AssumptionRecord]
 ) -> list[AssumptionRecord]:
     """Return the assumptions under which a trace conforms, although it is no ordinary run.
 
@@ -57,7 +57,9 @@ def assumptions(
     named = None
     if ordinary.violation:
         lines = accepted_lines(trace.lines, accepted)
-        named = _named_within_budget(trace, lines, None if logged or accepted.run else ordinary)
+        named = _named_within_budget(
+            trace, lines, ordinary, is_rewritten=bool(logged or accepted.run)
+        )
     if named is None or ordinary.violation is None:
         return [*_with_advice(trace, logged), unnamed(trace, ordinary)]
     if logged:
@@ -68,13 +70,13 @@ def assumptions(
 
 
 def _with_advice(
-    trace: TraceUnderRules, records: Sequence[AssumptionRecord]
+    trace: PreparedTrace, records: Sequence[AssumptionRecord]
 ) -> list[AssumptionRecord]:
     advice = str(Gaps(trace)) if records else ""
     return [structs.replace(record, decisive=advice) for record in records]
 
 
-def unnamed(trace: TraceUnderRules, ordinary: Report) -> AssumptionRecord:
+def unnamed(trace: PreparedTrace, ordinary: Report) -> AssumptionRecord:
     """Return the assumption for a cause that was not found."""
     violation, advice = ordinary.violation, str(Gaps(trace))
     if violation is None:
@@ -90,24 +92,36 @@ def unnamed(trace: TraceUnderRules, ordinary: Report) -> AssumptionRecord:
     return _otherwise(AssumptionRecord("unusual run", violation.line, text, advice), ordinary)
 
 
-def suggestion(trace: TraceUnderRules, ordinary: Report) -> str:
+def suggestion(found: Findings) -> str:
     """Say what would explain the violation of a strict check, or return "" if nothing is found."""
+    trace, ordinary = found.trace, found.ordinary
+    if trace.history and found.search and found.is_refuted:
+        if found.search.holds_for_every_run and not found.search.needs_deadlines:
+            return ""
+        lenient = replace(trace, header=structs.replace(trace.header, capture_delay=None))
+        if GuardSearch(lenient, trace.history, is_ordinary=False).refuted_line:
+            return ""
     named = _named_within_budget(
-        trace, ordinary.run or trace.lines, None if ordinary.run else ordinary
+        trace, ordinary.run or trace.lines, ordinary, is_rewritten=bool(ordinary.run)
     )
     if not named:
         return ""
     causes = ", and ".join(record.text.partition(_OTHERWISE)[0] for record in named)
-    return f"the trace is allowed if {causes}; to decide, record {Gaps(trace)}"
+    gaps = str(Gaps(trace))
+    return f"the trace is allowed if {causes}" + f"; to decide, record {gaps}" * (gaps != NOTHING)
 
 
 def _named_within_budget(
-    trace: TraceUnderRules, lines: Iterable[TraceLine], report: Report | None
+    trace: PreparedTrace, lines: Iterable[TraceLine], ordinary: Report, *, is_rewritten: bool
 ) -> list[AssumptionRecord] | None:
     first = list(islice(lines, MAX_LINES + 1))
     if len(first) <= MAX_LINES:
         with suppress(OutOfWork), work_budget(BASE_UNITS // 4):
-            return _named(replace(trace, lines=Run(first)), report)
+            if trace.history and trace.history.is_timed and not trace.header.missing:
+                return _named(trace, ordinary)
+            return _named(
+                replace(trace, lines=first, history=None), None if is_rewritten else ordinary
+            )
     return None
 
 
@@ -119,11 +133,11 @@ def _otherwise(record: AssumptionRecord, ordinary: Report) -> AssumptionRecord:
 class _Cause:
     """A run with one more exception, and the assumption that describes it, without advice."""
 
-    trace: TraceUnderRules
+    trace: PreparedTrace
     record: AssumptionRecord
 
 
-def _named(trace: TraceUnderRules, report: Report | None) -> list[AssumptionRecord] | None:
+def _named(trace: PreparedTrace, report: Report | None) -> list[AssumptionRecord] | None:
     """Add one exception for each violation. Return None unless the trace conforms in the end."""
     report, found = report or _report(trace), list[AssumptionRecord]()
     while report.violation is not None and len(found) < MAX_CAUSES:
@@ -135,7 +149,7 @@ def _named(trace: TraceUnderRules, report: Report | None) -> list[AssumptionReco
     return found if report.kind is VerdictKind.CONFORMS else None
 
 
-def _report(trace: TraceUnderRules) -> Report:
+def _report(trace: PreparedTrace) -> Report:
     spend(sum(20 for _ in trace.lines))  # A follower defers writes, which costs it nothing.
     return ordinary_report(trace)
 
@@ -143,7 +157,7 @@ def _report(trace: TraceUnderRules) -> Report:
 class _CauseFinder:
     """Finds exceptions with which the ordinary run gets past one violation."""
 
-    def __init__(self, trace: TraceUnderRules, violation: Violation) -> None:
+    def __init__(self, trace: PreparedTrace, violation: Violation) -> None:
         self._trace, self._violation, self._lines = trace, violation, list(trace.lines)
         self._end = max(i for i, line in enumerate(self._lines) if line.number == violation.line)
         self._earlier = self._lines[: self._end + 1]
@@ -186,7 +200,7 @@ class _CauseFinder:
     def _shown_delay(self) -> float:
         """Return the longest delay that the ordinary run still rejects, of the obvious ones."""
         times = [line.at for line in self._earlier if line.at is not None][-_RECENT_TIMES:]
-        bound = self._trace.capture_seconds
+        bound = capture_seconds(self._trace.header)
         for gap in sorted((later - earlier for earlier, later in pairwise(times)), reverse=True)[
             :2
         ]:

@@ -7,10 +7,11 @@ from typing import Final
 
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.policy import rulebook_for
-from clusckpt.oracle.following.factory import follower_for, follower_for_any_rules
-from clusckpt.oracle.preparation.history import history_of
+from clusckpt.oracle.decision.passes import full_report
+from clusckpt.oracle.following.factory import follower_for
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
 from clusckpt.oracle.verdict import Report, VerdictKind
-from clusckpt_model.rules import Rulebook
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
@@ -133,39 +134,39 @@ def judge(
         deciding: the readings that determine the combined verdict.
         keep_going: whether to continue after the first violation.
     """
-    rulebooks = [rulebook_for(header, reading) for reading in readings]
-    reports = reports_by_reading(header, lines, rulebooks, keep_going=keep_going)
+    trace = prepare(header, lines, WINDOWS_OBSERVED_RULES)
+    return judge_prepared(trace, readings, deciding, keep_going=keep_going)
+
+
+def judge_prepared(
+    trace: PreparedTrace,
+    readings: Sequence[Reading],
+    deciding: Sequence[Reading] = WINDOWS_READINGS,
+    *,
+    keep_going: bool = False,
+) -> Judgement:
+    """Like `judge`, for a trace that has been prepared."""
+    traces = [trace.under(rulebook_for(trace.header, reading)) for reading in readings]
+    reports = reports_by_reading(traces, keep_going=keep_going)
     return Judgement(
         reports, tuple(reading.name for reading in deciding if reading.name in reports)
     )
 
 
 def reports_by_reading(
-    header: Header,
-    lines: Iterable[TraceLine],
-    rulebooks: Iterable[Rulebook],
-    *,
-    keep_going: bool = False,
+    traces: Sequence[PreparedTrace], *, keep_going: bool = False
 ) -> dict[str, Report]:
-    """Return the report under each reading, by name. The lines are read once.
-
-    Args:
-        header: the cluster at the start.
-        lines: the events with their statuses and observations, read only as far as needed.
-        rulebooks: the rulebooks of the readings to check the trace under.
-        keep_going: whether to continue after the first violation.
-    """
-    followers = {
-        rules.reading.name: follower_for(header, rules, keep_going=keep_going)
-        for rules in rulebooks
-    }
-    history = history_of(header, lines)
-    if history or len(followers) == 1:
+    """Return the report on one trace under each of some readings. The lines are read once."""
+    if len(traces) <= 1 or traces[0].history:
         return {
-            name: report_of(follower.follow_all(history or lines))
-            for name, follower in followers.items()
+            trace.rules.reading.name: full_report(trace, keep_going=keep_going, has_delay=False)
+            for trace in traces
         }
-    for line in lines if followers else ():
+    followers = {
+        trace.rules.reading.name: follower_for(trace.header, trace.rules, keep_going=keep_going)
+        for trace in traces
+    }
+    for line in traces[0].lines:
         for follower in followers.values():
             follower.follow(line)
         if all(follower.has_ended for follower in followers.values()):
@@ -175,4 +176,4 @@ def reports_by_reading(
 
 def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Report:
     """Check a trace until its end, its first violation, or a limit that leaves it undecided."""
-    return report_of(follower_for_any_rules(header, rules).follow_all(lines))
+    return full_report(prepare(header, lines, rules), has_delay=False)

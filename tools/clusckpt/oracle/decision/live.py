@@ -11,6 +11,7 @@ from clusckpt.oracle.common.policy import Policy
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind
 from clusckpt.oracle.decision.whole_trace import BudgetedLines, Decision, decide, decide_rejected
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
+from clusckpt.oracle.preparation.prepared_trace import prepare
 from clusckpt.oracle.preparation.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.preparation.resource_failures import WithImpliedFailures
 from clusckpt.oracle.preparation.whole_keys import ValueNames
@@ -139,7 +140,9 @@ class LiveCheck:
             if found.kind is JudgementKind.CONFORMS:
                 return found
             if policy.budget is None:  # They have done the whole of the full search.
-                return decide_rejected(self.header, self.lines, policy, found)
+                return decide_rejected(
+                    prepare(self.header, self.lines, policy.rulebooks[0]), policy, found
+                )
         decided = self.decision.judgement
         # Running out of work does not undo a violation that was found.
         return found if decided.kind is JudgementKind.UNDECIDED and self.is_rejected else decided

@@ -15,13 +15,13 @@ from typing import Final
 
 from clusckpt.oracle.common.budget import is_out_of_work
 from clusckpt.oracle.common.policy import rulebook_for, system_header, varied, with_choice
+from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind, OpenChoice
-from clusckpt.oracle.decision.passes import binds_every_run, ordinary_report, take_passes
+from clusckpt.oracle.decision.passes import ordinary_report, take_passes
 from clusckpt.oracle.decision.situations import relevant_ambiguities
-from clusckpt.oracle.following.ordinary.follower import Exceptions, TraceUnderRules
-from clusckpt.oracle.preparation.history import history_of
+from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace, prepare
 from clusckpt.oracle.verdict import Report, RuleBroken, VerdictKind
-from clusckpt_model.rules import Part, Rulebook
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Part, Rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import ClusterResourceControl
@@ -111,13 +111,23 @@ def with_open_choices(
     if judgement.kind is not JudgementKind.VIOLATES:
         return judgement
     lines = tuple(lines) if isinstance(lines, Iterator) else lines
-    lines = history_of(header, lines) or lines
+    return try_open_choices(
+        judgement, prepare(header, lines, WINDOWS_OBSERVED_RULES), readings, settled
+    )
+
+
+def try_open_choices(
+    judgement: Judgement, trace: PreparedTrace, readings: Sequence[Reading], settled: Container[str]
+) -> Judgement:
+    """Like `with_open_choices`, for a trace that has been prepared."""
+    if judgement.kind is not JudgementKind.VIOLATES:
+        return judgement
     reports, all_tried = dict(judgement.reports), True
     rejecting = [reading for reading in readings if reading.name in reports]
     for reading in sorted(rejecting, key=lambda reading: -reports[reading.name].explained):
-        rules, report = rulebook_for(header, reading), reports[reading.name]
-        search = ChoiceSearch(rules, partial(_test, header, lines, report), settled)
-        solutions = [*search.solutions(rules, conflict_of(header, lines, rules, report))]
+        rules, report = rulebook_for(trace.header, reading), reports[reading.name]
+        search = ChoiceSearch(rules, partial(_test, trace, report), settled)
+        solutions = [*search.solutions(rules, conflict_of(trace.under(rules), report))]
         if solutions:
             needed = (pair for other in solutions for pair in differences(other, rules))
             found = tuple(OpenChoice(reading.name, *pair) for pair in dict.fromkeys(needed))
@@ -154,12 +164,10 @@ class Conflict:
         return all(rules.reading[name] == choice for name, choice in self.choices.items())
 
 
-def conflict_of(
-    header: Header, lines: Iterable[TraceLine], rules: Rulebook, report: Report
-) -> Conflict:
+def conflict_of(trace: PreparedTrace, report: Report) -> Conflict:
     """Return the choices of a rulebook on which its violation may depend."""
-    names = relevant_ambiguities(header, lines, report)
-    return Conflict({name: rules.reading[name] for name in names}, report.explained)
+    names = relevant_ambiguities(trace, report)
+    return Conflict({name: trace.rules.reading[name] for name in names}, report.explained)
 
 
 def differences(rules: Rulebook, other: Rulebook) -> list[tuple[AmbiguityID, str]]:
@@ -219,34 +227,35 @@ class ChoiceSearch:
                 yield varied(self.base, with_choice(rules.reading, name, choice))
 
 
-def _test(
-    header: Header, lines: Iterable[TraceLine], first: Report, rules: Rulebook
-) -> Conflict | VerdictKind:
-    if binds_every_run(TraceUnderRules(header, lines, rules), first):
-        return conflict_of(header, lines, rules, first)
+def _test(given: PreparedTrace, first: Report, rules: Rulebook) -> Conflict | VerdictKind:
+    trace, line, step = given.under(rules), first.violations[0].line, first.violating_step
+    if trace.history and step and not trace.header.missing:
+        search = GuardSearch(trace, trace.history, is_ordinary=False)
+        if step.broken or search.refuted_line == line:
+            return conflict_of(trace, first)
     if is_out_of_work():
         return VerdictKind.UNDECIDED
-    report = trial(header, lines, rules, first.violations[0].line)
-    return conflict_of(header, lines, rules, report) if report.violation else report.kind
+    report = trial(trace, line)
+    return conflict_of(trace, report) if report.violation else report.kind
 
 
-def trial(header: Header, lines: Iterable[TraceLine], rules: Rulebook, line: int) -> Report:
+def trial(trace: PreparedTrace, line: int) -> Report:
     """Check a trace, which its reading rejects at a line, under a variant of that reading.
 
     If the variant's ordinary run rejects a registry tree at that line too, the cluster must not
     also be slow, because a choice and a slow cluster together can excuse a lost write. What is left
     then is a recovery from a logged failure that the trace does not show.
     """
-    trace = TraceUnderRules(header, lines, rules, Exceptions(failed_restores=True))
+    trace = replace(trace, exceptions=Exceptions(failed_restores=True))
     ordinary = ordinary_report(trace)
     violation = ordinary.violation
     if ordinary.kind is VerdictKind.CONFORMS:
         return ordinary
     mismatch = violation.mismatch if violation and violation.line == line else None
     if mismatch and mismatch.part is Part.REGISTRY:
-        if not any(isinstance(step.event, _FAILURE) for step in lines):
+        if not any(isinstance(step.event, _FAILURE) for step in trace.lines):
             return ordinary
-        trace = replace(trace, header=system_header(header))
+        trace = replace(trace, header=system_header(trace.header))
     return take_passes(trace, lambda _: nullcontext()).report
 
 

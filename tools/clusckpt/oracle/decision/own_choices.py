@@ -16,6 +16,7 @@ from clusckpt.oracle.decision.open_choices import (
     trial,
     undecided_by_choices,
 )
+from clusckpt.oracle.preparation.prepared_trace import prepare
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -62,6 +63,7 @@ class OwnChoices:
         If only an earlier trace stands in the way, the report's `decisive` says so.
         """
         header, lines, contradicted = trace.header, trace.lines, list[str]()
+        prepared = prepare(header, lines, rules)
 
         def test(other: Rulebook) -> Conflict | VerdictKind:
             known = next((c for c in self._contradictions if c.excludes(other)), None)
@@ -71,9 +73,9 @@ class OwnChoices:
             if is_slow and (conflict := next(self._earlier_conflicts(rules, other), None)):
                 return conflict
             with work_budget(default_budget(0, _SLOW_SHARE)) if is_slow else nullcontext():
-                result = trial(header, lines, other, lines[-1].number)
+                result = trial(prepared.under(other), lines[-1].number)
             if result.violation:
-                found = conflict_of(header, lines, other, result)
+                found = conflict_of(prepared.under(other), result)
                 if result.explained < report.explained and not known:  # It rejects a valid line.
                     lasting = Conflict(found.choices, 0).blaming(differences(other, rules))
                     self._contradictions.append(lasting)
@@ -84,7 +86,7 @@ class OwnChoices:
             return replace(conflict, explained=len(lines)) if conflict else result.kind
 
         search = ChoiceSearch(self._base, test, _NEVER_NEEDED)
-        for other in search.solutions(rules, conflict_of(header, lines, rules, report)):
+        for other in search.solutions(rules, conflict_of(prepared, report)):
             return other
         if not search.is_complete:
             return undecided_by_choices(report)
@@ -104,6 +106,6 @@ class OwnChoices:
                 other.reading.restores_all_or_nothing and self._is_large(trace.header.cluster)
             )
             if can_show and (report := self._replay(trace, other)).violation:
-                own = conflict_of(trace.header, trace.lines, other, report).choices
+                own = conflict_of(prepare(trace.header, trace.lines, other), report).choices
                 self._contradictions.append(Conflict(own, 0).blaming([*changed.items()]))
                 yield self._contradictions[-1]

@@ -12,26 +12,18 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from functools import partial
-from typing import Final
+from typing import Any, Final
 
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.policy import is_settled
-from clusckpt.oracle.common.steps import Run
-from clusckpt.oracle.following.factored.follower import ProductFollower
-from clusckpt.oracle.following.factory import FollowerFactory, follower_for
-from clusckpt.oracle.following.follower import Follower
-from clusckpt.oracle.following.ordinary.follower import (
-    OrdinaryFollower,
-    TraceUnderRules,
-    longest_delay,
-    position_of,
-)
+from clusckpt.oracle.decision.histories import GuardSearch, follow_history
+from clusckpt.oracle.following.factory import FollowerFactory, follower_for, follower_for_any_rules
+from clusckpt.oracle.following.follower import BaseFollower
+from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower, position_of
 from clusckpt.oracle.following.ordinary.unfinished import unfinished_work
-from clusckpt.oracle.ordering.plan import solutions_at
-from clusckpt.oracle.ordering.stays import Semantics
 from clusckpt.oracle.preparation.accepted_run import accepted_lines
 from clusckpt.oracle.preparation.capture_delay import with_stated_delay
-from clusckpt.oracle.preparation.history import History
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.preparation.resource_failures import recounted
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.rules import Rulebook
@@ -51,14 +43,16 @@ class Findings:
         ordinary: the report on the ordinary run.
         full: the report of the full pass, if it was needed.
         follower: what replays the lines as the pass that gave the verdict did.
+        search: for a history, the search of the guards for the ordinary run.
         may_guess, has_guessed: whether a pass may guess, and whether one did.
     """
 
-    trace: TraceUnderRules
+    trace: PreparedTrace
     is_strict: bool
     ordinary: Report
     full: Report | None = None
     follower: FollowerFactory = follower_for
+    search: GuardSearch | None = None
     may_guess: bool = True
     has_guessed: bool = False
 
@@ -68,12 +62,25 @@ class Findings:
         return self.full or self.ordinary
 
     @property
+    def is_refuted(self) -> bool:
+        """Whether the guards have shown that no order of a history has an ordinary run."""
+        return bool(self.ordinary.violation and self.search and self.search.refuted_line)
+
+    @property
+    def binds_every_run(self) -> bool:
+        """Whether that proof also holds for a slow cluster."""
+        header, search = self.trace.header, self.search
+        return bool(
+            self.is_refuted and search and not header.missing and search.holds_for_every_run
+        )
+
+    @property
     def lines(self) -> Iterable[TraceLine]:
         """The lines as the pass that gave the verdict followed them."""
         lines = self.report.run or self.trace.lines
         if self.full and not self.report.run:
             lines = with_stated_delay(self.trace.header, lines)
-        return Run(accepted_lines(lines, self.report)) if self.report.assumed else lines
+        return [*accepted_lines(lines, self.report)] if self.report.assumed else lines
 
 
 def _quick(found: Findings) -> None:
@@ -82,37 +89,51 @@ def _quick(found: Findings) -> None:
     ordinary = partial(OrdinaryFollower, exceptions=trace.exceptions, may_guess=found.may_guess)
 
     def create(header: Header, rules: Rulebook, *, keep_going: bool = False) -> OrdinaryFollower:
-        return ordinary(header, rules, keep_going=keep_going).without_snapshots()
+        follower = ordinary(header, rules, keep_going=keep_going)
+        return (
+            follower
+            if found.search and found.search.has_snapshots
+            else follower.without_snapshots()
+        )
 
-    follower = create(trace.header, trace.rules, keep_going=found.is_strict)
-    found.ordinary, found.follower = _report(follower, trace), create
-    found.has_guessed = follower.has_guessed
+    if trace.history:
+        found.search = GuardSearch(trace, trace.history, is_ordinary=True)
+    found.ordinary, found.follower = _ordinary_report(found, create, found.search), create
 
 
 def _with_look_ahead(found: Findings) -> None:
     """Follow it exactly, and hold back the work that later lines show to be unfinished."""
-    trace, quick = found.trace, found.ordinary
-    wrong = quick.violating_step
-    if quick.kind is VerdictKind.CONFORMS or (wrong and (wrong.is_refuted or wrong.overlap)):
+    trace, quick, history = found.trace, found.ordinary, found.trace.history
+    if quick.kind is VerdictKind.CONFORMS or found.is_refuted or (history and history.is_timed):
         return
+    lines = history.steps if history else trace.lines
     work = (
         {}
         if is_settled(trace.header)
-        else unfinished_work(trace.header.cluster, trace.lines, trace.rules)
+        else unfinished_work(trace.header.cluster, lines, trace.rules)
     )
-    if work and isinstance(trace.lines, History | Run):
-        steps = list(trace.lines)
-        work = {position_of(at, steps[at]) if at >= 0 else at: part for at, part in work.items()}
+    if isinstance(lines, Sequence):
+        work = {position_of(at, lines[at]) if at >= 0 else at: part for at, part in work.items()}
     if not work and (quick.kind is not VerdictKind.UNDECIDED or found.has_guessed):
         return
     create = partial(
         OrdinaryFollower, unfinished=work, exceptions=trace.exceptions, may_guess=found.may_guess
     )
-    follower = create(trace.header, trace.rules, keep_going=found.is_strict)
-    report = _report(follower, trace)
-    found.has_guessed |= follower.has_guessed
+    report = _ordinary_report(found, create, None)
     if report.explained >= quick.explained or (quick.violation and not report.violation):
         found.ordinary, found.follower = report, create
+
+
+def _ordinary_report(
+    found: Findings, create: Callable[..., OrdinaryFollower], search: GuardSearch | None
+) -> Report:
+    trace = found.trace
+    new = partial(create, trace.header, trace.rules, keep_going=found.is_strict)
+    if trace.history:
+        return report_of(follow_history(trace, trace.history, new, search))
+    report = counted_report(follower := new(), trace.lines)
+    found.has_guessed |= follower.has_guessed
+    return report
 
 
 def _without_guesses(found: Findings) -> None:
@@ -132,30 +153,39 @@ def _full(found: Findings) -> None:
     # have a blocked restore or a restart, which a class cannot log, so they assume nothing.
     is_ordinary = is_settled(trace.header) and all(line.at is None for line in trace.lines)
     found.is_strict &= not is_ordinary
-    if (found.is_strict and ordinary.violation) or binds_every_run(trace, ordinary):
+    if ordinary.violation and (found.is_strict or found.binds_every_run):
         return
-    lines = with_stated_delay(trace.header, trace.lines)
-    report = counted_report(follower_for(trace.header, trace.rules, keep_going=True), lines)
+    search = GuardSearch(trace, trace.history, is_ordinary=False) if trace.history else None
+    if (
+        search
+        and found.is_refuted
+        and found.search
+        and not trace.header.missing
+        and search.refuted_line == found.search.refuted_line
+    ):
+        return
+    report = full_report(trace, keep_going=True, search=search)
     if report.violation or not found.is_strict:
         found.full, found.follower = report, follower_for
     if is_ordinary:
         found.ordinary = report
 
 
-def binds_every_run(trace: TraceUnderRules, report: Report) -> bool:
-    """Return whether no order and no slow cluster can explain the first violation of a report."""
-    header, history, step = trace.header, trace.lines, report.violating_step
-    if header.missing or not (isinstance(history, History) and step):
-        return False
-    if step.overlap:
-        return True
-    semantics = Semantics(
-        trace.rules, None if header.capture_delay is None else longest_delay(header)
-    )
-    return step.is_refuted and any(
-        found.refuted and found.refuted.rank == step.rank
-        for found in solutions_at(history, semantics, step)
-    )
+def full_report(
+    trace: PreparedTrace,
+    *,
+    keep_going: bool = False,
+    search: GuardSearch | None = None,
+    has_delay: bool = True,
+) -> Report:
+    """Return the verdict on every run that the rules allow, in the current budget."""
+    new = partial(follower_for_any_rules, trace.header, trace.rules, keep_going=keep_going)
+    if history := trace.history:
+        search = search or GuardSearch(trace, history, is_ordinary=False)
+        return report_of(follow_history(trace, history, new, search, is_ordinary=False))
+    if not has_delay:
+        return report_of(new().follow_all(trace.lines))
+    return counted_report(new(), with_stated_delay(trace.header, trace.lines))
 
 
 _Pass = Callable[[Findings], None]
@@ -174,7 +204,7 @@ PASSES: Final[Sequence[tuple[float, Sequence[_Pass]]]] = (
 
 
 def take_passes(
-    trace: TraceUnderRules,
+    trace: PreparedTrace,
     budget: Callable[[float], AbstractContextManager[None]],
     *,
     is_strict: bool = False,
@@ -182,6 +212,7 @@ def take_passes(
 ) -> Findings:
     """Check a trace. `budget` limits the work inside a `with` block to a share of the default."""
     found = Findings(trace, is_strict, Report(trace.rules.reading.name, VerdictKind.UNDECIDED, 0))
+    found.may_guess = trace.history is None
     for share, group in passes:
         with budget(share):
             for take in group:
@@ -189,26 +220,20 @@ def take_passes(
     return found
 
 
-def ordinary_report(trace: TraceUnderRules) -> Report:
+def ordinary_report(trace: PreparedTrace) -> Report:
     """Return the verdict on the ordinary run up to its first violation, in the current budget."""
     return take_passes(trace, lambda _: nullcontext(), passes=PASSES[:1]).ordinary
 
 
-def _report(follower: OrdinaryFollower, trace: TraceUnderRules) -> Report:
-    return counted_report(follower, trace.lines)
-
-
-def counted_report(follower: Follower | ProductFollower, lines: Iterable[TraceLine]) -> Report:
+def counted_report(follower: BaseFollower[Any], lines: Iterable[TraceLine]) -> Report:
     """Return a follower's report, in which inserted lines are not counted."""
-    if isinstance(lines, History | Run):
-        return report_of(follower.follow_all(lines))
-    counted = _Counted(lines)
+    counted = CountedLines(lines)
     return counted.recounted(report_of(follower.follow_all(counted)))
 
 
-def shared_quick_pass(traces: Sequence[TraceUnderRules]) -> dict[str, Report]:
+def shared_quick_pass(traces: Sequence[PreparedTrace]) -> dict[str, Report]:
     """Take the quick pass under several rulebooks at once. Return the reports that conform."""
-    lines = _Counted(traces[0].lines)
+    lines = CountedLines(traces[0].lines)
     followers = [
         OrdinaryFollower(trace.header, trace.rules, may_guess=True).without_snapshots()
         for trace in traces
@@ -229,13 +254,14 @@ def shared_quick_pass(traces: Sequence[TraceUnderRules]) -> dict[str, Report]:
 
 
 @dataclass(slots=True)
-class _Counted:
+class CountedLines:
     """Lines that notice whether any was inserted, which saves a pass to count the others."""
 
     lines: Iterable[TraceLine]
     _has_insertions: bool = False
 
     def __iter__(self) -> Iterator[TraceLine]:
+        """Yield the lines."""
         number = None
         for line in self.lines:
             self._has_insertions |= line.number == number
@@ -243,4 +269,5 @@ class _Counted:
             yield line
 
     def recounted(self, report: Report) -> Report:
+        """Return a report in which the inserted lines are not counted."""
         return recounted(report, self.lines) if self._has_insertions else report

@@ -4,7 +4,7 @@ A choice may excuse a line only if the situation that it is about has occurred. 
 search for combinations of choices small: most violations have no such ambiguity, or one or two.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from itertools import product
 from typing import Final
 
@@ -12,7 +12,7 @@ from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt.oracle.common.policy import is_from_system
 from clusckpt.oracle.common.steps import Step
-from clusckpt.oracle.preparation.history import History
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded, fold, overlap
@@ -41,13 +41,13 @@ _LASTING: Final = (
 """Events after which an ambiguity can show at any later line."""
 
 
-def relevant_ambiguities(header: Header, lines: Iterable[TraceLine], report: Report) -> set[A]:
+def relevant_ambiguities(trace: PreparedTrace, report: Report) -> set[A]:
     """Return the ambiguities whose choice could change the first violation of a report."""
     violation, last_step = report.violation, report.violating_step
     if violation is None:
         return set()
-    places, found, unanswered, last = _Places(header), set[A](), set[A](), None
-    for line in lines:
+    places, found, unanswered, last = _Places(trace.header), set[A](), set[A](), None
+    for line in report.run or trace.lines:
         if not last_step and line.number > violation.line:
             break
         last, event = line, line.event
@@ -75,7 +75,7 @@ def relevant_ambiguities(header: Header, lines: Iterable[TraceLine], report: Rep
     if places.had_blocked_start:
         found |= {A.A25, A.A26, A.A28}
     # In a long history of instances, an optional overwrite at any moment would explain any loss.
-    is_busy = isinstance(lines, History) and not lines.is_simple and places.is_in_use(violation)
+    is_busy = trace.history and trace.history.is_crowded and places.is_in_use(violation)
     return found | {*(() if is_busy else places.early_restores(violation, seen))}
 
 

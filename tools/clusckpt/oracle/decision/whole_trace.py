@@ -11,24 +11,22 @@ from clusckpt.oracle.common.budget import BASE_LINES, Budget, Progress, default_
 from clusckpt.oracle.common.policy import Policy, is_from_system
 from clusckpt.oracle.decision import causes
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind, reports_by_reading
-from clusckpt.oracle.decision.open_choices import with_open_choices
+from clusckpt.oracle.decision.open_choices import try_open_choices
 from clusckpt.oracle.decision.passes import (
     ORDINARY_SHARE,
     PASSES,
+    CountedLines,
     Findings,
     shared_quick_pass,
     take_passes,
 )
-from clusckpt.oracle.following.ordinary.follower import TraceUnderRules
 from clusckpt.oracle.preparation.capture_delay import with_stated_delay
-from clusckpt.oracle.preparation.history import History, history_of
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
 from clusckpt.oracle.preparation.resource_failures import (
     WithImpliedFailures,
     assumed_failures,
-    recounted,
 )
 from clusckpt.oracle.verdict import Report, VerdictKind
-from clusckpt_model.rules import Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -37,7 +35,7 @@ from clusckpt_spec.readings import WINDOWS_OBSERVED
 OPEN_CHOICES_SHARE: Final = 1
 """The budget for trying the open choices on a violation, relative to that of the full pass."""
 
-_MIN_OTHER_UNITS: Final = 20_000
+_MIN_OTHER_UNITS: Final = 1_000_000
 
 
 class BudgetedLines:
@@ -134,25 +132,23 @@ def decide(header: Header, lines: BudgetedLines, policy: Policy) -> Decision:
             done = replace(done, assumptions=tuple(failures) or plain.needed())
     if not done.has_passed:
         with lines.budget(OPEN_CHOICES_SHARE):
-            judgement = decide_rejected(header, done.deciding.trace.lines, policy, done.judgement)
+            judgement = decide_rejected(done.deciding.trace, policy, done.judgement)
         return replace(done, judgement=judgement)
     return done
 
 
-def decide_rejected(
-    header: Header, lines: Iterable[TraceLine], policy: Policy, rejection: Judgement
-) -> Judgement:
+def decide_rejected(trace: PreparedTrace, policy: Policy, rejection: Judgement) -> Judgement:
     """Return the verdict on a trace that the full search has rejected."""
     if not policy.tries_open_choices:
         return rejection
     readings = [rules.reading for rules in policy.rulebooks]
     # Field reports decide some choices for a log under the default reading, but not for a product.
     fixed: Container[str] = (
-        () if is_from_system(header) or len(readings) > 1 else WINDOWS_OBSERVED.reasons
+        () if is_from_system(trace.header) or len(readings) > 1 else WINDOWS_OBSERVED.reasons
     )
     if policy.calls_finish:  # A deletion in two steps has finished too.
         fixed = (AmbiguityID.A42,)
-    return with_open_choices(rejection, header, lines, readings, fixed)
+    return try_open_choices(rejection, trace, readings, fixed)
 
 
 def _verdict(found: Findings) -> Report:
@@ -175,43 +171,32 @@ class _Decider:
     def decision(self, lines: Iterable[TraceLine]) -> Decision:
         """Check some form of the lines under every reading."""
         header, policy = self.header, self.policy
-        given = lines
-        if header.skew is not None or self.source.is_extended:
-            given = list(lines)
-            lines = history_of(header, given) or given
+        trace = prepare(
+            header, list(lines) if self.source.is_extended else lines, policy.rulebooks[0]
+        )
         findings = {
             rules.reading.name: take_passes(
-                TraceUnderRules(header, lines, rules), self.source.budget, is_strict=policy.strict
+                trace.under(rules), self.source.budget, is_strict=policy.strict
             )
             for rules in policy.rulebooks
         }
         reports = {name: _verdict(found) for name, found in findings.items()}
         reported = {rules.reading.name: rules for rules in policy.reported}
-        reports |= self._others(lines, [reported[name] for name in reported if name not in reports])
+        others = [trace.under(rules) for name, rules in reported.items() if name not in reports]
+        reports |= self._others(others) if others else {}
         ordered = {name: reports[name] for name in (*reported, *findings)}
-        judgement = Judgement(ordered, tuple(findings))
-        return Decision(
-            given if given is not lines else with_stated_delay(header, lines), judgement, findings
-        )
+        lines = trace.history.lines if trace.history else with_stated_delay(header, trace.lines)
+        return Decision(lines, Judgement(ordered, tuple(findings)), findings)
 
-    def _others(
-        self, lines: Iterable[TraceLine], rulebooks: Sequence[Rulebook]
-    ) -> dict[str, Report]:
+    def _others(self, traces: Sequence[PreparedTrace]) -> dict[str, Report]:
         """Check the readings that do not decide. They share a pass over the lines, and a budget."""
-        if not rulebooks:
-            return {}
-        header, policy = self.header, self.policy
-        traces = [TraceUnderRules(header, lines, rules) for rules in rulebooks]
+        header, policy, given = self.header, self.policy, traces[0]
         take = partial(take_passes, budget=self.source.budget, is_strict=policy.strict)
-        if isinstance(lines, History):
-            # Where a plan fails on a hard history, the model's own search would use every budget.
-            units = 2 * self.source.spent + _MIN_OTHER_UNITS
-            reports = {}
+        if given.history:
+            # A reading that the guards do not cover could otherwise use every budget.
+            units, reports = 2 * self.source.spent + _MIN_OTHER_UNITS, {}
             for trace in traces:
-                is_limited = policy.budget and not lines.is_simple
-                with (
-                    work_budget(int(units * (policy.budget or 1))) if is_limited else nullcontext()
-                ):
+                with work_budget(int(units * policy.budget)) if policy.budget else nullcontext():
                     reports[trace.rules.reading.name] = take(trace).report
             return reports
         with self.source.budget(ORDINARY_SHARE * len(traces)):
@@ -222,15 +207,9 @@ class _Decider:
                 trace.rules.reading.name: take(trace, passes=PASSES[:1]).ordinary
                 for trace in traces
             }
-        lines = with_stated_delay(header, lines)
+        lines = CountedLines(with_stated_delay(header, given.lines))
         with self.source.budget(len(traces)):
             found = reports_by_reading(
-                header, lines, [trace.rules for trace in traces], keep_going=True
+                [replace(trace, lines=lines) for trace in traces], keep_going=True
             )
-        return reports | {name: self._recounted(report, lines) for name, report in found.items()}
-
-    def _recounted(self, report: Report, lines: Iterable[TraceLine]) -> Report:
-        is_plain = lines is self.source or (
-            isinstance(lines, WithImpliedFailures) and not lines.failures
-        )
-        return report if is_plain else recounted(report, lines)
+        return reports | {name: lines.recounted(report) for name, report in found.items()}

@@ -25,7 +25,7 @@ from clusckpt.oracle.following.factory import (
     follower_for,
 )
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
-from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower, TraceUnderRules
+from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
 
 __all__ = [
     "UNDECIDED_ERRORS",
@@ -34,7 +34,6 @@ __all__ = [
     "OrdinaryFollower",
     "Position",
     "ProductFollower",
-    "TraceUnderRules",
     "apply_line",
     "copy_of",
     "follow_watched",

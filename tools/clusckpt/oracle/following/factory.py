@@ -47,9 +47,12 @@ def is_standard(rules: Rulebook) -> bool:
     )
 
 
-def follower_for_any_rules(header: Header, rules: Rulebook) -> Follower | FactoredFollower:
+def follower_for_any_rules(
+    header: Header, rules: Rulebook, *, keep_going: bool = False
+) -> Follower | FactoredFollower:
     """Like `follower_for`. A rulebook with clauses of its own cannot be followed root by root."""
-    return follower_for(header, rules) if is_standard(rules) else Follower(header, rules)
+    create = follower_for if is_standard(rules) else Follower
+    return create(header, rules, keep_going=keep_going)
 
 
 class Position:

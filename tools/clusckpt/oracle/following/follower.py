@@ -11,7 +11,6 @@ from contextlib import suppress
 from copy import copy
 from dataclasses import dataclass, field
 from functools import partial
-from itertools import chain
 from operator import attrgetter
 from typing import Any, Final, Generic, Self, TypeVar, cast
 
@@ -38,11 +37,7 @@ from clusckpt.oracle.following.missing.run import (
     apply_with_inference,
     assumptions_of,
 )
-from clusckpt.oracle.following.rejection import FollowerResult, Rejection, overlapping_lifetimes
-from clusckpt.oracle.ordering.plan import Plan, plans_for
-from clusckpt.oracle.ordering.search import OrderSearch
-from clusckpt.oracle.ordering.stays import Semantics
-from clusckpt.oracle.preparation.history import History, history_of
+from clusckpt.oracle.following.rejection import FollowerResult, Rejection, broken_guard
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded
@@ -130,19 +125,27 @@ class BaseFollower(ABC, Generic[States]):
 
     def follow(self, line: TraceLine) -> None:
         """Check one more line or step, unless the result is final."""
-        if isinstance(line, steps.Step) and line.overlap and not self.has_ended:
-            self._now.rejections += (overlapping_lifetimes(line),)
-            self._max_rejections = 1  # No state of the model is near such a cluster.
-        if isinstance(line, steps.Step) and (line.opens or line.closes):
-            calls = self._now.calls = dict(self._now.calls)
-            if line.opens:
-                calls[line.thread] = line.opens
-            elif calls.pop(line.thread, None) is None:
-                line = replace(line, observed=None)  # The call took effect at once.
+        if isinstance(line, steps.Step):
+            self._begin_step(line)
         self._follow(line)
 
+    def _begin_step(self, step: steps.Step) -> None:
+        if step.broken and not self.has_ended:
+            self._now.rejections += (broken_guard(step),)
+            self._max_rejections = 1  # No state of the model is near such a cluster.
+        if step.opens or step.closes:
+            calls = self._now.calls = dict(self._now.calls)
+            if step.opens:
+                calls[step.thread] = step.opens
+            else:
+                calls.pop(step.thread, None)
+
+    def _takes_shortcut(self, _line: TraceLine, /) -> bool:
+        """Accept a line without the model if that is possible, and return whether it was."""
+        return False
+
     def _follow(self, line: TraceLine) -> None:
-        if self.has_ended:
+        if self._takes_shortcut(line) or self.has_ended:
             return
         if self._header.missing:
             self.follow_window((line,))
@@ -158,56 +161,23 @@ class BaseFollower(ABC, Generic[States]):
         self._now.explained += not self._now.rejections
 
     def _apply(self, line: TraceLine) -> tuple[States, Rejection | None]:
-        return self._attempt(partial(self._after, line), [line])
-
-    def _after(self, line: TraceLine, states: States) -> tuple[States, Rejection | None]:
         """Return the states after a line, and the rejection if none matches."""
-        return states.after(line, self._now.last_observation)
+        return self._now.states.after(line, self._now.last_observation)
 
     def follow_all(self, lines: Iterable[TraceLine]) -> FollowerResult:
         """Check a trace until its result is final, and return the result."""
-        history = self._history_of(lines)
-        if history and self._header.missing:
-            return self._follow_incomplete(history)
-        if history and (history.has_choices or not history.is_simple):
-            self._prepare_search(history)
-            # The times of a single writer usually give the order, which halves the cost of a pass.
-            as_logged = [Plan([*history.steps], {})] * (
-                history.has_one_writer and history.is_simple
-            )
-            for plan in chain(as_logged, self._plans(history)):
-                search = OrderSearch(history, plan, self)
-                if last := search.result():
-                    self._now = last._now  # noqa: SLF001
-                    return self.result().of_run(search.order)
-        lines = steps.Run(history) if history else lines
         self.can_reread(lines)
         for line in lines:
             self.follow(line)
             if self.has_ended:
                 break
-        return self.result().of_run(lines) if isinstance(lines, steps.Run) else self.result()
-
-    def _history_of(self, lines: Iterable[TraceLine]) -> History | None:
-        return history_of(self._header, lines)
+        return self.result()
 
     def can_reread(self, lines: Iterable[TraceLine]) -> None:
         """Name the lines that will be followed, for a follower that may read them again."""
 
-    def _plans(self, history: History) -> Iterable[Plan]:
-        return plans_for(history, Semantics(self._rules), self._accepted_order)
-
-    def _accepted_order(self, part: History) -> tuple[Sequence[steps.Step], steps.Step | None]:
-        """Search the orders of a part of a history; see `ModelSearch`."""
-        start = self.trial()
-        start._max_rejections = 1  # noqa: SLF001
-        search = OrderSearch(part, Plan([*part.steps], {}, may_reorder=True), start)
-        result = (search.result() or start).result()
-        count = result.explained
-        return search.order[:count], search.order[count] if result.rejection else None
-
-    def _prepare_search(self, history: History) -> None:
-        """Get ready to be forked, and to follow the steps of a history in any order."""
+    def expect_steps(self, expected: Sequence[steps.Step], *, is_ordered: bool) -> None:
+        """Name the steps of a history that will be followed, in this order or in any."""
 
     @property
     def why_undecided(self) -> str:
@@ -229,10 +199,6 @@ class BaseFollower(ABC, Generic[States]):
         """Return a fork that only finds out whether it accepts a line."""
         return self.fork()
 
-    def has_call(self, thread: int) -> bool:
-        """Return whether the call of a thread is in progress."""
-        return thread in self._now.calls
-
     @abstractmethod
     def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
         """Remember the states at a place of a search, and return whether any is new there."""
@@ -245,12 +211,12 @@ class BaseFollower(ABC, Generic[States]):
             f"{why_undecided}; in one order, line {last.line} {last.comparison}"
         )
 
-    def _follow_incomplete(self, history: History) -> FollowerResult:
+    def follow_incomplete(self, ways: Mapping[int, Sequence[steps.Step]]) -> FollowerResult:
         """Check a history with missing events. Each call takes effect, and does so at once."""
-        taken = [step for step in history.steps if not step.closes]
+        taken = [choice[0] for choice in ways.values()]
         for window in steps.windows(taken):
             self.follow_window(window)
-        if history.variants and self._now.rejections:
+        if self._now.rejections and any(len(choice) > 1 for choice in ways.values()):
             self._now.why_undecided = VARIANTS_WITH_MISSING.format(self._now.rejections[0].line)
             self._now.rejections = ()
         log = self._now.log
@@ -393,10 +359,6 @@ class Follower(BaseFollower[ExplicitStates]):
     def candidates(self) -> list[Candidate]:
         """The states that remain possible."""
         return self._now.states.candidates
-
-    def _plans(self, history: History) -> Iterable[Plan]:
-        """Take only the order. The rulebook may have clauses that a plan knows nothing of."""
-        return (plan for plan in super()._plans(history) if not plan.refuted)
 
     def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
         """Remember the states at a place of a search, and return whether any is new there."""

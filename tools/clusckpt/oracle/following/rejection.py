@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from typing import Final
 
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.common.candidates import Candidate, changes_at
@@ -22,7 +23,7 @@ from clusckpt_model.rules.clause import Where
 from clusckpt_model.state import Checkpoint, ClusterState
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
-from clusckpt_spec.formats.events import MoveClusterGroup, Stopped
+from clusckpt_spec.formats.events import MoveClusterGroup
 from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.register import RuleID
 
@@ -92,19 +93,22 @@ class FollowerResult:
         return replace(self, run=steps)
 
 
+_NEEDS: Final = {
+    "NodeJoin": "the node is up; log its NodeCrash first",
+    "NodeCrash": "the node is down; log its NodeJoin first",
+}
+
+
 def impossible_event(line: TraceLine) -> Rejection:
     """Describe an event that cannot happen in any possible state."""
     name = type(line.event).__name__
-    return Rejection(line, name, f"{name} happened", ("it cannot happen here",))
+    return Rejection(line, name, f"{name} happened", (_NEEDS.get(name, "it cannot happen here"),))
 
 
-def overlapping_lifetimes(step: Step) -> Rejection:
-    """Describe a start or a stop while something runs that must have ended."""
-    if step.source and isinstance(step.source.event, Stopped):
-        order = "dependents stop first; log Stopped when the request to stop arrives"
-        return Rejection(step, "Stopped", step.overlap, (order,))
-    allowed = "one node at a time; if the old run had ended, log its Stopped or Died, or raise skew"
-    return Rejection(step, "Started", step.overlap, (allowed,))
+def broken_guard(step: Step) -> Rejection:
+    """Describe a step that a guard of the log's definition forbids."""
+    got, allowed, _ = step.broken or ("", "", None)
+    return Rejection(step, type(step.event).__name__, got, (allowed,))
 
 
 def wrong_status(candidates: list[Candidate], line: TraceLine) -> Rejection:

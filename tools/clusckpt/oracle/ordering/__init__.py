@@ -1,18 +1,15 @@
-"""Stage 2: propose an order for the steps of a history. Other traces skip this stage.
+"""Stage 2: search for a run of a history. Other traces skip this stage.
 
-A history conforms if some order of its calls does, as in a linearizability check. Each call takes
-effect between `at` and `done`, and clock skew widens that interval towards other clocks.
+The guards of `clusckpt_model.logs` define which runs there are. Start with `linearizability`, which
+has the search and knows nothing of clusters.
 
-Start with `linearizability`, which has the algorithm and knows nothing of clusters.
+1. `problem` collects the actions of a history, including those of `rare_events`.
+2. `linearizability` finds a run or proves that there is none, with the help of `reasons`.
+   If that takes long, `relaxations` tries easier problems.
+3. `run_steps` translates the run into steps of the reference model, on which every report is built.
+   `broken_guards` describes a rejected line that the model alone would accept.
 
-1. `problem` states a linearizability problem for each root, which `roots` solves. The reads and
-   writes come from `accesses`, and the restores and captures from `stays` and `transfers`.
-   `doubts` lists what the problem leaves out.
-2. `plan` proposes orders, which `schedule` merges from the solutions and from `controls`. `search`
-   passes them to a follower. Only the model accepts a history, and it also confirms each violation.
-
-A *slot* is one registry value, or the existence of one key. A *stay* is the time that a resource
-spends on one node. A *transfer* is a restore or a capture. A step's *rank* is its unique number.
+`search` is for histories that are not timed, if the model rejects the run that the guards propose.
 """
 
 __all__: list[str] = []

@@ -1,418 +1,509 @@
-"""A linearizability checker for reads, writes and copies of registry trees.
+"""A linearizability checker with hidden steps: a fast search for a run of guarded actions.
 
-This is the depth-first search of Wing, Gong and Lowe that Porcupine uses: take an operation that no
-other one has to precede, apply it, backtrack if its result is wrong, and cache what has failed.
-A tree is a set of registers, called *slots*. Two changes make use of that.
+The problem is that of `clusckpt_model.logs`: take every line once, in an order that the times
+allow, with any hidden steps in between. The plain search there visits every reachable state. This
+one is the depth-first search of Wing, Gong and Lowe that Porcupine uses, with two changes.
 
-**An operation is taken as late as possible.** The search takes the one that returns first. It tries
-an overlapping operation before that one only if it supplies a value that is missing, or if the two
-conflict on a slot that has caused a failure. Operations on different slots commute, so their orders
-are never enumerated. (The operations that are tried form a stubborn set.)
+**Nothing is tried without a reason.** The search takes the line that ends first. It tries another
+line or a hidden step only if that could change something on which a failure depends. So calls on
+different values are never reordered, and a capture happens only where a line needs it.
 
-**A failure records its reason:** the slots on which the rest of the history has no order, and the
-facts about their present values that it depends on. The cache holds these reasons, and not whole
-states. On the way back:
-
-- An operation on other slots is skipped. This is P-compositionality, with a partition that is found
-  as needed: values are searched together only where a deletion or a read ties them.
-- A write removes the facts about its slots, so the order of overwritten writes does not matter.
-- A read removes the facts that it implies. A failure without facts holds for every state, so the
-  search ends there. An observation of a whole tree therefore cuts the history.
+**A failure records its reason:** some facts about the state, some lines that remain, and some that
+were taken. No state that fits this description has a run. On the way back, the search skips every
+state that fits, and restates the reason for one that does not.
 
 For example, `a = 1` overlaps `b = 1`, then `a = 2` overlaps `b = 2`, and a later read sees `a = 1`.
-The read fails because of the fact "a is not 1". `b = 2` is skipped, and `a = 2` removes the fact.
-So there is no order, and no second order was tried.
+
+1. The read fails because of the fact "a is not 1". The only line that could change that, `a = 1`,
+   was taken.
+2. The state before `b = 2` fits that description, so it is skipped.
+3. The state before `a = 2` does not. There the reason becomes "`a = 2` and the read remain", which
+   the initial state fits too. So there is no run, and no second order was tried.
+
+A reason is valid if every move from a state that fits it either leads to such a state again, or is
+known to fail. `_visit` adds facts and tries moves until that is so. It needs the hidden steps to
+have no cycle, which a test checks.
 """
 
 from bisect import bisect_left
-from collections import defaultdict
-from collections.abc import Generator, Iterable, Mapping, Sequence
-from collections.abc import Set as AbstractSet
-from dataclasses import dataclass
-from itertools import chain
-from operator import attrgetter
+from collections import Counter, defaultdict, deque
+from collections.abc import Generator, Iterable, Sequence
+from functools import cached_property
+from itertools import accumulate
+from math import inf
+from operator import attrgetter, invert
 from typing import Final, NamedTuple
 
-from rpds import HashTrieMap
-
 from clusckpt.oracle.common.budget import OutOfWork, spend
+from clusckpt.oracle.ordering.reasons import (
+    Writers,
+    facts_before,
+    failing_tests,
+    is_implied,
+    required_values,
+)
+from clusckpt_model.logs.actions import Action, Condition, Guard, State, Test, Var, all_hold
+from clusckpt_model.logs.definition import Definition
+from clusckpt_model.logs.moments import NEVER, Moment, Place, precedes
+from clusckpt_model.names import Folded
+from clusckpt_spec.formats.events import Died, Observe
+from clusckpt_spec.formats.trace import TraceLine
 
-Values = Mapping[int, int]
-"""A value for each of some slots. In a tree, a slot that is not listed has the value 0."""
+_MOVE_UNITS: Final = 8
+_MAX_FIRST_STEPS: Final = 64
 
-Time = tuple[float, ...]
+_END: Final = Moment(
+    TraceLine(0, Observe()), Folded(""), Folded(""), inf, inf, NEVER, NEVER, NEVER, NEVER
+)
+
+_Move = tuple[int | None, Action]
+"""An action with the index of its moment, or with None for a hidden step."""
+
+_Path = tuple["_Path", _Move, State] | None
+"""A linked list of the moves that were taken, each with the state after it."""
 
 
-@dataclass(frozen=True, eq=False, slots=True)
-class Action:
-    """What an operation does. Operations with the same `Action` object are interchangeable.
+class Taken(NamedTuple):
+    """An action of a run, with its moment unless it is hidden, and the states around it."""
+
+    moment: Moment | None
+    action: Action
+    before: State
+    after: State
+
+
+class Stuck(NamedTuple):
+    """A line that no run takes, as the nearest run finds it.
 
     Attributes:
-        source, target: the numbers of two trees. If they differ, the first is copied to the second.
-        needs: the values that the source must have.
-        effects: the values that the target gets.
-        is_optional: whether the operation may have had no effect.
-        is_unseen: whether it needs nothing, and no operation needs any of its effects.
-        is_urgent: whether to try it as early as possible first.
-        region: the slots that a copy replaces, if not all.
-        after: the labels of copies that must come first. Those must also begin and end first.
+        taken: as if it had been taken. It has no moment if the guards on the last state fail.
+        condition: the guard that fails.
+        observed: the observed values and keys that the proof needs.
     """
 
-    source: int
-    target: int
-    needs: Values
-    effects: Values
-    is_optional: bool = False
-    is_unseen: bool = False
-    is_urgent: bool = False
-    region: frozenset[int] | None = None
-    after: tuple[int, ...] = ()
-
-    @property
-    def is_copy(self) -> bool:
-        """Whether it replaces one tree by another."""
-        return self.source != self.target
-
-    def touches(self, slots: AbstractSet[int]) -> bool:
-        """Return whether it reads or writes any of some slots."""
-        return self.is_copy or not (
-            self.needs.keys().isdisjoint(slots) and self.effects.keys().isdisjoint(slots)
-        )
-
-
-class Operation(NamedTuple):
-    """An action that takes effect between two times. `label` is for the caller."""
-
-    begin: Time
-    end: Time
-    action: Action
-    label: int
+    taken: Taken
+    condition: Condition
+    observed: frozenset[Var] = frozenset()
 
 
 class Result(NamedTuple):
-    """A linearization, or the longest partial one.
+    """A complete run, or a partial one. `guards` has the names of those that the proof needs."""
 
-    Attributes:
-        order: the operations, each with whether it has an effect.
-        stuck: the first operation to return that no order includes; None for a linearization.
-        slots: the history has no order even on these slots alone; None if the budget ran out.
-        since: it has none whatever the state was when this operation was the next to return.
-        needs_start: whether the failure depends on the initial trees after all.
-    """
-
-    order: list[tuple[Operation, bool]]
-    stuck: Operation | None = None
-    slots: frozenset[int] | None = None
-    since: Operation | None = None
-    needs_start: bool = False
-
-
-_Trees = tuple["HashTrieMap[int, int]", ...]
-
-_Fact = tuple[int, int, int, bool]
-"""A tree, a slot, a value, and whether the slot has that value."""
-
-_Path = tuple["_Path", Sequence[int], bool] | None
-"""A linked list of the operations taken, and whether they had an effect."""
+    run: list[Taken]
+    stuck: Stuck | None = None
+    is_decided: bool = True
+    guards: frozenset[str] = frozenset()
 
 
 class _Failure(NamedTuple):
-    """The remaining operations have no order on `slots`, from any state with these facts."""
+    """No run exists from a state with these facts, in which these lines remain or were taken."""
 
-    slots: frozenset[int]
-    facts: frozenset[_Fact]
-
-
-_Visit = Generator[tuple[_Trees, _Path], _Failure, _Failure]
-"""A recursive call, as a generator: it yields each next state, and receives its failure."""
-
-_STEP_UNITS: Final = 12
+    facts: tuple[Test, ...]
+    remaining: frozenset[int]
+    taken: frozenset[int]
+    observed: frozenset[tuple[int, Var]]
+    guards: frozenset[str]
 
 
-def linearize(operations: Iterable[Operation], trees: Sequence[Values]) -> Result:
-    """Search for an order in which each operation finds the values that it needs."""
-    needed = (op for op in operations if not (op.action.is_optional and op.action.is_unseen))
-    return _Linearizer(sorted(needed, key=attrgetter("end"))).run(tuple(map(HashTrieMap, trees)))
+_Visit = Generator[_Move, _Failure | None, _Failure]
+"""A recursive call, as a generator: it yields each move to try, and receives its failure."""
+
+_Frame = tuple[State, int, _Path, _Move, _Visit | None]
+"""A state, its first remaining line and its path, with the move that was tried there."""
 
 
-def trees_after(
-    order: Iterable[tuple[Operation, bool]], trees: Sequence[Values]
-) -> Sequence[Values]:
-    """Return the trees that a part of a linearization leads to."""
-    current: _Trees = tuple(map(HashTrieMap, trees))
-    for operation, has_effect in order:
-        current = _applied(operation.action, current) if has_effect else current
-    return [dict(tree.items()) for tree in current]
+def linearize(definition: Definition) -> Result:
+    """Search for a run that takes every line."""
+    return _Search(definition).result()
 
 
-class _Linearizer:
-    """A depth-first search for a linearization. Operations are numbered by their return time.
+class _Search:
+    """Moments are numbered by their ends. A last one has the guards on the final state."""
 
-    All before `_next` have been taken. Of those that overlap its return, `_early` have been taken,
-    and `_waiting` have not.
-    """
+    def __init__(self, definition: Definition) -> None:
+        self._moments = [*(moment for moment, _ in definition.moments), _END]
+        self._ways = [*(ways for _, ways in definition.moments), [definition.final]]
+        self._initial, self._hidden = definition.initial, definition.hidden
+        self._is_taken = bytearray(len(self._moments) + 1)
+        self._cache: dict[int, list[_Failure]] = defaultdict(list)
+        self._path: _Path = None
+        self._uses = Counter[Test]()
+        self._first_steps: dict[Guard | None, deque[tuple[tuple[Test, ...], Action]]] = defaultdict(
+            lambda: deque(maxlen=_MAX_FIRST_STEPS)
+        )
+        self._nearest: dict[int, tuple[tuple[int, int], _Path, Action, Condition]] = {}
+        self._final = definition.final
+        self._earliest: dict[int, list[Place]] = {}
+        self._hidden_writers = Writers(enumerate([action] for action in self._hidden))
+        self._control_writers = self._line_writers(of_data=False)
 
-    def __init__(self, operations: Sequence[Operation]) -> None:
-        self._operations = operations
-        self._actions = [operation.action for operation in operations]
-        self._copies = {op.label: n for n, op in enumerate(operations) if op.action.is_copy}
-        ends = [operation.end for operation in operations]
-        self._called: list[list[int]] = [[] for _ in range(len(operations) + 1)]
-        self._reads, self._urgent = set[int](), set[int]()
-        unseen: dict[object, set[int]] = defaultdict(set)
-        self._overwrites: dict[Action, set[int]] = {}
-        for number, (begin, _, action, _) in enumerate(operations):
-            self._called[bisect_left(ends, begin, hi=number)].append(number)
-            if action.is_urgent:
-                self._urgent.add(number)
-            if not (action.effects or action.is_copy):
-                self._reads.add(number)
-            elif not (action.needs or action.is_copy) and action not in self._overwrites:
-                self._overwrites[action] = unseen[action.target, frozenset(action.effects)]
-            if action.is_unseen:
-                self._overwrites[action].add(number)
-        self._next, self._early, self._waiting = 0, set[int](), set(self._called[0])
-        self._cache: dict[int, list[tuple[set[int], set[int], _Failure]]] = defaultdict(list)
-        self._is_refuted = False
+    def _line_writers(self, *, of_data: bool) -> Writers:
+        pairs = zip(self._moments, enumerate(self._ways), strict=True)
+        return Writers(
+            ways for moment, ways in pairs if moment.line.event.traits.is_write is of_data
+        )
 
-    def run(self, trees: _Trees) -> Result:
-        """Run the recursion on a stack of its own, because it is as deep as the history is long."""
-        stack: list[_Visit] = []
-        furthest, operations = 0, self._operations
-        path: _Path = None
-        longest = path
+    @cached_property
+    def _data_writers(self) -> Writers:
+        """Most logs that conform never need these, and they are most of the lines."""
+        return self._line_writers(of_data=True)
+
+    @cached_property
+    def _of_clock(self) -> dict[Folded, list[int]]:
+        indexes = defaultdict(list)
+        for index, moment in enumerate(self._moments):
+            indexes[moment.clock].append(index)
+        return indexes
+
+    def result(self) -> Result:
+        """Run the search until it has a run, a proof that there is none, or no budget."""
+        nearest = self._nearest
         try:
-            while self._next < len(operations):
-                if self._next > furthest:
-                    furthest, longest = self._next, path
-                stack.append(self._visit(trees, path))
-                failure = None
-                while True:
+            failure = self._search()
+        except OutOfWork:
+            found = self._stuck_at(max(nearest), ()) if nearest else Result([])
+            return found._replace(is_decided=False)
+        if failure is None:
+            return Result(self._run(self._path)[:-1])
+        index = max(nearest)
+        _, path, _, condition = nearest[index]
+        # If only a start that no line confirms got past a read, that read is what is wrong.
+        if condition.name != "data" and path and not self._final.is_enabled(path[2]):
+            reads = (
+                n for n, _ in failure.observed if n in nearest and nearest[n][3].name == "data"
+            )
+            index = max(reads, default=index)
+        return self._stuck_at(index, failure.observed)._replace(guards=failure.guards)
+
+    def _stuck_at(self, index: int, observed: Iterable[tuple[int, Var]]) -> Result:
+        _, path, action, condition = self._nearest[index]
+        state = path[2] if path else self._initial
+        moment = self._moments[index] if index + 1 < len(self._moments) else None
+        own = frozenset(var for reader, var in observed if reader == index)
+        return Result(
+            self._run(path),
+            Stuck(Taken(moment, action, state, action.after(state)), condition, own),
+        )
+
+    def _run(self, path: _Path) -> list[Taken]:
+        run = []
+        while path:
+            path, (index, action), after = path
+            moment = None if index is None else self._moments[index]
+            run.append(Taken(moment, action, path[2] if path else self._initial, after))
+        return run[::-1]
+
+    def _search(self) -> _Failure | None:
+        """Run the recursion on a stack of its own, because it is as deep as the log is long."""
+        stack: list[_Frame] = []
+        state, first, is_taken = self._initial, 0, self._is_taken
+        while first < len(self._moments):
+            failure = self._cached(state, first) if first in self._cache else None
+            move = None if failure else self._guess(state, first, stack[-1][3] if stack else None)
+            visit = None if failure or move else self._visit(state, first, None)
+            while move is None:
+                if visit:
                     try:
-                        trees, path = stack[-1].send(failure) if failure else next(stack[-1])
+                        move = visit.send(failure)
                         break
                     except StopIteration as end:
                         failure = end.value
-                        stack.pop()
-                    if self._is_refuted or not stack:
-                        stuck, since = operations[furthest], operations[self._next]
-                        order = self._order(longest)
-                        return Result(order, stuck, failure.slots, since, bool(failure.facts))
-        except OutOfWork:
-            return Result(self._order(longest), operations[furthest])
-        return Result(self._order(path))
-
-    def _order(self, path: _Path) -> list[tuple[Operation, bool]]:
-        order: list[tuple[Operation, bool]] = []
-        while path:
-            path, numbers, has_effect = path
-            order += ((self._operations[number], has_effect) for number in reversed(numbers))
-        return order[::-1]
-
-    def _visit(self, trees: _Trees, path: _Path) -> _Visit:
-        """Try the ways to go on from one state. It returns only if they all fail."""
-        first, actions = self._next, self._actions
-        if first in self._cache and (known := self._cached(trees)):
-            return known
-        # A read that is right now loses nothing by being taken now.
-        if self._reads and (number := self._right_read(trees)) is not None:
-            return (yield from self._take(number, trees, path))
-        todo, slots, facts = [first], frozenset[int](), frozenset[_Fact]()
-        if actions[first].is_optional:
-            failure = slots, facts = yield from self._take(first, trees, path, has_effect=False)
-            if not actions[first].touches(slots):
-                return failure
-        todo += (n for n in self._waiting & self._urgent if not self._awaited(actions[n]))
-        tried: set[Action] = set()
-        while todo:
-            action = actions[number := todo.pop()]
-            if action in tried:  # Of two equal operations, the one that returns first is enough.
-                continue
-            tried.add(action)
-            if action.after and (awaited := self._awaited(action)):
-                others, failure = awaited, _Failure(slots, facts)
-            elif _is_enabled(action, trees):
-                failure = yield from self._take(number, trees, path)
-                if not action.touches(failure.slots):
+                assert failure  # noqa: S101 - for the type checker
+                if not stack or (not failure.taken and all_hold(failure.facts, self._initial)):
                     return failure
-                others, failure = self._conflicting(action, failure), self._before(action, failure)
-            else:
-                others, failure = self._lacking(action, trees, slots)
-            slots, facts = slots | failure.slots, facts | failure.facts
-            spend(_STEP_UNITS + 2 * len(self._waiting) + len(slots) + len(facts))
-            todo += sorted(others, reverse=True)
-        return self._remembered(_Failure(slots, facts))
-
-    def _right_read(self, trees: _Trees) -> int | None:
-        for number in sorted(self._waiting & self._reads):
-            action = self._actions[number]
-            if number != self._next and _is_enabled(action, trees) and not self._awaited(action):
-                return number
+                if not (known := self._cache[first]) or known[-1] is not failure:
+                    known.append(failure)
+                state, first, visit = self._undo(stack.pop(), failure)
+            spend(_MOVE_UNITS + len(move[1].effects) // 4)
+            stack.append((state, first, self._path, move, visit))
+            state = move[1].after(state)
+            self._path = self._path, move, state
+            if move[0] is not None:
+                is_taken[move[0]] = True
+                first = is_taken.find(0, first)
         return None
 
-    def _awaited(self, action: Action) -> list[int]:
-        """Return the copies that have yet to be taken before an action."""
-        return [n for label in action.after if (n := self._copies.get(label, -1)) in self._waiting]
+    def _undo(self, frame: _Frame, failure: _Failure) -> tuple[State, int, _Visit | None]:
+        """Go back one move. Return no visit if the earlier state fits the failure too."""
+        state, first, self._path, move, visit = frame
+        if move[0] is not None:
+            self._is_taken[move[0]] = False
+        if move[0] not in failure.taken and all_hold(failure.facts, state):
+            return state, first, None
+        if visit is None:
+            visit = self._visit(state, first, move)
+            next(visit)
+        return state, first, visit
 
-    def _take(self, number: int, trees: _Trees, path: _Path, *, has_effect: bool = True) -> _Visit:
-        """Apply an operation, search from the resulting state, and then undo the operation."""
-        action, start = self._actions[number], self._next
-        waiting, early, numbers = self._waiting, self._early, [number]
-        if has_effect:
-            trees = _applied(action, trees)
-            # A write that nobody sees is best placed just before one that overwrites it.
-            if unseen := self._overwrites.get(action):
-                numbers[:0] = sorted((waiting & unseen) - {number})
-        waiting.difference_update(numbers)
-        early.update(numbers)
-        units = _STEP_UNITS + len(action.effects) + len(numbers)
-        while self._next in early:
-            early.remove(self._next)
-            self._next += 1
-            waiting.update(self._called[self._next])
-            units += 1 + len(self._called[self._next])
-        spend(units)
-        failure = yield trees, (path, numbers, has_effect)
-        while self._next > start:
-            waiting.difference_update(self._called[self._next])
-            self._next -= 1
-            early.add(self._next)
-        early.difference_update(numbers)
-        waiting.update(numbers)
-        return failure
-
-    def _suppliers(self, action: Action, slot: int) -> list[int]:
-        """Return the waiting operations that can give a slot the value that an action needs."""
-        spend(1 + len(self._waiting) // 4)
-        tree, value = action.source, action.needs[slot]
-        return [
-            number
-            for number in self._waiting
-            if (other := self._actions[number]).target == tree
-            and (other.source != tree or other.effects.get(slot) == value)
-        ]
-
-    def _lacking(
-        self, action: Action, trees: _Trees, known: frozenset[int]
-    ) -> tuple[list[int], _Failure]:
-        """For one value that an action lacks, return the operations that write it, and a failure.
-
-        Any one value is enough. The best has no supplier, and is in a slot that matters already.
-        """
-        tree, needs = trees[action.source], action.needs
-        options: list[tuple[int, int, int, list[int]]] = []
-        for slot in chain(sorted(known & needs.keys()), needs):
-            spend(1)
-            if tree.get(slot, 0) != needs[slot]:
-                suppliers = self._suppliers(action, slot)
-                options.append((len(suppliers), len(options), slot, suppliers))
-                if not suppliers:
-                    break
-        *_, slot, suppliers = min(options)
-        fact = action.source, slot, needs[slot], False
-        return suppliers, _Failure(frozenset({slot}), frozenset({fact}))
-
-    def _conflicting(self, action: Action, failure: _Failure) -> list[int]:
-        """Return the waiting operations that might avoid a failure by coming before an action."""
-        test = _disturbs_copy if action.is_copy else _disturbs_write
-        return [n for n in self._waiting if test(self._actions[n], action, failure)]
-
-    def _before(self, action: Action, failure: _Failure) -> _Failure:
-        """Restate a failure after an action in terms of the state before it."""
-        source, target, needs = action.source, action.target, action.needs
-        region = failure.slots if action.region is None else action.region
-        facts = {
-            (source if tree == target and slot in region else tree, slot, value, holds)
-            for tree, slot, value, holds in failure.facts
-            if not (tree == target and slot in action.effects)
-            if not (slot in needs and (tree == source or (tree == target and slot in region)))
-        }
-        # In a state without such a value the action fails too, unless another can supply it.
-        facts.update(
-            (source, slot, needs[slot], True)
-            for slot in failure.slots & needs.keys()
-            if self._suppliers(action, slot)
+    def _guess(self, state: State, first: int, previous: _Move | None) -> _Move | None:
+        """Return a move to try without looking for reasons. Nearly always, it is the right one."""
+        ways = self._ways[first]
+        if previous and (move := self._next_overtaker(state, first, previous)):
+            return move
+        return (
+            (first, ways[0]) if ways and ways[0].is_enabled(state) else self._as_before(state, ways)
         )
-        return _Failure(failure.slots, frozenset(facts))
 
-    def _remembered(self, failure: _Failure) -> _Failure:
-        """Cache a failure, with the operations that must be waiting or taken for it to apply.
+    def _next_overtaker(self, state: State, first: int, previous: _Move) -> _Move | None:
+        """If a write had to overtake the first line, guess that the next such write has to."""
+        index, action = previous
+        if index is None or index < first or not action.event.traits.is_write:
+            return None
+        index = self._is_taken.find(0, index)
+        moment, ways = self._moments[index], self._ways[index]
+        targets = {own.effects[0].var if own.effects else None for own in (action, *ways[:1])}
+        if len(targets) > 1 or not ways or precedes(self._moments[first], moment):
+            return None
+        is_ready = self._blocker(index, first) is None and ways[0].is_enabled(state)
+        return (index, ways[0]) if is_ready else None
 
-        It also applies with fewer optional operations left, or more reads and unseen writes.
-        """
-        actions, slots = self._actions, failure.slots
-        spend(_STEP_UNITS + len(self._waiting) + len(self._early))
-        waiting = {
-            n for n in self._waiting if not actions[n].is_optional and actions[n].touches(slots)
-        }
-        taken = {
-            n
-            for n in self._early - self._reads
-            if not actions[n].is_unseen and actions[n].touches(slots)
-        }
-        self._cache[self._next].append((waiting, taken, failure))
-        # Every order passes through this point if nothing relevant was called before it.
-        self._is_refuted = not (failure.facts or taken) and waiting <= {*self._called[self._next]}
-        return failure
+    def _as_before(self, state: State, ways: Sequence[Action]) -> _Move | None:
+        """Return the hidden step that came first when the same guard failed in the same way."""
+        for facts, action in self._first_steps.get(_failed(ways, state), ()):
+            if all_hold(facts, state) and action.is_enabled(state):
+                return None, action
+        return None
 
-    def _cached(self, trees: _Trees) -> _Failure | None:
-        entries = self._cache[self._next]
-        spend(1 + len(entries) // 4)
-        for waiting, taken, failure in reversed(entries):
+    def _cached(self, state: State, first: int) -> _Failure | None:
+        is_taken, failures = self._is_taken.__getitem__, self._cache[first]
+        spend(len(failures))
+        for failure in reversed(failures):
             if (
-                waiting <= self._waiting
-                and taken <= self._early
-                and all((trees[t].get(s, 0) == v) == holds for t, s, v, holds in failure.facts)
+                all(map(is_taken, failure.taken))
+                and not any(map(is_taken, failure.remaining))
+                and all_hold(failure.facts, state)
             ):
                 return failure
         return None
 
+    def _visit(self, state: State, first: int, tried_first: _Move | None) -> _Visit:
+        """Try the moves that might help, and return the reason if they all fail.
 
-def _is_enabled(action: Action, trees: _Trees) -> bool:
-    tree, count = trees[action.source], 0
-    for count, (slot, value) in enumerate(action.needs.items(), 1):
-        if tree.get(slot, 0) != value:
-            spend(1 + count // 4)
-            return False
-    if count:
-        spend(1 + count // 4)
-    return True
+        The first reason has the guards of every step on the way to a failure. With those failures
+        in the cache, a second attempt often needs far fewer facts, and so fits more states.
+        """
+        reason = _Reason(state, first)
+        if tried_first:
+            reason.tried.add(id(tried_first[1]))
+            self._restate(reason, tried_first, (yield tried_first))
+        if (yield from self._complete(reason)):
+            second = _Reason(state, first)
+            second.relevant = reason.relevant
+            yield from self._complete(second)
+            reason = min(reason, second, key=lambda own: len(own.facts) + len(own.remaining))
+        # If a line was taken, so were all that precede it.
+        latest = {
+            m.clock: m
+            for m in sorted(map(self._moments.__getitem__, reason.taken), key=attrgetter("first"))
+        }
+        reason.taken -= {
+            n for n in reason.taken if any(precedes(self._moments[n], m) for m in latest.values())
+        }
+        return reason.finished()
+
+    def _complete(self, reason: "_Reason") -> Generator[_Move, _Failure | None, bool]:
+        """Account for every move that matters. Return whether any had to be searched."""
+        first, has_searched = reason.first, False
+        reason.moves += ((first, action) for action in self._ways[first])
+        while move := self._next_move(reason):
+            index, action = move
+            if id(action) in reason.tried:
+                continue
+            reason.tried.add(id(action))
+            blocker = None if index is None or index == first else self._blocker(index, first)
+            name, facts = self._failed_guard(reason, move)
+            is_stable = facts is not None and all(
+                fact in reason.facts or not any(self._hidden_writers.against(fact))
+                for fact in facts
+            )
+            # A move that is known to fail need not be impossible.
+            if not is_stable and (known := self._cached_after(reason, move)):
+                self._restate(reason, move, known)
+            elif blocker is not None and not (
+                is_stable and all(f in reason.facts for f in facts or ())
+            ):
+                self._keep(reason, blocker)
+            elif facts is not None:
+                reason.add(facts)
+                reason.guards.add(name)
+                if index is not None and name == "data":
+                    reason.observed.update((index, fact.var) for fact in facts)
+            else:
+                is_first_step = index is None and not (has_searched or reason.relevant)
+                if is_first_step and (failed := _failed(self._ways[first], reason.state)):
+                    self._first_steps[failed].appendleft((tuple(reason.facts), action))
+                has_searched = True
+                self._restate(reason, move, (yield move))
+        return has_searched
+
+    def _cached_after(self, reason: "_Reason", move: _Move) -> _Failure | None:
+        (index, action), is_taken = move, self._is_taken
+        following = is_taken.find(0, index + 1) if index == reason.first else reason.first
+        if following not in self._cache:
+            return None
+        spend(_MOVE_UNITS + len(action.effects))
+        if index is not None:
+            is_taken[index] = True
+        failure = self._cached(action.after(reason.state), following)
+        if index is not None:
+            is_taken[index] = False
+        return failure
+
+    def _next_move(self, reason: "_Reason") -> _Move | None:
+        """Look for a move that could change a fact. Lines come first, but writes last."""
+        while not reason.moves:
+            if reason.new_facts:
+                fact = reason.new_facts.popleft()
+                reason.facts_for_writes.append(fact)
+                self._consider_lines(reason, fact, self._control_writers)
+                for numbers in self._hidden_writers.against(fact):
+                    reason.consider(((None, self._hidden[number]) for number in numbers), fact)
+            elif reason.facts_for_writes:
+                self._consider_lines(reason, reason.facts_for_writes.pop(), self._data_writers)
+            else:
+                return reason.deaths.popleft() if reason.deaths else None
+        return reason.moves.popleft()
+
+    def _consider_lines(self, reason: "_Reason", fact: Test, writers: Writers) -> None:
+        """A line that could change a fact was taken, or must wait, or is a move to consider."""
+        moments, first = self._moments, self._moments[reason.first]
+        for indexes in writers.against(fact):
+            start = bisect_left(indexes, reason.first)
+            if start:  # If the last one was taken, so were all that precede it.
+                last = moments[indexes[start - 1]]
+                for index in map(indexes.__getitem__, reversed(range(start))):
+                    if moments[index].late < last.early:
+                        break
+                    if not precedes(moments[index], last):
+                        reason.taken.add(index)
+                    spend(1)
+            if id(indexes) not in self._earliest:
+                begins = (moments[index].early for index in reversed(indexes))
+                self._earliest[id(indexes)] = [*accumulate(begins, min)][::-1]
+            stop = bisect_left(self._earliest[id(indexes)], first.late, start)
+            spend(2 + stop - start)
+            for index in indexes[start:stop]:
+                if self._is_taken[index]:
+                    reason.taken.add(index)
+                elif not precedes(first, moments[index]):
+                    reason.consider(((index, action) for action in self._ways[index]), fact)
+
+    def _blocker(self, index: int, first: int) -> int | None:
+        """Return a remaining line of the same clock that has to come before a line."""
+        moment = self._moments[index]
+        own = self._of_clock[moment.clock]
+        later = map(own.__getitem__, range(bisect_left(own, first), len(own)))
+        head = next(other for other in later if not self._is_taken[other])
+        return head if precedes(self._moments[head], moment) else None
+
+    def _keep(self, reason: "_Reason", index: int) -> None:
+        """Make it a part of the reason that a line remains. Taking it then has to fail too."""
+        if index not in reason.remaining and not precedes(
+            self._moments[reason.first], self._moments[index]
+        ):
+            reason.remaining.add(index)
+            reason.moves += ((index, action) for action in self._ways[index])
+
+    def _failed_guard(self, reason: "_Reason", move: _Move) -> tuple[str, list[Test] | None]:
+        """Return a guard that makes an action impossible, with the facts that make it fail.
+
+        Any choice is correct. Facts that no hidden step can change give the shortest proofs.
+        """
+        (index, action), state = move, reason.state
+        best: tuple[str, list[Test] | None] = "", None
+        best_score = False, False
+        for position, condition in enumerate(action.guards):
+            if condition.holds(state):
+                continue
+            options = failing_tests(condition, state)
+            spend(_MOVE_UNITS + position + sum(map(len, options)))
+            facts = self._chosen_facts(reason, options, is_read=condition.name == "data")
+            if index == reason.first and not best[0]:
+                nearness = position, -sum(map(len, options))
+                if index not in self._nearest or nearness > self._nearest[index][0]:
+                    self._nearest[index] = nearness, self._path, action, condition
+            if all(fact in reason.facts for fact in facts) or not reason.relevant:
+                return condition.name, facts
+            unstable = [fact for fact in facts if any(self._hidden_writers.against(fact))]
+            score = not unstable, any(fact.var in reason.relevant for fact in unstable)
+            if not best[0] or score > best_score:
+                best, best_score = (condition.name, facts), score
+        return best
+
+    def _chosen_facts(
+        self, reason: "_Reason", options: list[list[Test]], *, is_read: bool
+    ) -> list[Test]:
+        """Refute each option with a fact that was used before, so that the reasons fit together."""
+
+        def merit(fact: Test) -> tuple[bool, bool, tuple[int, bool]]:
+            as_read = (self._uses[fact], None not in fact.values) if is_read else (0, False)
+            return fact in reason.facts, fact.var in reason.relevant, as_read
+
+        facts = [max(map(invert, failing), key=merit) for failing in options]
+        self._uses.update(facts if is_read else ())
+        return facts
+
+    def _restate(self, reason: "_Reason", move: _Move, failure: _Failure | None) -> None:
+        """Add the reason for a failure after a move, in terms of the state before it."""
+        assert failure  # noqa: S101 - only the start of a generator receives None
+        (index, action), moments = move, self._moments
+        spend(_MOVE_UNITS + 3 * len(failure.facts))
+        # A fact that the guards ensure need not be stated: without it, the move is impossible.
+        required = required_values(action)
+        for fact in failure.facts:
+            earlier = facts_before(action, reason.state, fact) or ()
+            reason.add(own for own in earlier if not is_implied(own, required))
+        reason.observed |= failure.observed
+        reason.guards |= failure.guards
+        reason.relevant.update(fact.var for fact in failure.facts)
+        reason.taken.update(
+            other
+            for other in failure.taken
+            if index is None or not (other == index or precedes(moments[other], moments[index]))
+        )
+        for other in sorted(failure.remaining):
+            self._keep(reason, other)
 
 
-def _applied(action: Action, trees: _Trees) -> _Trees:
-    tree = trees[action.source]
-    if action.region is not None:
-        tree = trees[action.target].update({slot: tree.get(slot, 0) for slot in action.region})
-    for slot, value in action.effects.items():
-        if tree.get(slot, 0) != value:
-            tree = tree.insert(slot, value)
-    return *trees[: action.target], tree, *trees[action.target + 1 :]
+def _failed(ways: Sequence[Action], state: State) -> Guard | None:
+    """Return the first guard of a line that fails, unless it is about this line's own data."""
+    failed = next((own for way in ways[:1] for own in way.guards if not own.holds(state)), None)
+    return failed if isinstance(failed, Guard) and failed.name != "data" else None
 
 
-def _disturbs_write(other: Action, write: Action, failure: _Failure) -> bool:
-    """Return whether an action and a write do not commute on the slots of a failure."""
-    slots = failure.slots & write.effects.keys()
-    if not slots or write.target not in {other.source, other.target}:
-        return False
-    if other.is_copy:
-        return True
-    # Such a write matters only to a read in between, which asks for it as a supplier.
-    if other.is_optional and failure.slots & other.effects.keys() <= slots:
-        return False
-    return any(
-        values.get(slot, write.effects[slot]) != write.effects[slot]
-        for values in (other.needs, other.effects)
-        for slot in slots
-    )
+class _Reason:
+    """A failure that is being established, with the moves and facts that are still to examine."""
 
+    def __init__(self, state: State, first: int) -> None:
+        self.state, self.first = state, first
+        self.facts, self.remaining, self.taken = dict[Test, None](), {first}, set[int]()
+        self.observed, self.tried = set[tuple[int, Var]](), set[int]()
+        self.deaths = deque[_Move]()  # They come last, so that a report has none without need.
+        self.relevant, self.guards = set[Var](), set[str]()
+        self.moves, self.new_facts, self.facts_for_writes = (
+            deque[_Move](),
+            deque[Test](),
+            list[Test](),
+        )
 
-def _disturbs_copy(other: Action, copy: Action, failure: _Failure) -> bool:
-    """Return whether an action uses the tree that a copy replaces, or changes a copied fact."""
-    if other.is_copy:
-        return copy.target in {other.source, other.target} or other.target == copy.source
-    if other.target == copy.target:
-        return other.touches(failure.slots)
-    return other.target == copy.source and any(
-        tree == copy.target and slot in other.effects and (other.effects[slot] == value) != holds
-        for tree, slot, value, holds in failure.facts
-    )
+    def add(self, facts: Iterable[Test]) -> None:
+        for fact in facts:
+            if fact not in self.facts:
+                self.facts[fact] = None
+                self.new_facts.append(fact)
+
+    def consider(self, moves: Iterable[_Move], fact: Test) -> None:
+        """A move that would change a fact has to be tried. For any other, add why it does not."""
+        for move in moves:
+            spend(3)
+            if (facts := facts_before(move[1], self.state, fact)) is None:
+                is_death = move[0] is None and isinstance(move[1].event, Died)
+                (self.deaths if is_death else self.moves).append(move)
+            else:
+                self.add(facts)
+
+    def finished(self) -> _Failure:
+        remaining, taken = frozenset(self.remaining), frozenset(self.taken)
+        return _Failure(
+            tuple(self.facts), remaining, taken, frozenset(self.observed), frozenset(self.guards)
+        )

@@ -1,225 +1,313 @@
-"""State the history of one root as a linearizability problem.
+"""The actions of a history: those of the definition, with additions for all that it leaves out.
 
-There is one tree for each node, and one for each checkpoint and each of its backups. A read or a
-write uses the tree of its node, and a transfer copies one tree to another. An access is labelled
-with the rank of its step, and a transfer with a negative number.
+The additions are the events of `rare_events`, restores that fail, the early restores of some
+readings, and the runs that are not ordinary, in which the cluster may be arbitrarily slow.
 """
 
-from bisect import bisect_left
-from collections import defaultdict
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import replace
-from itertools import pairwise
-from math import inf
+from collections.abc import Iterator
+from functools import cached_property
+from typing import Final, get_args
 
-from clusckpt.oracle.common.budget import spend
-from clusckpt.oracle.common.steps import Step, precedes
-from clusckpt.oracle.ordering.accesses import Access
-from clusckpt.oracle.ordering.linearizability import Action, Operation, Result, Time, Values
-from clusckpt.oracle.ordering.stays import Interval, Semantics, Stay
-from clusckpt.oracle.ordering.timeline import NEVER, CommonTime, Timeline
-from clusckpt.oracle.ordering.transfers import Kind, Transfer, Transfers
+from clusckpt.oracle.ordering.rare_events import block, blocked_path, cluster_changes
 from clusckpt.oracle.preparation.history import History
-from clusckpt_model.names import Folded, overlap
+from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace, capture_seconds
+from clusckpt_model.logs import requests
+from clusckpt_model.logs.actions import Action, Var
+from clusckpt_model.logs.cluster import (
+    AT_ONCE,
+    DEADLINES,
+    FAILED,
+    OFFLINE,
+    STARTING,
+    STOPPING,
+    Checkpoint,
+    Group,
+    Log,
+    Resource,
+    Write,
+    down,
+    status_of,
+)
+from clusckpt_model.logs.data import written_back
+from clusckpt_model.logs.definition import Definition
+from clusckpt_model.logs.lifetimes import ended
+from clusckpt_model.logs.moments import Moment, Place
+from clusckpt_model.logs.requests import ACCEPTED, REQUESTS
+from clusckpt_model.names import Folded, fold, overlap
+from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
+from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import LoggedEvent, Observation, TraceLine
+from clusckpt_spec.readings import READINGS
+
+_OF_CLUSTER: Final = events.NodeCrash, events.NodeJoin, events.CaptureDelayPasses
+
+DEFINED_EVENTS: Final = frozenset(
+    {*get_args(Write | events.TraceOnly), *REQUESTS, *_OF_CLUSTER, events.FailClusterResource}
+    | {events.Started, events.Stopped}
+)
+"""The events whose every result the definition checks."""
+
+_CHOICES_WITHOUT_ACTIONS: Final = (
+    "captures_while_failed",
+    "captures_pending_changes",
+    "captures_at_first_online",
+    "offline_add_captures_nothing",
+    "deletion_removes_keys",
+)
+"""The predicates of a reading, among those that move data, which only the model has."""
+
+_ANY_RUN: Final = Exceptions(unseen_restarts=True, failed_restores=True)
 
 
-class Problem:
-    """The operations on one root, for one order of each resource's stays."""
+class Problem(Definition):
+    """The actions of a history. With `is_ordinary` false, the cluster may be arbitrarily slow."""
 
     def __init__(
-        self,
-        history: History,
-        timeline: Timeline,
-        orders: Mapping[Folded, Sequence[Stay]],
-        semantics: Semantics,
-        doubts: Sequence[Interval],
+        self, trace: PreparedTrace, history: History, *, is_ordinary: bool, checks_data: bool = True
     ) -> None:
-        """List the transfers, and the initial contents of the trees."""
-        root = self._root = timeline.root
-        self._timeline, self._skew = timeline, history.header.skew or 0
-        self._time = CommonTime(timeline, [*orders.values()], self._skew)
-        self.doubts, self.transfers = [*doubts, *self._time.doubts], list[Transfer]()
-        self.trees = [*map(root.initial, root.trees)]
-        self._numbers: dict[object, int] = {}
-        for own in root.checkpoints:
-            related = (c for c in root.checkpoints if c is not own and overlap(c.path, own.path))
-            others = [stay for other in related for stay in orders[other.resource]]
-            found = Transfers(timeline, own, semantics, others)
-            found.read(orders[own.resource], history.other_steps)
-            self.transfers += found.transfers
-            self.doubts += found.doubts
-        for number, transfer in enumerate(self.transfers):
-            transfer.number = number
-        self._windows = self._ordered_windows()
-        self._restores: dict[Folded, list[Transfer]] = defaultdict(list)
-        for transfer in sorted(self.transfers, key=lambda transfer: transfer.end):
-            if transfer.kind is Kind.RESTORE:
-                self._restores[transfer.node].append(transfer)
-        for earlier, restore in pairwise(self.transfers):
-            is_next = earlier.checkpoint is restore.checkpoint and restore.kind is Kind.RESTORE
-            if is_next and earlier.kind in {Kind.SAVE, Kind.CAPTURE} and not earlier.reader:
-                self._look_ahead(earlier, restore)
+        """Without `checks_data`, only the order of starts and stops is searched."""
+        header = trace.header
+        is_stated = header.capture_delay is not None and not header.missing
+        has_bound = not trace.exceptions.late_captures if is_ordinary else is_stated
+        # The lines of other histories settle as `following.ordinary` says, which the model checks.
+        self._is_prompt, self._checks_data = is_ordinary and history.is_timed, checks_data
+        self._exceptions = trace.exceptions if self._is_prompt else _ANY_RUN
+        delay = capture_seconds(header) if has_bound else None
+        super().__init__(Log(header, history.moments, trace.rules, delay))
+        if not checks_data:
+            for action in (action for _, ways in self.moments for action in ways):
+                action.guards[:] = [own for own in action.guards if own.name != "data"]
+        for own in self._blockable:
+            self.final.needs("restore", _unlogged_failure(own).is_unset)
 
-    def _ordered_windows(self) -> list[tuple[Time, Time]]:
-        """Put the transfers on the common axis. Each begins and ends after the one before it."""
-        transfers, count = self.transfers, len(self.transfers)
-        begins = [self._time.of(t.node, t.begin)[:2] for t in transfers]
-        ends = [self._time.of(t.node, t.end)[:2] for t in transfers]
-        linked = [
-            n for n in range(1, count) if transfers[n - 1].checkpoint is transfers[n].checkpoint
-        ]
-        for number in linked:
-            begins[number] = max(begins[number], begins[number - 1])
-        for number in reversed(linked):
-            ends[number - 1] = min(ends[number - 1], ends[number])
-        for transfer, begin, end in zip(transfers, begins, ends, strict=True):
-            if begin > end:  # The stays contradict the times, which is for the model to judge.
-                self.doubts.append((min(transfer.begin[0], end[0]), transfer.end[0]))
-        return [(begins[n], (*ends[n], n - count)) for n in range(count)]
-
-    def _look_ahead(self, capture: Transfer, restore: Transfer) -> None:
-        """Let a capture need the values that are read after the next restore.
-
-        It is then placed like a read, instead of being tried at each position.
-        """
-        node, restores = restore.node, self._restores[restore.node]
-        first = bisect_left(restores, restore.begin, key=lambda other: other.end)
-        nearby = restores[first : first + 2 * len(self._root.checkpoints) + 1]
-        limit = NEVER if nearby[-1] is restores[-1] else nearby[-1].begin
-        reads = (
-            access
-            for access in self._timeline.overlapping(node, restore.end, limit)
-            if access.writes is None and access.step.observed and self._follows(access, restore)
+    @cached_property
+    def is_exact(self) -> bool:
+        """Whether the actions allow only what the model does, so that a run needs no replay."""
+        log = self.log
+        has_copies = all(own.has_copy.value(self.initial) for own in log.checkpoints)
+        return (
+            log.is_timed
+            and self._checks_data
+            and log.reading in READINGS.values()
+            and not (log.rules.has_side_effects or log.header.conform)
+            and (has_copies or not log.reading.missing_copy_is_fatal)
+            and not any(group.preferred for group in log.start.groups.values())
+            and all(_is_defined(moment.line) for moment in log.other_lines)
+            and self.is_complete
         )
-        if not (read := next(reads, None)) or self._has_doubt(capture.end[0], read.step.end):
+
+    @cached_property
+    def is_complete(self) -> bool:
+        """Whether the actions allow all that the model does, so that no run means a violation."""
+        log, rules = self.log, self.log.rules
+        return not (
+            rules.leaves_keys_out
+            or any(getattr(log.reading, name) for name in _CHOICES_WITHOUT_ACTIONS)
+            or any(self._is_unclear(moment.line.event) for moment in log.moments)
+        )
+
+    @property
+    def has_only_time_limits(self) -> bool:
+        """Whether only its deadlines make the ordinary run differ from any other."""
+        return not self._blocks and all(own.is_logging for own in self.log.resources.values())
+
+    def _is_unclear(self, event: events.Event) -> bool:
+        if type(event) is events.RegSetValueEx:
+            return False
+        if isinstance(event, events.ClusterResourceControl):
+            is_change = control_code(event.code).needs_all_access
+            return is_change and bool(event.input_bytes or event.caller)
+        if isinstance(event, events.CreateClusterResource):
+            return self.log.group_of(event) is not self.log.groups[fold(event.group)]
+        return event.traits.origin == "service" or not getattr(event, "exportable", True)
+
+    def is_prompt(self, moment: Moment, group: Group) -> bool:
+        """A slow group has no time by which it has finished."""
+        slow = self._exceptions.slow
+        numbers = (slow[name] for own in group.members if (name := fold(own.name)) in slow)
+        begins = (self._begins.get(number, moment.early) for number in numbers)
+        return self._is_prompt and all(moment.early < begin for begin in begins)
+
+    @cached_property
+    def _begins(self) -> dict[int, Place]:
+        return {moment.line.number: moment.early for moment in self.log.other_lines}
+
+    def may_recover(self, moment: Moment, group: Group) -> bool:
+        """Outside the ordinary run, a restart need not be seen."""
+        return self._exceptions.unseen_restarts or super().may_recover(moment, group)
+
+    def effects(self, moment: Moment) -> Iterator[Action]:
+        """Add the ways in which a call can fail, and those in which a stop can hang."""
+        log, event, status = self.log, moment.line.event, status_of(moment.line)
+        resource, group = log.resource_of(event), log.group_of(event)
+        is_missing = status == Status.ERROR_FILE_NOT_FOUND
+        if is_missing and isinstance(event, events.RegOpenKeyEx | events.RegSetKeySecurity):
+            key = log.item(moment.node, blocked_path(log, event))
+            yield Action(event).needs("data", key.is_unset)
             return
-        end = self._timeline.between(None, read.step, node)[1]
-        seen, own = self._root.with_implied(read.action.needs), restore.checkpoint.path
-        slots = {slot for slot in seen if end < limit and slot in self._root.slots_below(own)}
-        for access in self._timeline.overlapping(node, restore.begin, end):
-            slots -= {s for s, value in access.action.effects.items() if seen.get(s) == value}
-        for other in nearby:
-            if other is not restore and other.begin <= end:
-                slots.difference_update(self._root.slots_touching(other.checkpoint.path))
-        capture.needs, capture.reader = {s: seen[s] for s in seen if s in slots}, read.step
+        for action in super().effects(moment):
+            if resource and type(event) is events.OfflineClusterResource and action.effects:
+                is_slow = not self.is_prompt(moment, resource.group)
+                for own in (resource, *resource.dependents):
+                    action.sets(
+                        _may_hang(own), (is_slow and status != Status.ERROR_SUCCESS) or None
+                    )
+            yield action
+        is_request = type(event) in REQUESTS
+        if group and is_request and status not in {*ACCEPTED, Status.ERROR_INVALID_STATE}:
+            # A start that fails is still carried out, and so is the stop of a failed resource.
+            ways = [Action(), *requests.accepted(log, moment, group)]
+            yield from ways[::-1] if status == Status.ERROR_RESOURCE_FAILED else ways
+        elif status is None and event.traits.origin == "request":
+            may_fail = self._may_be_full or not (is_request or isinstance(event, events.RunEvent))
+            yield from [Action()] if may_fail else ()
 
-    def _follows(self, access: Access, restore: Transfer) -> bool:
-        step, last = access.step, restore.before
-        if last and step.thread == last.thread:
-            return step.rank >= last.rank
-        return restore.end < self._timeline.between(step, None, access.node)[0]
+    @cached_property
+    def _may_be_full(self) -> bool:
+        return any(isinstance(m.line.event, events.QuorumChange) for m in self.log.other_lines)
 
-    def _tree(self, transfer: Transfer, backup: str | None = None) -> int:
-        """Return the number of a stored copy's tree, or of one of its backups."""
-        checkpoint = transfer.checkpoint
-        if (checkpoint, backup) not in self._numbers:
-            self._numbers[checkpoint, backup] = len(self.trees)
-            owner = self._root.state.owner_of(checkpoint.resource)
-            self.trees.append(self.trees[self._root.trees[owner]])
-        return self._numbers[checkpoint, backup]
+    def cluster_effects(self, moment: Moment) -> Iterator[Action]:
+        """Add the rare events. A logged step of the Cluster service is one of the hidden ones."""
+        event = moment.line.event
+        if isinstance(event, _OF_CLUSTER):
+            yield from super().cluster_effects(moment)
+        elif (ways := cluster_changes(self.log, moment)) is not None:
+            yield from ways
+        else:
+            yield from (Action(event).includes(own) for own in self.hidden if own.event == event)
+            yield Action()
 
-    def _action(self, transfer: Transfer, needs: Values) -> Action:
-        root, stored, path = self._root, self._tree(transfer), transfer.checkpoint.path
-        match transfer.kind:
-            case Kind.RESTORE:
-                region = None if path == root.root else frozenset(root.slots_below(path))
-                parents = dict.fromkeys(root.slots_touching(path) - region, 1) if region else {}
-                is_urgent = not (transfer.after and transfer.after.node)
-                node = root.trees[transfer.node]
-                return Action(stored, node, needs, parents, is_urgent=is_urgent, region=region)
-            case Kind.CAPTURE | Kind.SAVE:
-                return Action(root.trees[transfer.node], stored, needs, {})
-            case Kind.LOAD_BACKUP:
-                return Action(self._tree(transfer, transfer.backup), stored, needs, {})
-            case _:  # A read is a copy to a tree that nothing uses.
-                return Action(stored, self._tree(transfer, transfer.backup), needs, {})
+    def polled(self, moment: Moment, seen: Observation) -> Action:
+        """Add the checkpoint lists, the logged failures of restores, and slow failovers."""
+        action = super().polled(moment, seen)
+        if not all(self.is_prompt(moment, self.log.groups[fold(name)]) for name in seen.owners):
+            action.guards = [own for own in action.guards if own.name != "failover"]
+        for name, roots in seen.checkpoints.items():
+            known, listed = self.log.resources[fold(name)].checkpoints, {*map(fold, roots)}
+            spellings = {fold(own.given): own for own in known if not own.is_container}
+            tests = [own.listed.is_(given in listed or None) for given, own in spellings.items()]
+            is_ambiguous = len({fold(own.given) for own in known}) < len(known)
+            action.needs("poll", tests, is_ambiguous or not listed <= {*spellings})
+        for entry in seen.logged or ():
+            named = [_unlogged_failure(own) for own in self._blockable if _is_about(entry, own)]
+            is_free = not named or self._exceptions.failed_restores
+            action.needs("poll", is_free, *(var.is_set for var in named)).clears(*named)
+        return action
 
-    def operations(
-        self, trusted: Collection[int] = (), last: Step | None = None
-    ) -> Iterator[Operation]:
-        """Yield the operations. A step in `trusted` writes the values that it has seen.
+    @cached_property
+    def _blocks(self) -> list[events.Hindrance]:
+        logged = (moment.line.event for moment in self.log.other_lines)
+        return [*dict.fromkeys(event for event in logged if isinstance(event, events.Hindrance))]
 
-        With `last`, only the results of the steps that precede it are checked.
-        """
+    @cached_property
+    def _blockable(self) -> dict[Checkpoint, list[events.Hindrance]]:
+        """The checkpoints whose restore may fail, with the lines that could cause that."""
+        log, found = self.log, {}
+        seen = filter(None, (moment.line.observed for moment in log.other_lines))
+        entries = [entry for own in seen for entry in own.logged or ()]
+        may_fail = self._exceptions.failed_restores or log.header.conform
+        for own in log.checkpoints if self._blocks else ():
+            batch = own.resource.checkpoints if log.reading.restores_all_or_nothing else [own]
+            if may_fail or any(_is_about(entry, other) for entry in entries for other in batch):
+                found[own] = [
+                    event
+                    for event in self._blocks
+                    if any(overlap(other.path, blocked_path(log, event)) for other in batch)
+                ]
+        return found
 
-        def is_checked(step: Step) -> bool:
-            return step.rank not in trusted and (last is None or step.end < last.end)
+    def hidden_steps(self) -> Iterator[Action]:
+        """Add failed restores, terminations, failbacks, and early or skipped restores."""
+        log, has_side_effects = self.log, self.log.rules.has_side_effects
+        may_skip = log.rules.remembers_node or log.reading.product.restore_when == "continuous"
+        for action in super().hidden_steps():
+            if may_skip and isinstance(action.event, events.RestoreCheckpoint):
+                flags = [
+                    effect for effect in action.effects if not isinstance(effect.var.table, int)
+                ]
+                yield Action(guards=[*action.guards], effects=flags)
+            yield action.includes(self._early_restores(action)) if has_side_effects else action
+        for own in log.checkpoints:
+            yield from self._failed_restores(own)
+            for node in own.resource.hosts if has_side_effects else ():
+                due = _early_restore(own, node)
+                skipped = Action().needs("restore", due.is_set).clears(due)
+                yield from (written_back(log, own, node).includes(skipped), skipped)
+        for resource in log.resources.values():
+            if not resource.is_logging and (self._exceptions.slow or not self._is_prompt):
+                is_stuck = [resource.group.target.is_unset, resource.state.is_(STOPPING)]
+                action = Action(events.DllTerminate(resource.name))
+                action.needs("stop", [_may_hang(resource).is_set, *is_stuck])
+                yield action.includes(ended(resource, OFFLINE))
+        for name, group in log.groups.items():
+            if not group.is_logging and (group.shown_on or self._exceptions.unseen_restarts):
+                yield from _failbacks(group, log.start.groups[name].preferred)
 
-        ending: dict[tuple[int, Folded], list[int]] = defaultdict(list)
-        for number, transfer in enumerate(self.transfers):
-            is_trusted = transfer.reader and not is_checked(transfer.reader)
-            action = self._action(transfer, {} if is_trusted else transfer.needs)
-            if number and self.transfers[number - 1].checkpoint is transfer.checkpoint:
-                action = replace(action, after=(~(number - 1),))
-            if transfer.kind is Kind.RESTORE and transfer.before:
-                ending[transfer.before.thread, transfer.node].append(number)
-            yield Operation(*self._windows[number], action, ~number)
-        yield from self._accesses(ending, is_checked, last)
+    def _early_restores(self, cause: Action) -> Action:
+        """A capture is sent to the other nodes (A31), or a move restores on arrival (A30)."""
+        rules, event, action = self.log.rules, cause.event, Action()
+        resource, group = self.log.resource_of(event), self.log.group_of(event)
+        if isinstance(event, events.CaptureCheckpoint | events.StoreSnapshot) and resource:
+            for own in (own for own in resource.checkpoints if own.given == event.checkpoint):
+                for node in resource.hosts if rules.spreads_copies else ():
+                    is_peer = resource.group.owner.is_not(node), down(node).is_unset
+                    action.sets(_early_restore(own, node), AT_ONCE, when=is_peer)
+        if isinstance(event, events.FailoverClusterGroup) and group and rules.restores_at_move:
+            for own in (own for member in group.members for own in member.checkpoints):
+                action.sets(_early_restore(own, fold(event.node)), AT_ONCE)
+        return action
 
-    def _accesses(
-        self,
-        ending: Mapping[tuple[int, Folded], Sequence[int]],
-        is_checked: Callable[[Step], bool],
-        last: Step | None,
-    ) -> Iterator[Operation]:
-        """`ending` has the restores that a thread completes on a node. Its reads follow them."""
-        time = self._time.of
-        for node, accesses in self._timeline.of_node.items():
-            spend(len(accesses))
-            for access, begin, end in accesses:
-                step, action, first = access.step, access.action, time(node, begin)
-                if last and precedes(last, step):
-                    continue
-                if not is_checked(step) and action.needs:
-                    seen = self._root.with_implied(action.needs)
-                    action = replace(action, needs={}, effects={**seen, **action.effects})
-                for number in ending.get((step.thread, node), ()):
-                    window = self._windows[number]
-                    if first < window[1] and self._follows(access, self.transfers[number]):
-                        action = replace(action, after=(*action.after, ~number))
-                        first = max(first, window[0])
-                if action.needs or action.effects:
-                    yield Operation(first, time(node, end), action, step.rank)
+    def _failed_restores(self, own: Checkpoint) -> Iterator[Action]:
+        log, resource = self.log, own.resource
+        is_owed = [resource.state.is_(STARTING), own.restored.is_unset, own.listed.is_set]
+        result = ended(resource, FAILED).sets(resource.held)
+        if log.reading.missing_copy_is_fatal:
+            yield Action().needs("restore", [own.has_copy.is_unset, *is_owed]).includes(result)
+        if own not in self._blockable:
+            return
+        if log.rules.survives_failures:
+            result = Action().sets(own.restored)
+            result.sets(own.severed, when=log.reading.keeps_copy_after_failed_restore)
+        if not (self._exceptions.failed_restores or log.header.conform):
+            is_owed.append(_unlogged_failure(own).is_unset)
+            result.sets(_unlogged_failure(own))
+        owner, blocks = resource.group.owner, self._blockable[own]
+        causes = ([block(log, event).is_set, owner.is_(fold(event.node))] for event in blocks)
+        yield result.needs("restore", *causes).needs("restore", is_owed)
 
-    def pending_steps(self) -> Iterator[int]:
-        """Yield the accesses that a second restore could undo, because no log rules one out."""
-        for node, restores in self._restores.items():
-            for restore in restores:
-                if not (restore.after and restore.after.node):
-                    early = [*self._timeline.overlapping(node, restore.begin, restore.end)]
-                    first = min((a.step.begin for a in early if a.writes is not None), default=inf)
-                    later = (a for a in early if not self._follows(a, restore))
-                    yield from (a.step.rank for a in later if a.step.late >= first)
 
-    def has_accesses(self, operation: Operation, step: Step) -> bool:
-        """Return whether something has to be ordered between a failed operation and its step."""
-        if operation.label >= 0:
-            return False
-        begin = self.transfers[~operation.label].end
-        return any(
-            access.step is not step
-            for node in self._root.trees
-            for access in self._timeline.overlapping(node, begin, (step.late, inf))
-        )
+def _failbacks(group: Group, preferred: tuple[Folded, ...]) -> Iterator[Action]:
+    for rank, node in enumerate(preferred):
+        is_better = [node in group.hosts, group.owner.is_not(*preferred[: rank + 1])]
+        action = Action().needs("move", [*is_better, down(node).is_unset, group.target.is_unset])
+        yield action.sets(group.target, node)
 
-    def step_of(self, operation: Operation) -> Step | None:
-        """Return the step that shows the values which an operation needs."""
-        label = operation.label
-        return self.transfers[~label].reader if label < 0 else self._root.steps[label]
 
-    def _has_doubt(self, first: float, last: float) -> bool:
-        skew = self._skew
-        return any(begin - skew <= last and first <= end + skew for begin, end in self.doubts)
+def _may_hang(resource: Resource) -> Var:
+    return Var("may hang", resource.name)
 
-    def is_refuted(self, operations: Sequence[Operation], result: Result) -> bool:
-        """Return whether a failure of the search depends on no doubtful interval."""
-        stuck, since = result.stuck, result.since
-        if not (stuck and since and (step := self.step_of(stuck))):
-            return False
-        times = [
-            self.transfers[~label].end[0] if label < 0 else self._root.steps[label].end
-            for _, end, _, label in operations
-            if since.end <= end <= stuck.end
-        ]
-        first = -inf if result.needs_start else min(times)
-        return not self._has_doubt(first, max(step.end, *(t for t in times if t < inf), -inf))
+
+def _unlogged_failure(checkpoint: Checkpoint) -> Var:
+    """In the ordinary run, a line has to log each restore that fails."""
+    return Var("unlogged failures", checkpoint.table)
+
+
+def _early_restore(checkpoint: Checkpoint, node: Folded) -> Var:
+    return Var(DEADLINES, f"{checkpoint.table} on {node}")
+
+
+def _is_about(entry: LoggedEvent, checkpoint: Checkpoint) -> bool:
+    number = CRYPTO_RESTORE_FAILED if checkpoint.is_container else REGISTRY_RESTORE_FAILED
+    names = (entry.resource, checkpoint.resource.name), (entry.about, checkpoint.given)
+    return entry.id == number and all(got is None or fold(got) == fold(own) for got, own in names)
+
+
+def _is_defined(line: TraceLine) -> bool:
+    seen, event, status = line.observed or Observation(), line.event, status_of(line)
+    has_more = seen.checkpoints or seen.backup_files or seen.logged
+    has_output = seen.output is not None or seen.bytes_returned is not None
+    is_plain = event.traits.is_write or status in ACCEPTED
+    is_plain &= status != Status.ERROR_IO_PENDING or type(event) in REQUESTS
+    return type(event) in DEFINED_EVENTS and is_plain and not (has_more or has_output)

@@ -1,23 +1,19 @@
-"""Follow a planned order with the model, and reorder the steps if it rejects one.
+"""Let the model search the orders of a history that the guards do not decide.
 
-The search goes back to a saved copy of the follower, and tries the orders from there depth first.
-It remembers the states that each set of steps has led to. If there is no such order, it goes twice
-as far back. At the start of the trace, the step is a violation.
-
-This is exact but slow. It orders the few requests and polls of a group, and is the last resort for
-a whole history.
+The search follows the most likely order. If the model rejects a step, it goes back to a saved copy
+of the follower, and tries the orders from there depth first. It remembers the states that each set
+of steps has led to. If there is no such order, it goes twice as far back. At the start of the
+trace, the step is a violation. This is exact, but slow.
 """
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import accumulate
-from math import inf
 from typing import Any, Final, Generic, Protocol, Self, TypeVar
 
 from clusckpt.oracle.common.budget import OutOfWork, is_out_of_work, out_of_work_message, spend
 from clusckpt.oracle.common.steps import Ordering, Prefix, Step
-from clusckpt.oracle.ordering.plan import Plan
-from clusckpt.oracle.preparation.history import History
+from clusckpt_model.logs.moments import NEVER
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
@@ -55,9 +51,6 @@ class StepFollower(Protocol):
     def trial(self) -> Self:
         """Return a copy that need not describe its violations."""
 
-    def has_call(self, thread: int) -> bool:
-        """Return whether the call of a thread is in progress."""
-
     def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
         """Remember the states at a place, and return whether any is new there."""
 
@@ -71,40 +64,33 @@ _F = TypeVar("_F", bound=StepFollower)
 class OrderSearch(Generic[_F]):
     """Follows a history. `order` is the best order so far."""
 
-    def __init__(self, history: History, plan: Plan, follower: _F) -> None:
-        """Start with a follower that has read nothing."""
-        self._variants = history.variants
-        self.order, self._plan = [*plan.order], plan
+    def __init__(self, ways: Mapping[int, Choice], follower: _F) -> None:
+        """Start with a follower that has read nothing. `ways` is by rank, in the likely order."""
+        self._variants, self.order = ways, [choice[0] for choice in ways.values()]
         self._saved = [(0, follower)]
         # From `_untouched` on the order is the first one, for which `_earliest` holds.
         self._untouched = 0
-        self._earliest = [*accumulate((step.begin for step in reversed(self.order)), min)][::-1]
+        self._earliest = [*accumulate((step.moment.early for step in reversed(self.order)), min)][
+            ::-1
+        ]
         self._doubt = ""
 
-    def result(self) -> _F | None:
-        """Return the follower after the step that ends its report; None to try the next plan."""
+    def result(self) -> _F:
+        """Return the follower after the step that ends its report."""
         order = self.order
         position, follower = self._restart()
         unaccepted, saved_at = follower.unaccepted, position
         while position < len(order):
             step = order[position]
-            if refuted := step if step.overlap else self._plan.refuted.get(step.rank):
-                # The report ends here, because what follows would depend on the order.
-                (last := follower.fork()).follow(refuted)
-                if last.unaccepted > unaccepted:
-                    order[position] = refuted
-                    return last
             follower.follow(step)
             position += 1
             if follower.unaccepted == unaccepted:
                 # A copy between writes includes their whole burst, so those get ever rarer.
                 is_local = step.event.traits.origin == "application"
                 distance = _SAVE_EVERY + is_local * position // _MAX_SAVED
-                if self._plan.may_reorder and position - saved_at >= distance:
+                if position - saved_at >= distance:
                     self._save(saved_at := position, follower)
                 continue
-            if not self._plan.may_reorder:
-                return None
             if not self._reorder(position - 1):
                 if self._doubt and not follower.why_undecided:
                     follower.leave_undecided(self._doubt)
@@ -114,7 +100,7 @@ class OrderSearch(Generic[_F]):
                 self._saved = [(position, follower)]
             position, follower = self._restart()
             unaccepted, saved_at = follower.unaccepted, position
-        return None if self._plan.refuted and not follower.unaccepted else follower
+        return follower
 
     def _restart(self) -> tuple[int, _F]:
         position, follower = self._saved[-1]
@@ -163,11 +149,14 @@ class OrderSearch(Generic[_F]):
 
     def _required(self, start: int, position: int) -> list[Step]:
         """Return the steps that a new order must place. Others can wait, if they have no end."""
-        return [*(s for s in self.order[start:position] if s.end < inf), self.order[position]]
+        return [
+            *(s for s in self.order[start:position] if s.moment.last < NEVER),
+            self.order[position],
+        ]
 
     def _horizon(self, start: int, position: int) -> int:
         """Return the position from which on every step follows all that a new order must place."""
-        late = max(step.late for step in self._required(start, position))
+        late = max(step.moment.late for step in self._required(start, position))
         horizon = max(position + 1, self._untouched)
         while horizon < len(self.order) and self._earliest[horizon] <= late:
             horizon += 1
@@ -178,7 +167,7 @@ class OrderSearch(Generic[_F]):
         taken = {step.rank for step in found}
         self.order[start:horizon] = found + [
             next(filter(_does_nothing, self._variants.get(step.rank, ())), step)
-            if step.end == inf
+            if step.moment.last == NEVER
             else step
             for step in self.order[start:horizon]
             if step.rank not in taken
@@ -209,7 +198,7 @@ class _DepthFirst:
         """Return the first accepted order that has all required steps."""
         visited: dict[Hashable, Any] = {}
         path: list[Step] = []
-        stack = [_Node(start, len(self._required), 0, self._moves(start, self._ordering.start))]
+        stack = [_Node(start, len(self._required), 0, self._moves(self._ordering.start))]
         while stack:
             node = stack[-1]
             step, prefix = node.moves.pop()
@@ -220,7 +209,7 @@ class _DepthFirst:
             path[node.depth :] = [step]
             if not (left := node.left - (step.rank in self._required)):
                 return path
-            moves = self._moves(follower, prefix)
+            moves = self._moves(prefix)
             # Comparing states applies the deferred writes, so a burst of writes is left alone.
             may_meet = len(moves) > 1 or not step.event.traits.is_write
             if not (stack and may_meet) or follower.visit(visited, prefix):
@@ -236,19 +225,20 @@ class _DepthFirst:
         self.doubt = self.doubt or follower.why_undecided
         return follower.unaccepted == unaccepted
 
-    def _moves(self, follower: StepFollower, prefix: Prefix) -> list[tuple[Step, Prefix]]:
+    def _moves(self, prefix: Prefix) -> list[tuple[Step, Prefix]]:
         """Return the steps that can come next, the most likely last."""
         moves = []
         for index, longer in self._ordering.next_lines(prefix).items():
             first, *others = choice = self._choices[index]
-            is_idle = _does_nothing(first) and not first.closes and not others
-            if is_idle or (first.closes and not follower.has_call(first.thread)):
+            if _does_nothing(first) and not others:
                 return [(first, longer)]  # It commutes with every other step.
             # To leave out a call that has no end, it is enough never to take it.
             moves += [
                 (step, longer)
                 for step in choice
-                if step.end < inf or step.rank in self._required or not _does_nothing(step)
+                if step.moment.last < NEVER
+                or step.rank in self._required
+                or not _does_nothing(step)
             ]
         return moves[::-1]
 

@@ -9,9 +9,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.oracle.common.steps import Run
 from clusckpt.oracle.preparation.accepted_run import is_exact
-from clusckpt.oracle.preparation.history import history_of
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -26,10 +24,6 @@ def with_stated_delay(header: Header, lines: Iterable[TraceLine]) -> Iterable[Tr
     """Apply the header's bound. If a change can be missing or misplaced, it proves nothing."""
     if header.capture_delay is None or not is_exact(header):
         return lines
-    if history := history_of(header, lines):
-        return (
-            history if history.has_choices else Run(WithCaptureDelay(history, header.capture_delay))
-        )
     return WithCaptureDelay(lines, header.capture_delay)
 
 

@@ -17,12 +17,10 @@ from clusckpt.oracle.explanation.minimization.trials import MAX_WORK
 from clusckpt.oracle.following.factory import follower_for
 from clusckpt.oracle.following.ordinary.follower import (
     OrdinaryFollower,
-    TraceUnderRules,
-    longest_delay,
 )
 from clusckpt.oracle.preparation.accepted_run import exact_header
 from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay
-from clusckpt.oracle.preparation.history import History
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, longest_delay
 from clusckpt.oracle.verdict import Report, Slice, Violation
 from clusckpt_spec.formats.events import (
     Observe,
@@ -36,7 +34,7 @@ _FEW_STEPS: Final = 20
 
 
 def slice_of(
-    trace: TraceUnderRules,
+    trace: PreparedTrace,
     report: Report,
     *,
     is_strict: bool,
@@ -85,10 +83,7 @@ def slice_of(
     if is_strict:
         # The trials do not look ahead, so a slice may show a resource as pending and be ordinary.
         short = minimized.trace
-        if (
-            ordinary_report(TraceUnderRules(short.header, short.lines, trace.rules)).violation
-            is None
-        ):
+        if ordinary_report(PreparedTrace(short.header, short.lines, trace.rules)).violation is None:
             return None
     if steps:
         steps = tuple(steps[number - FIRST_LINE] for number in minimized.lines)
@@ -97,14 +92,14 @@ def slice_of(
 
 
 def _steps_to_slice(
-    trace: TraceUnderRules, steps: Sequence[TraceLine], violation: Violation, *, is_strict: bool
+    trace: PreparedTrace, steps: Sequence[TraceLine], violation: Violation, *, is_strict: bool
 ) -> tuple[Sequence[TraceLine], Violation] | None:
     """Return the steps of a history to minimize, and their violation as a plain trace."""
-    header, history = trace.header, trace.lines
+    header, history = trace.header, trace.history
     follower = OrdinaryFollower if is_strict else follower_for
-    if isinstance(steps[-1], Step) and steps[-1].overlap:
+    if isinstance(steps[-1], Step) and steps[-1].broken:
         return None
-    has_choices = isinstance(history, History) and history.has_choices
+    has_choices = history and history.has_choices
     rules = {violation.rule, violation.or_else and violation.or_else.rule}
     for subset in relevant_steps(header.cluster, steps, violation) if has_choices else ():
         has_bound = header.capture_delay is not None and not is_strict

@@ -25,6 +25,7 @@ from clusckpt.oracle.common.budget import (
     spend,
 )
 from clusckpt.oracle.common.candidates import NoLikelyState
+from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.bounds.upper_bound import UpperBound
 from clusckpt.oracle.following.factored.component import MAX_PRODUCTS, Inexact
 from clusckpt.oracle.following.factored.follower import FactoredProgress, ProductFollower
@@ -32,7 +33,6 @@ from clusckpt.oracle.following.factored.states import FactoredStates, LineApplie
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS, RunSearch
 from clusckpt.oracle.following.missing.impossible import TraceFacts
 from clusckpt.oracle.following.rejection import FollowerResult, Rejection
-from clusckpt.oracle.preparation.history import History
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Header, TraceLine
 
@@ -110,10 +110,11 @@ class FactoredFollower(ProductFollower):
         if self._has_bounds and not self._now.count and not isinstance(lines, Iterator):
             self._now.source = lines
 
-    def _prepare_search(self, history: History) -> None:
-        super()._prepare_search(history)
+    def expect_steps(self, expected: Sequence[Step], *, is_ordered: bool) -> None:
+        """Name the steps of a history. The bounds know neither their plans nor other orders."""
+        super().expect_steps(expected, is_ordered=is_ordered)
         now = self._now
-        self._has_bounds, now.is_thorough, now.lines = False, True, list(history)
+        self._has_bounds, now.is_thorough, now.lines = False, True, list(expected)
         now.states = replace(now.states, max_controls=MAX_PRODUCTS, keeps_unfinished=True)
 
     def _earlier_lines(self) -> list[TraceLine]:

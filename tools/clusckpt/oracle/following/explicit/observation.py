@@ -6,7 +6,6 @@ from functools import partial
 from typing import Final
 
 from clusckpt.oracle.common.candidates import Candidate
-from clusckpt.oracle.common.steps import NOT_PENDING
 from clusckpt.oracle.following.explicit.buffer_observations import buffer_mismatches
 from clusckpt.oracle.following.explicit.logged_failures import can_name
 from clusckpt.oracle.verdict import NO_COPY, Mismatch, format_names
@@ -33,7 +32,6 @@ from clusckpt_model.state import (
     NoTree,
     group_state,
 )
-from clusckpt_model.steps.dependencies import should_auto_start
 from clusckpt_spec.api.states import group_label, state_label
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.formats.trace import (
@@ -121,20 +119,11 @@ def group_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatc
     for name, label in seen.groups.items():
         group = fold(name)
         actual = group_label(group_state(state, group))
-        if actual != label and not (label == NOT_PENDING and _is_settled(state, group)):
+        if actual != label:
             member = next(iter(state.members(group)), group)
             yield Mismatch(
                 Part.STATE, member, None, f"state of group {name}", label, actual, ("groups", name)
             )
-
-
-def _is_settled(state: ClusterState, group: Folded) -> bool:
-    """Return whether a group is not moving, and none of its resources is starting or stopping."""
-    return state.groups[group].target is None and not any(
-        (label := state_label(state.resources[name].state)).endswith("Pending")
-        or (label == "Offline" and should_auto_start(state, name))
-        for name in state.members(group)
-    )
 
 
 class ObservationComparer:

@@ -36,7 +36,6 @@ from clusckpt.oracle.following.follower import (
 )
 from clusckpt.oracle.following.missing.log import IncompleteLog
 from clusckpt.oracle.following.rejection import Rejection
-from clusckpt.oracle.preparation.history import History
 from clusckpt_model.backups import has_file_name
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded, fold
@@ -145,9 +144,9 @@ class ProductFollower(BaseFollower[FactoredStates]):
         if is_first and not self._header.missing and not isinstance(lines, Iterator):
             self._now.later = LookAhead(lines)
 
-    def _prepare_search(self, history: History) -> None:
-        if self._now.last is None:
-            self._now.later = LookAhead(history, is_ordered=False)
+    def expect_steps(self, expected: Sequence[Step], *, is_ordered: bool) -> None:
+        """Name the steps of a history that will be followed, in this order or in any."""
+        self._now.later = LookAhead(expected, is_ordered=is_ordered)
 
     def follow(self, line: TraceLine) -> None:
         """Check one more line or step. Keep a backup only until the last line that reads it.
@@ -155,11 +154,13 @@ class ProductFollower(BaseFollower[FactoredStates]):
         Each backup holds one of several possible copies, so together they multiply the states.
         """
         later, event = self._now.later, line.event
-        if isinstance(line, Step) and (line.planned or line.planned_roots) and not self.has_ended:
+        if isinstance(line, Step):
             try:
-                self._follow_plan(line)
+                if (line.planned or line.planned_roots) and not self.has_ended:
+                    self._follow_plan(line)
             except UNDECIDED_ERRORS as reason:
                 self._give_up(reason, line)
+            self._begin_step(line)
         # After a violation, `explained` is too low, which only keeps backups for longer.
         if (
             isinstance(event, events.BackupClusterDatabase)
@@ -169,7 +170,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
             )
         ):
             line = structs.replace(line, event=UNREAD_BACKUP)
-        super().follow(line)
+        self._follow(line)
         if later and line is not self._now.deferred and not self.has_ended:
             for path in backups_read_by(line):
                 if not later.reads_backup(path, self._now.explained):
@@ -205,14 +206,15 @@ class ProductFollower(BaseFollower[FactoredStates]):
         later, index = self._now.later, self._now.explained
         if later and not all(later.reads_backup(path, index) for path in backups_read_by(line)):
             raise NoLikelyState  # `can_reread` did not name this line, so the backup may be gone
-        states, rejection = super()._apply(line)
+        states, rejection = self._attempt(
+            lambda states: states.after(line, self._now.last_observation), [line]
+        )
         if rejection and self._now.has_guessed:
             raise NoLikelyState
         return states, rejection
 
-    def _follow(self, line: TraceLine) -> None:
-        if not self._defers(line) and not (self._guesses(line) and self._defers(line)):
-            super()._follow(line)
+    def _takes_shortcut(self, line: TraceLine, /) -> bool:
+        return self._defers(line) or (self._guesses(line) and self._defers(line))
 
     def _guesses(self, line: TraceLine) -> bool:
         """Drop states that would make a line slow; return whether any were. See `guesses`."""

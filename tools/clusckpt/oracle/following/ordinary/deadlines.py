@@ -15,7 +15,6 @@ from math import inf
 from typing import NamedTuple
 
 from clusckpt.oracle.common.budget import spend
-from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.factored.bursts import Burst
 from clusckpt.oracle.following.factored.cell import CellStates, Rows
 from clusckpt.oracle.following.factored.component import Component, Product
@@ -64,8 +63,6 @@ class Deadlines:
         if line.at is not None:
             # No line is younger than a later one, even if a clock stepped back.
             latest = line.at if line.done is None else line.done
-            if isinstance(line, Step) and line.done is None and line.thread >= 0:
-                latest += line.end - line.begin  # A shutdown or an unfinished call outlasts `at`.
             while self._times and self._times[-1][1] > latest:
                 self._times.pop()
             self._times.append((self._index, latest))

@@ -5,7 +5,7 @@ from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from math import inf
-from typing import Any, Final, Self
+from typing import Any, Self
 
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt.oracle.common.policy import is_settled
@@ -18,40 +18,13 @@ from clusckpt.oracle.following.factored.states import FactoredStates
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
 from clusckpt.oracle.following.ordinary.deadlines import Deadlines
 from clusckpt.oracle.following.rejection import Rejection
-from clusckpt.oracle.ordering.plan import Plan, plans_for
-from clusckpt.oracle.ordering.stays import Semantics
 from clusckpt.oracle.preparation.accepted_run import exact_header
 from clusckpt.oracle.preparation.capture_delay import may_show_capture
-from clusckpt.oracle.preparation.history import History, history_of
-from clusckpt_model.names import Folded, fold
+from clusckpt.oracle.preparation.prepared_trace import NO_EXCEPTIONS, Exceptions, longest_delay
+from clusckpt_model.names import fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine
-
-CAPTURE_SECONDS: Final = 60
-"""The longest ordinary capture delay, if the header states none."""
-
-
-@dataclass(frozen=True, slots=True)
-class Exceptions:
-    """Departures from the ordinary run. They serve to find out why it rejects a trace.
-
-    `slow` has the resources that may take any time, each with the line from which on it may.
-    """
-
-    slow: Mapping[Folded, int] = field(default_factory=dict)
-    unseen_restarts: bool = False
-    late_captures: bool = False
-    failed_restores: bool = False
-
-
-NO_EXCEPTIONS: Final = Exceptions()
-
-
-def longest_delay(header: Header) -> float:
-    """Return the most time that the clocks can show between a change and its capture."""
-    stated = CAPTURE_SECONDS if header.capture_delay is None else header.capture_delay
-    return stated + (header.skew or 0)
 
 
 @dataclass
@@ -109,7 +82,7 @@ class OrdinaryFollower(ProductFollower):
             restores_succeed=not exceptions.failed_restores,
         )
         self._unfinished, self._slow = unfinished or {}, exceptions.slow
-        self._may_guess, self._given_header = may_guess, header
+        self._may_guess = may_guess
         start = self._now.shown = self._unfinished.get(-1, Unfinished())
         self._now.pace = LineTiming(
             start, start, is_quick=unfinished is None, is_spontaneous=exceptions.unseen_restarts
@@ -118,14 +91,6 @@ class OrdinaryFollower(ProductFollower):
         self._now.pace.logged = None if exceptions.failed_restores else ()
         has_delay = rules.delays_captures and not exceptions.late_captures
         self._longest_delay = longest_delay(header) if has_delay else None
-
-    def _history_of(self, lines: Iterable[TraceLine]) -> History | None:
-        return history_of(self._given_header, lines)  # `_header` lacks the skew.
-
-    def _plans(self, history: History) -> Iterable[Plan]:
-        is_prompt = not (self._slow or self._now.pace.is_spontaneous)
-        semantics = Semantics(self._rules, self._longest_delay, is_prompt)
-        return plans_for(history, semantics, self._accepted_order)
 
     def _follow_plan(self, step: Step) -> None:
         if step.planned:
@@ -258,18 +223,3 @@ class OrdinaryFollower(ProductFollower):
                     kept_offline.pop(fold(resource.name), None)
         elif event.traits.starts != "none":
             kept_offline |= dict.fromkeys(kept_offline, False)
-
-
-@dataclass(frozen=True, slots=True)
-class TraceUnderRules:
-    """A trace and the rulebook to check it with. `lines` must be iterable more than once."""
-
-    header: Header
-    lines: Iterable[TraceLine]
-    rules: Rulebook
-    exceptions: Exceptions = NO_EXCEPTIONS
-
-    @property
-    def capture_seconds(self) -> float:
-        """The longest capture delay, without the clock skew."""
-        return longest_delay(exact_header(self.header))

@@ -11,7 +11,7 @@ from clusckpt import check, load_trace
 from clusckpt.oracle import Report, VerdictKind
 from clusckpt.oracle.decision import causes
 from clusckpt.oracle.decision.advice import NOTHING, Gaps
-from clusckpt.oracle.following.ordinary.follower import TraceUnderRules
+from clusckpt.oracle.preparation import PreparedTrace
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import TraceLine
@@ -25,7 +25,7 @@ from tests.support.oracle.simulator import (
     simulate,
 )
 
-DATA = Path(__file__).parents[1] / "data" / "verdicts"
+DATA = Path(__file__).parents[2] / "data" / "verdicts"
 
 
 class Witness(Simulator):
@@ -171,7 +171,7 @@ def test_advice_names_only_the_lines_that_lack_a_state(tmp_path):
     report_of(tmp_path, header, lines)
     trace = load_trace(path)
 
-    gaps = Gaps(TraceUnderRules(trace.header, trace.lines, WINDOWS_OBSERVED_RULES))
+    gaps = Gaps(PreparedTrace(trace.header, trace.lines, WINDOWS_OBSERVED_RULES))
 
     assert str(gaps) == "the state of R after lines 3-4"
 
@@ -179,7 +179,7 @@ def test_advice_names_only_the_lines_that_lack_a_state(tmp_path):
 def test_undecided_ordinary_run_is_placed_by_line_number():
     """Blank lines and comments leave gaps in the numbers. This trace lacks nothing."""
     lines = [TraceLine(number, CaptureDelayPasses()) for number in (4, 9, 20)]
-    run = TraceUnderRules(
+    run = PreparedTrace(
         load_trace(DATA / "lost-at-stop.jsonl").header, lines, WINDOWS_OBSERVED_RULES
     )
 

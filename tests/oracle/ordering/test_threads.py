@@ -1,38 +1,25 @@
-"""Planned orders give the verdict of a direct checker, and refute only what the model rejects."""
+"""The search gives the verdict of a direct checker, and refutes only what the model rejects."""
 
 import json
 import re
 from dataclasses import replace
-from itertools import combinations
 from random import Random
 
 import pytest
 
-from clusckpt.checking.decision import decision_for
-from clusckpt.checking.options import CheckOptions
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle.common.budget import work_budget
-from clusckpt.oracle.common.steps import precedes
-from clusckpt.oracle.decision.whole_trace import BudgetedLines
+from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.following.factory import follower_for
-from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower, longest_delay
-from clusckpt.oracle.ordering.plan import Plan, plans_for
+from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
 from clusckpt.oracle.ordering.search import OrderSearch
-from clusckpt.oracle.ordering.stays import Semantics
-from clusckpt.oracle.preparation.history import history_of
+from clusckpt.oracle.preparation import prepare
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.readings import READINGS
 from tests.support.benchmarks.every_version import conforms
+from tests.support.oracle.histories.agreement import verdict
 from tests.support.oracle.histories.mixed import mixed_history
 from tests.support.oracle.histories.threads import FAULTS, Workload, random_workload, simulate
-
-
-def verdict(text, *, strict=False):
-    """Return the verdict word of `check`, with a question mark if it needs an assumption."""
-    trace = parse_trace(text, "generated")
-    options = CheckOptions(other_readings=False, strict=strict)
-    done = decision_for(trace.header, BudgetedLines(trace.lines), options)
-    return done.judgement.kind.value + "?" * bool(done.assumptions)
 
 
 @pytest.mark.parametrize("fault", [None, *FAULTS])
@@ -103,27 +90,24 @@ def test_correct_threads_conform_with_a_coarse_clock(seed):
     assert verdict(recording.text(), strict=True) == "conforms"
 
 
-KNOWN_CASES = (354, 366, 609, 1151, 2348, 4689, 5091, 5507, 5805, 6741)
-"""Seeds with a repeated restore, or with a write during a restart or after a failover."""
+OPERATOR_LOGS = [text for text in map(mixed_history, range(160)) if "Started" not in text]
+"""The model does not take an application's log at its word, so it would accept more of those."""
 
 
 @pytest.mark.parametrize("is_ordinary", [True, False])
 @pytest.mark.parametrize("reading", READINGS)
 def test_the_model_accepts_no_order_of_a_refuted_history(reading, is_ordinary):
     rules, refuted = rulebook(READINGS[reading]), 0
-    for seed in [*range(60), *KNOWN_CASES]:
-        trace = parse_trace(mixed_history(seed), "mixed")
-        history = history_of(trace.header, trace.lines)
-        delay = longest_delay(trace.header) if is_ordinary else None
-        plan = next(plans_for(history, Semantics(rules, delay, is_ordinary)))
+    for text in OPERATOR_LOGS:
+        trace = parse_trace(text, "mixed")
+        prepared = prepare(trace.header, trace.lines, rules)
+        history = prepared.history
 
-        assert not any(precedes(late, early) for early, late in combinations(plan.order, 2)), seed
-        if plan.refuted:
+        if GuardSearch(prepared, history, is_ordinary=is_ordinary).refuted_line:
             refuted += 1
             follower = (OrdinaryFollower if is_ordinary else follower_for)(trace.header, rules)
-            follower._prepare_search(history)  # noqa: SLF001
-            unplanned = OrderSearch(history, Plan([*history.steps], {}, may_reorder=True), follower)
-            assert unplanned.result().has_rejections, seed
+            follower.expect_steps(history.steps, is_ordered=False)
+            assert OrderSearch(history.ways, follower).result().has_rejections, text
     assert refuted >= 5
 
 
@@ -157,7 +141,7 @@ def test_history_of_a_key_value_store(workload, fault, wanted):
     assert verdict(simulate(0, workload).text()) == wanted
 
 
-def test_root_that_the_trace_adds_is_planned_too():
+def test_root_that_the_trace_adds_is_searched_too():
     recording = simulate(0, Workload(threads=8, calls=200))
     (root,) = recording.header["cluster"]["resources"][0].pop("registry_checkpoints")
     add = {"call": "ClusterResourceControl", "code": "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"}

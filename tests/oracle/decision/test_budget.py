@@ -37,7 +37,7 @@ from tests.support.benchmarks.hard_traces import SHAPES, Shape, hard_trace
 from tests.support.benchmarks.oracle import NEW, write_trace
 from tests.support.benchmarks.width import save
 
-DATA = Path(__file__).parents[1] / "data"
+DATA = Path(__file__).parents[2] / "data"
 SHARED = DATA / "hard" / "slow-shared-5.jsonl"
 SMALL = Shape(1, 1, 8, states=True)
 
@@ -179,7 +179,7 @@ def test_the_count_depends_neither_on_caches_nor_on_the_hash_seed():
     work()
     counts = {within(BASE_UNITS, work)[1] for _ in range(2)}
     code = (
-        "from tests.oracle.test_budget import *\n"
+        "from tests.oracle.decision.test_budget import *\n"
         "print(within(BASE_UNITS, partial(check, load_trace(SHARED)))[1])"
     )
     printed = subprocess.check_output(  # noqa: S603 - our own code

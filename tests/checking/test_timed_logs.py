@@ -1,0 +1,84 @@
+"""The logs in `tests/data/logs` get their verdict, and a report that names the cause."""
+
+from pathlib import Path
+
+import pytest
+
+import clusckpt
+from tests.support.oracle.histories.tiny_logs import KEY, guard_examples, tiny_log
+
+DATA = Path(__file__).parents[1] / "data" / "logs"
+BOX = "1\\Provider\\Box"
+
+
+@pytest.mark.parametrize("strict", [True, False])
+@pytest.mark.parametrize("path", sorted(DATA.glob("*/*.jsonl")), ids=lambda path: path.stem)
+def test_verdict(path, strict):
+    (report,) = clusckpt.check(path, strict=strict, other_readings=False).traces
+
+    assert report.errors == ()
+    if path.stem.endswith(".ok"):
+        assert (report.verdict, report.assumptions) == ("conforms", ())
+    else:
+        assert report.verdict == "violates" or (report.assumptions and not strict)
+
+
+def text_of(trace):
+    source = next(DATA.glob(f"*/{trace}-*.bad.jsonl")) if isinstance(trace, str) else trace
+    return " ".join(str(clusckpt.check(source, strict=True)).split())
+
+
+@pytest.mark.parametrize(("guard", "lines"), guard_examples().items())
+def test_example_of_a_guard_violates(guard, lines):
+    assert text_of(tiny_log(*lines)).startswith("violates CKPT-"), guard
+
+
+@pytest.mark.parametrize("case", ["error-1", "28", "29", "37", "q14"])
+def test_strict_report_does_not_advise_strict(case):
+    assert "use --strict" not in text_of(case)
+
+
+def test_join_of_a_running_node_names_the_missing_crash():
+    assert "log its NodeCrash first" in text_of(tiny_log("1 Started A N1", "2 NodeJoin N2"))
+
+
+def test_two_nodes_at_once_are_named_in_whole_words():
+    text = text_of(tiny_log("1 Started A N1", "2 Started A N2", "3 set N1 5"))
+
+    assert "A runs on N1 and N2 at the same time: N1 logs RegSetValueEx after this start" in text
+
+
+def test_stop_after_its_request_has_succeeded_is_the_line_at_fault():
+    text = text_of(tiny_log("1 Started A N1", "2 offline A 0", "3 Stopped A N1"))
+
+    assert text.startswith("violates CKPT-OFFLINE-STATES <trace 1>:4 ")
+    assert "Stopped after the request at line 3 had succeeded" in text
+
+
+def with_sharer(root, *lines, **more):
+    """Return a log in which B, on N1, checkpoints a key."""
+    own = {"name": "A", "group": "G", "registry_checkpoints": [{"key": KEY}], **more}
+    sharer = {"name": "B", "group": "H", "registry_checkpoints": [{"key": root}]}
+    keys = {KEY: {"X": 1}, root: {"X": 1}}
+    header = {"registry": {"N1": keys, "N2": keys}, "containers": {"N1": {BOX: "old"}}}
+    return tiny_log("0 Started B N1", *lines, cluster={"resources": [own, sharer]}, **header)
+
+
+@pytest.mark.parametrize(("root", "verdict"), [(KEY, "conforms"), (f"{KEY}\\Sub", "violates")])
+def test_only_an_instance_that_covers_a_key_can_write_it_after_a_failover(root, verdict):
+    log = with_sharer(root, "1 Started A N1", "2 Started A N2", "3 set N1 5")
+
+    assert text_of(log).startswith(verdict)
+
+
+@pytest.mark.parametrize(("label", "verdict"), [("old", "conforms"), ("new", "violates")])
+def test_a_shared_registry_key_excuses_no_offline_change_of_a_container(label, verdict):
+    change = {"at": 5, "call": "CryptGenKey", "node": "N1", "container": BOX, "keys": "new"}
+    start = {"at": 9, "call": "Started", "resource": "A", "node": "N1"}
+    start["observed"] = {"containers": {"N1": {BOX: label}}}
+
+    assert text_of(with_sharer(KEY, change, start, crypto_checkpoints=[BOX])).startswith(verdict)
+
+
+def test_advice_names_the_copy_of_the_resource_that_starts():
+    assert 'record the stored copy of Software\\Acme of A ("stored")' in text_of("28")

@@ -1,0 +1,83 @@
+"""`check` gives the verdict of the definition, whose runs the reference model can take."""
+
+import pytest
+
+from clusckpt.files.trace_file import parse_trace
+from clusckpt.oracle.decision.histories import follow_steps
+from clusckpt.oracle.following import OrdinaryFollower
+from clusckpt.oracle.ordering import linearizability, problem
+from clusckpt.oracle.ordering.linearizability import Taken
+from clusckpt.oracle.ordering.run_steps import RunSteps
+from clusckpt.oracle.preparation import prepare
+from clusckpt_model.logs.definition import Definition, find_run
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES as RULES
+from tests.support.oracle.histories.agreement import agree, verdict, verdicts
+from tests.support.oracle.histories.small_logs import small_log
+
+
+@pytest.mark.parametrize("first", range(0, 200, 50))
+def test_check_agrees_with_the_definition(first):
+    found = {seed: verdicts(seed) for seed in range(first, first + 50)}
+
+    assert {seed: own for seed, own in found.items() if not agree(*own)} == {}
+    assert 15 <= sum(own[0] == "violates" for own in found.values()) <= 35
+
+
+def test_check_agrees_with_the_plain_search_where_checkpoint_lists_change():
+    """The definition leaves those events out, so the plain search gets the actions of `check`."""
+    texts, found = (small_log(seed, changes_lists=True) for seed in range(150)), []
+    for text in (text for text in texts if "ClusterResourceControl" in text):
+        trace = parse_trace(text, "generated")
+        prepared = prepare(trace.header, trace.lines, RULES)
+        run = find_run(problem.Problem(prepared, prepared.history, is_ordinary=True))
+        found.append(verdict(text, strict=True))
+
+        assert found[-1] == ("violates" if run is None else "conforms"), text
+    assert min(found.count("conforms"), found.count("violates")) >= 10
+
+
+def without_other_orders(monkeypatch):
+    monkeypatch.setattr(linearizability._Search, "_consider_lines", lambda *_: None)  # noqa: SLF001
+
+
+def without_deadlines(monkeypatch):
+    monkeypatch.setattr(problem, "capture_seconds", lambda _: 1e9)
+
+
+def without_requests_that_settle(monkeypatch):
+    monkeypatch.setattr(problem.Problem, "is_prompt", lambda *_: False)
+
+
+@pytest.mark.parametrize("first", [0, 1000])
+@pytest.mark.parametrize(
+    "damage", [without_other_orders, without_deadlines, without_requests_that_settle]
+)
+def test_the_comparison_notices_a_broken_checker(damage, first, monkeypatch):
+    def differs(text):
+        has_run = find_run(Definition.of(parse_trace(text, "generated"))) is not None
+        return has_run != (verdict(text, strict=True) == "conforms")
+
+    damage(monkeypatch)
+
+    assert any(differs(small_log(seed)) for seed in range(first, first + 400))
+
+
+def replay(seed):
+    """Return the model's verdict on a run of the definition, with its restores and captures."""
+    trace = parse_trace(small_log(seed), "generated")
+    history = prepare(trace.header, trace.lines, RULES).history
+    log = Definition.of(trace)
+    state, run = log.initial, []
+    for moment, action in find_run(log) or ():
+        run.append(Taken(moment, action, state, state := action.after(state)))
+    steps = RunSteps(log, history, run, is_planned=False, is_rejected=False).steps
+    follower = OrdinaryFollower(trace.header, RULES)
+    return follow_steps(follower, steps).kind.value if run else "no run"
+
+
+@pytest.mark.parametrize("first", [0, 100])
+def test_the_reference_model_takes_the_runs_of_the_definition(first):
+    found = {seed: replay(seed) for seed in range(first, first + 100)}
+
+    assert {seed: own for seed, own in found.items() if own not in {"conforms", "no run"}} == {}
+    assert [*found.values()].count("conforms") >= 35

@@ -1,0 +1,328 @@
+"""Decide a history: search the guards for a run, and let the model describe or confirm it.
+
+For a timed log with only the events that `clusckpt_model.logs` defines, the search decides. The
+model then replays the run only to say what is wrong with a rejected line. For other histories, the
+model has to agree. If it does not, and the log is not timed, the model searches the orders itself.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+from copy import copy
+from dataclasses import replace
+from functools import cached_property
+from typing import Any, Final
+
+from msgspec import structs
+
+from clusckpt.oracle.common.budget import is_out_of_work, out_of_work_message
+from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.following.factored.follower import ProductFollower
+from clusckpt.oracle.following.factory import is_standard
+from clusckpt.oracle.following.follower import BaseFollower
+from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
+from clusckpt.oracle.following.rejection import FollowerResult, broken_guard
+from clusckpt.oracle.ordering.broken_guards import (
+    late_line,
+    narrowed,
+    overlap_in,
+    shows_offline_change,
+    with_broken_guard,
+)
+from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
+from clusckpt.oracle.ordering.problem import Problem
+from clusckpt.oracle.ordering.relaxations import search_for_run
+from clusckpt.oracle.ordering.run_steps import RunSteps
+from clusckpt.oracle.ordering.search import OrderSearch
+from clusckpt.oracle.preparation.history import History
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
+from clusckpt.oracle.verdict import VerdictKind
+from clusckpt_model.logs.actions import Action
+from clusckpt_model.logs.cluster import OFFLINE, STOPPING
+from clusckpt_model.logs.lifetimes import logged_death
+from clusckpt_model.logs.moments import Moment, precedes
+from clusckpt_model.rules import Part
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import TraceLine
+
+NewFollower = Callable[[], BaseFollower[Any]]
+
+_CHECKED_PARTS: Final = frozenset(
+    {Part.REGISTRY, Part.CONTAINER, Part.COPY, Part.STATE, Part.OWNER}
+)
+
+
+class GuardSearch:
+    """One search of the guards: for the ordinary run, or for any run."""
+
+    def __init__(
+        self, trace: PreparedTrace, history: History, *, is_ordinary: bool, checks_data: bool = True
+    ) -> None:
+        """Run the search."""
+        self._trace, self._history, self._is_ordinary = trace, history, is_ordinary
+        self._problem = Problem(trace, history, is_ordinary=is_ordinary, checks_data=checks_data)
+        self._found: Result = search_for_run(self._problem, may_split=self._problem.is_exact)
+        self._is_standard = is_standard(trace.rules)
+
+    @property
+    def has_run(self) -> bool:
+        """Whether some run of the guards takes every line."""
+        return self._found.is_decided and self._found.stuck is None
+
+    @cached_property
+    def refuted_line(self) -> int | None:
+        """The number of the line that no run can take, if that is proved."""
+        stuck = self._found.stuck
+        if stuck and self._found.is_decided and self._is_standard and self._problem.is_complete:
+            return self._moment(stuck).line.number
+        return None
+
+    @property
+    def needs_deadlines(self) -> bool:
+        """Whether the proof that there is no run has used a time limit."""
+        return "deadline" in self._found.guards
+
+    @property
+    def holds_for_every_run(self) -> bool:
+        """Whether that proof has used nothing that is only true of the ordinary run."""
+        is_stated = self._trace.header.capture_delay is not None
+        return self._problem.has_only_time_limits and (is_stated or not self.needs_deadlines)
+
+    @property
+    def has_snapshots(self) -> bool:
+        """Whether a line can see that a capture takes two steps."""
+        return self._problem.has_snapshots
+
+    def stop_that_a_crash_excuses(self, start: Step) -> TraceLine | None:
+        """Return the last `Stopped` before a start, if a crash after it would explain the start.
+
+        Only the run from the beginning of that lifetime on is searched again.
+        """
+        log, run, event = self._problem.log, self._found.run, start.moment.line.event
+        resource = log.resource_of(event) if isinstance(event, events.Started) else None
+        own = [
+            (position, moment)
+            for position, (moment, action, _, _) in enumerate(run)
+            if moment and isinstance(action.event, events.RunEvent)
+            if log.resource_of(action.event) is resource and moment is not start.moment
+        ]
+        if not (resource and own[1:] and isinstance(own[-1][1].line.event, events.Stopped)):
+            return None
+        (position, _), (_, stop) = own[-2:]
+        rest, taken = copy(self._problem), {moment for moment, *_ in run[:position]}
+        rest.initial, rest.final = run[position].before, Action()
+        rest.moments = [
+            part
+            for part in rest.moments
+            if not (part[0] in taken or precedes(start.moment, part[0]))
+        ]
+        crash = logged_death(log, stop, resource, OFFLINE).needs(
+            "crash", resource.state.is_(STOPPING)
+        )
+        rest.hidden = [*rest.hidden, crash]
+        found = linearize(rest)
+        return stop.line if found.is_decided and not found.stuck else None
+
+    def _moment(self, stuck: Stuck | None) -> Moment:
+        if stuck is None:
+            return self._history.moments[0]
+        return stuck.taken.moment or self._history.moments[-1]
+
+    def result(self, create: NewFollower) -> FollowerResult | None:
+        """Return the verdict, or None if the guards and the model disagree."""
+        found, name = self._found, self._trace.rules.reading.name
+        if not found.is_decided:
+            steps = self._steps(is_planned=False)
+            why = out_of_work_message(self._moment(found.stuck).line.number)
+            explained = max(len(steps) - 1, 0)
+            return FollowerResult(name, VerdictKind.UNDECIDED, explained, (), why, run=steps)
+        if found.stuck:
+            return self._violation(found.stuck, create)
+        if self._problem.is_exact and self._is_standard:
+            steps = self._steps(is_planned=self._plans[0])
+            return FollowerResult(name, VerdictKind.CONFORMS, len(steps), run=steps)
+        return self._confirmed(create)
+
+    def _confirmed(self, create: NewFollower) -> FollowerResult | None:
+        """Let the model check a run that has actions from outside the definition."""
+        results = []
+        for is_planned in self._plans:
+            results.append(follow_steps(create(), self._steps(is_planned=is_planned)))
+            if results[-1].kind is VerdictKind.CONFORMS:
+                return results[-1]
+        if not self._history.is_timed:
+            return None
+        best = max(results, key=_progress)
+        return _undecided(best) if best.rejection and not self._is_certain(best) else best
+
+    @cached_property
+    def _plans(self) -> tuple[bool, ...]:
+        """Whether the model gets the restores and captures of the run: the first way to try."""
+        if self._trace.rules.has_side_effects or not (self._is_standard and self._history.is_timed):
+            return (False,)
+        return (True, False) if self._history.is_crowded else (False, True)
+
+    def _steps(self, *, is_planned: bool) -> list[Step]:
+        """Return the steps of the run. If it is stuck, the last one belongs to that line."""
+        stuck, history = self._found.stuck, self._history
+        last = [stuck.taken] if stuck and stuck.taken.moment else []
+        run = [*self._found.run, *last]
+        steps = RunSteps(
+            self._problem, history, run, is_planned=is_planned, is_rejected=bool(last)
+        ).steps
+        if stuck is None:
+            return steps
+        moment = self._moment(stuck)
+        while last and steps[1:] and steps[-1].closes and not steps[-1].observed:
+            if steps[-2].source is not moment.line:
+                break
+            steps.pop()
+        if not steps or steps[-1].source is not moment.line:
+            step = history.step(moment, len(steps))
+            steps.append(
+                structs.replace(step, event=events.Observe(), returned=None, observed=None)
+            )
+        return steps
+
+    def _violation(self, stuck: Stuck, create: NewFollower) -> FollowerResult | None:
+        is_proved = self.refuted_line is not None
+        steps = self._steps(is_planned=self._plans[0])
+        if cut := overlap_in(self._problem.log, stuck, steps):
+            return self._with_broken_guard(cut)
+        if is_proved and (late := late_line(self._problem.log, stuck)):
+            step = self._history.step(late[0], len(steps))
+            return self._with_broken_guard(
+                [
+                    *steps,
+                    structs.replace(step, event=events.Observe(), observed=None, broken=late[1]),
+                ]
+            )
+        for result in self._replays(stuck, steps, create, is_proved=is_proved):
+            if result.rejection and result.run and result.explained == len(result.run) - 1:
+                return result if is_proved or self._is_certain(result) else None
+            # The model checks more than the guards do, so it can find an earlier violation.
+            if (
+                result.rejection
+                and not self._problem.is_exact
+                and self._is_certain(result, needs_unchecked=True)
+            ):
+                return result
+        if is_proved and self._history.is_timed:
+            return self._with_broken_guard([*steps[:-1], with_broken_guard(stuck, steps[-1])])
+        return None
+
+    def _replays(
+        self, stuck: Stuck, first: list[Step], create: NewFollower, *, is_proved: bool
+    ) -> Iterator[FollowerResult]:
+        """Yield the model's verdicts on the nearest run, the most precise attempt first."""
+        is_offline = shows_offline_change(self._problem.log, stuck, self._found.run)
+        can_narrow = self._history.has_choices and is_proved and stuck.observed
+        for is_planned in self._plans:
+            *steps, whole = (
+                first if is_planned == self._plans[0] else self._steps(is_planned=is_planned)
+            )
+            whole = structs.replace(whole, is_refuted=is_proved, shows_offline_change=is_offline)
+            for last in (narrowed(whole, stuck), whole) if can_narrow else (whole,):
+                if is_out_of_work():
+                    return
+                result = follow_steps(self._describer() if is_proved else create(), [*steps, last])
+                yield result
+                if result.explained < len(steps):
+                    break
+
+    def _describer(self) -> ProductFollower:
+        trace = self._trace
+        exceptions = trace.exceptions
+        if not self._is_ordinary:
+            exceptions = replace(
+                exceptions, late_captures=trace.header.capture_delay is None, failed_restores=True
+            )
+        follower = OrdinaryFollower(trace.header, trace.rules, exceptions=exceptions)
+        return follower if self._problem.has_snapshots else follower.without_snapshots()
+
+    def _with_broken_guard(self, steps: Sequence[Step]) -> FollowerResult:
+        name = self._trace.rules.reading.name
+        return FollowerResult(
+            name, VerdictKind.VIOLATES, len(steps) - 1, (broken_guard(steps[-1]),), run=steps
+        )
+
+    def _is_certain(self, result: FollowerResult, *, needs_unchecked: bool = False) -> bool:
+        """Return whether the model's rejection of a line in one order holds for every order.
+
+        It does if the guards do not check that part of the line, and no change overlaps the line.
+        """
+        wrong = result.rejections[0]
+        step, is_checked = wrong.source, wrong.mismatch and wrong.mismatch.part in _CHECKED_PARTS
+        if not isinstance(step, Step) or is_checked or step.event.traits.is_write:
+            return not (self._history.has_choices or needs_unchecked)
+        moment = step.moment
+        if step.event is not moment.line.event:
+            return not (self._history.has_choices or needs_unchecked)
+        return all(
+            not other.is_open and (precedes(other, moment) or precedes(moment, other))
+            for other in self._problem.log.other_lines
+            if other.line is not moment.line and other.line.event.traits.changes
+        )
+
+
+def _progress(result: FollowerResult) -> tuple[int, bool]:
+    rest = (result.run or ())[result.explained :]
+    return rest[0].number if rest else 0, bool(result.rejection)
+
+
+def _undecided(result: FollowerResult) -> FollowerResult:
+    wrong = result.rejections[0]
+    reason = (
+        "the calls overlap, and the search for their order does not cover this event or reading; "
+        f"in one order, line {wrong.line} {wrong.comparison}"
+    )
+    return replace(result, kind=VerdictKind.UNDECIDED, rejections=(), why_undecided=reason)
+
+
+def follow_steps(follower: BaseFollower[Any], steps: Sequence[Step]) -> FollowerResult:
+    """Follow steps in their order, up to the first one that is rejected."""
+    follower.expect_steps(steps, is_ordered=True)
+    for step in steps:
+        follower.follow(step)
+        if follower.unaccepted:
+            break
+    return follower.result().of_run(steps)
+
+
+def follow_history(
+    trace: PreparedTrace,
+    history: History,
+    create: NewFollower,
+    search: GuardSearch | None,
+    *,
+    is_ordinary: bool = True,
+) -> FollowerResult:
+    """Return the verdict on a history. `create` makes the follower for this kind of run."""
+    if trace.header.missing and not is_ordinary:
+        if (
+            history.is_timed
+            and search
+            and search.has_run
+            and (result := search.result(create))
+            and not result.rejection
+        ):
+            return result
+        return create().follow_incomplete(history.ways)
+    if (
+        search
+        and (result := search.result(create))
+        and (history.is_timed or result.kind is not VerdictKind.UNDECIDED)
+    ):
+        return result
+    if history.is_timed:
+        result = GuardSearch(trace, history, is_ordinary=is_ordinary, checks_data=False).result(
+            create
+        )
+        return result or FollowerResult(
+            trace.rules.reading.name,
+            VerdictKind.UNDECIDED,
+            0,
+            why_undecided="the search for an order does not cover an event of this trace",
+        )
+    follower = create()
+    follower.expect_steps(history.steps, is_ordered=False)
+    model_search = OrderSearch(history.ways, follower)
+    return model_search.result().result().of_run(model_search.order)

@@ -1,0 +1,229 @@
+"""Describe a line that no run can take, for the guards that the reference model does not have."""
+
+from collections.abc import Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from clusckpt.oracle.common.steps import BrokenGuard, Step
+from clusckpt.oracle.ordering.linearizability import Stuck, Taken
+from clusckpt_model.logs.actions import Guard, all_hold
+from clusckpt_model.logs.cluster import ONLINE, RUNNING, Checkpoint, Log, Resource
+from clusckpt_model.logs.moments import Moment, Part
+from clusckpt_model.names import fold, overlap
+from clusckpt_model.registry import key_path
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import ObservedTree
+from clusckpt_spec.register import RuleID
+
+_ONE_NODE: Final = (
+    "one node at a time; if the old run had ended, log its Stopped or Died, or raise skew"
+)
+_STOP_ORDER: Final = "dependents stop first; log Stopped when the request to stop arrives"
+
+_RESTORE: Final = RuleID.RESTORE_BEFORE_ONLINE
+_ONLINE: Final = RuleID.ONLINE_STATES
+_OFFLINE: Final = RuleID.OFFLINE_STATES
+_MOVE: Final = RuleID.MOVE_GROUP
+
+_REQUEST_RULES: Final[dict[type, RuleID]] = {
+    events.OnlineClusterResource: _ONLINE,
+    events.OfflineClusterResource: _OFFLINE,
+}
+
+_TEXTS: Final = {
+    "data": (
+        "data that no restore, capture or write explains",
+        "each start restores the stored copy once",
+        _RESTORE,
+    ),
+    "started": (
+        "a start that the earlier lines rule out",
+        "the resource and its group have stopped elsewhere, and its dependencies are online",
+        _ONLINE,
+    ),
+    "stopped": (
+        "a stop of a resource that is not running there",
+        "Stopped follows Started on the same node",
+        _OFFLINE,
+    ),
+    "either order": (
+        "data that needs another instance's restore before this start",
+        "a start restores shortly before its own Started line",
+        _RESTORE,
+    ),
+    "early write": (
+        "a write that survives a later start",
+        "a change before the start is overwritten",
+        RuleID.OFFLINE_OVERWRITTEN,
+    ),
+    "restore": (
+        "data that only a restore explains, without a start",
+        "a restore is a part of a logged start",
+        _RESTORE,
+    ),
+    "abandon": (
+        "a start that no line logs",
+        "a start reaches Started, or is polled or requested",
+        _ONLINE,
+    ),
+    "sign of life": (
+        "a sign of life after the death that other lines need",
+        "a lifetime ends before the next one begins",
+        _MOVE,
+    ),
+    "poll": (
+        "a state or owner that the earlier lines rule out",
+        "a state changes only by a start, a stop, a move or a failure",
+        _ONLINE,
+    ),
+    "move": (
+        "a move that no line shows",
+        "a group moves at most once between two of its lines",
+        _MOVE,
+    ),
+    "failover": (
+        "an owner that has been down for more than a minute",
+        "the other nodes take over its groups",
+        RuleID.FAILOVER,
+    ),
+    "linger": (
+        "a group that is still on the node that it was told to leave",
+        "a stopped group moves within three minutes of the request",
+        _MOVE,
+    ),
+    "request": (
+        "a sign of life long after the request to stop or to move",
+        "a request is carried out within three minutes",
+        _MOVE,
+    ),
+    "crash": (
+        "a crash of a node that is down",
+        "a NodeJoin or Started line comes between two crashes",
+        RuleID.FAILOVER,
+    ),
+    "deadline": (
+        "a capture or a stop that is overdue",
+        "a change is captured within the capture delay, and a stop ends within three minutes",
+        RuleID.CAPTURE_ONLINE,
+    ),
+    "join": ("a join of a node that is up", "a NodeCrash line comes before it", RuleID.FAILOVER),
+}
+"""By guard: what the log has, what is allowed, and the rule."""
+
+
+def overlap_in(log: Log, stuck: Stuck, steps: Sequence[Step]) -> list[Step] | None:
+    """Return the steps up to a start or stop during which something must not have been running."""
+    (moment, _, state, _), guard = stuck.taken, stuck.condition
+    if moment is None:
+        return None
+    resource = log.resource_of(moment.line.event)
+    if resource and guard.name == "dependents":
+        other = next(
+            r for r in resource.dependents if r.is_logging and r.state.value(state) == ONLINE
+        )
+        got = f"{resource.name} stops before its dependent {other.name}"
+        if stop := log.next(moment, events.Stopped, other):
+            got += f", which logs Stopped at line {stop.line.number}"
+        return [*steps[:-1], replace(steps[-1], broken=BrokenGuard(got, _STOP_ORDER, _OFFLINE))]
+    if guard.name == "two lifetimes" and isinstance(guard, Guard):
+        tested = {test.var for option in guard.options for test in option}
+        twice = next(own for own in log.resources.values() if own.started_on in tested)
+        return _until_second_start(log, twice, moment, steps)
+    old_node = resource.started_on.value(state) if resource else None
+    if resource and guard.name == "started" and old_node not in {None, moment.node}:
+        stop = log.next(moment, events.Stopped, (resource, old_node))
+        return _until_second_start(log, resource, stop, steps) if stop else None
+    return None
+
+
+def _until_second_start(
+    log: Log, resource: Resource, sign_of_life: Moment, steps: Sequence[Step]
+) -> list[Step] | None:
+    for position in reversed(range(len(steps))):
+        step, line = steps[position], sign_of_life.line
+        event = step.moment.line.event
+        if (
+            step.observed
+            and isinstance(event, events.Started)
+            and log.resource_of(event) is resource
+        ):
+            old = log.start.nodes[sign_of_life.node].name
+            got = (
+                f"{resource.name} runs on {old} and {event.node} at the same time: {old} logs "
+                f"{type(line.event).__name__} after this start, at line {line.number}"
+            )
+            return [*steps[:position], replace(step, broken=BrokenGuard(got, _ONE_NODE, _MOVE))]
+    return None
+
+
+def late_line(log: Log, stuck: Stuck) -> tuple[Moment, BrokenGuard] | None:
+    """Return the `Started` or `Stopped` line that comes after its request has succeeded."""
+    request = stuck.taken.moment
+    if not (request and request.part is Part.RETURN and stuck.condition.name == "request"):
+        return None
+    event = request.line.event
+    kind = events.Started if isinstance(event, events.OnlineClusterResource) else events.Stopped
+    late = log.next(request, kind, log.resource_of(event) or log.group_of(event))
+    got = f"{kind.__name__} after the request at line {request.line.number} had succeeded"
+    allowed = "status 0 with done means that the request was carried out"
+    broken = BrokenGuard(got, allowed, _REQUEST_RULES.get(type(event), _MOVE))
+    return (late, broken) if late else None
+
+
+def with_broken_guard(stuck: Stuck, step: Step) -> Step:
+    """Return a step that is rejected for its guard, whatever the model would say."""
+    name = stuck.condition.name
+    got, allowed, rule = _TEXTS.get(name, _TEXTS["request"])
+    if name == "request" and (event := step.moment.line.event).traits.origin == "request":
+        got, allowed = "a status that the state rules out", "status 0 means that it was carried out"
+        rule = _REQUEST_RULES.get(type(event), rule)
+    broken = BrokenGuard(got, allowed, rule)
+    return replace(step, event=events.Observe(), returned=None, observed=None, broken=broken)
+
+
+def shows_offline_change(log: Log, stuck: Stuck, run: Sequence[Taken]) -> bool:
+    """Return whether a start sees a value that was last written while its resource was offline."""
+    moment, guard = stuck.taken.moment, stuck.condition
+    if not (moment and isinstance(moment.line.event, events.Started) and isinstance(guard, Guard)):
+        return False
+    resource = log.resources[fold(moment.line.event.resource)]
+    wrong = {t.var: t for own in guard.options for t in own if t.var in stuck.observed}
+    for _, action, before, after in reversed(run):
+        is_write = action.event.traits.is_write and action.effects
+        if is_write and (test := wrong.pop(action.effects[0].var, None)):
+            is_new = all_hold([test], after) and not all_hold([test], before)
+            if is_new and resource.state.value(before) not in RUNNING:
+                return not any(_is_shared(log, own) for own in resource.checkpoints)
+    return False
+
+
+def _is_shared(log: Log, own: Checkpoint) -> bool:
+    others = (other for other in log.checkpoints if other.resource is not own.resource)
+    return any(overlap(own.path, other.path) for other in others)
+
+
+def narrowed(step: Step, stuck: Stuck) -> Step:
+    """Return a step that observes only those values and keys which show the violation."""
+    if (seen := step.observed) is None or not stuck.observed:
+        return step
+    items = {var.name for var in stuck.observed}
+
+    def part(tree: ObservedTree) -> ObservedTree:
+        found: ObservedTree = {}
+        for key, values in tree.items():
+            path = key_path(key)
+            own = {
+                name: data for name, data in (values or {}).items() if (path, fold(name)) in items
+            }
+            is_above = values is None and any(item[0][: len(path)] == path for item in items)  # type: ignore[index]
+            if own or is_above or (path, None) in items:
+                found[key] = values and own
+        return found
+
+    registry = {node: own for node, tree in seen.registry.items() if (own := part(tree))}
+    stored = {
+        name: {root: tree and (part(tree) or tree) for root, tree in copies.items()}
+        for name, copies in seen.stored.items()
+    }
+    return replace(step, observed=replace(seen, registry=registry, stored=stored))

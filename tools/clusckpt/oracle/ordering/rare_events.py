@@ -1,0 +1,138 @@
+"""Actions for the events that the definition leaves out, such as backups and checkpoint lists.
+
+They allow at least what the reference model does, but check few statuses. So the model has to
+confirm a run that has one of them.
+"""
+
+from collections.abc import Iterator
+
+from clusckpt_model.logs import lifetimes
+from clusckpt_model.logs.actions import Action, Var
+from clusckpt_model.logs.cluster import (
+    DELETED,
+    FAILED,
+    OFFLINE,
+    ONLINE,
+    QUORUM_IS_FULL,
+    Checkpoint,
+    Log,
+    Resource,
+    container_path,
+)
+from clusckpt_model.logs.data import copied
+from clusckpt_model.logs.moments import Moment
+from clusckpt_model.names import Folded, FoldedPath, fold
+from clusckpt_model.registry import key_path
+from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.formats import events
+
+
+def cluster_changes(log: Log, moment: Moment) -> list[Action] | None:
+    """Return the ways to take a line, or None if its event is not one of the rare ones."""
+    event, action = moment.line.event, Action(moment.line.event)
+    if resource := log.resource_of(event):
+        return _resource_changes(log, event, resource)
+    match event:
+        case events.QuorumChange(quorum):
+            action.sets(QUORUM_IS_FULL, quorum == "full" or None)
+            for node in log.nodes if quorum == "lost" else ():
+                action.effects += lifetimes.crash(log, moment, node).effects
+        case events.BackupClusterDatabase(path):
+            for now, backup in _backed_up(log, path):
+                action.sets(backup, now)
+        case events.RestoreClusterDatabase(path):
+            action.includes(_restored_database(log, moment, path))
+        case _ if isinstance(event, events.Hindrance):
+            is_open = isinstance(event, events.RegOpenKeyEx)
+            action.sets(block(log, event), is_open or not getattr(event, "writable", True) or None)
+        case _:
+            return None
+    return [action]
+
+
+def _resource_changes(log: Log, event: events.AnyEvent, resource: Resource) -> list[Action] | None:
+    action, state = Action(event), resource.state
+    match event:
+        case events.CreateClusterResource():
+            action.needs("request", state.is_(DELETED)).sets(state, OFFLINE)
+        case events.DeleteClusterResource():
+            action.needs("request", state.is_(OFFLINE, FAILED)).sets(state, DELETED)
+            action.clears(resource.wanted, resource.stale)
+            for own in resource.checkpoints:
+                action.clears(own.listed, own.has_copy)
+        case events.ClusterResourceControl() if control_code(event.code).needs_all_access:
+            return [*_list_changes(log, event, resource)]
+        case events.LoseStoredCopy(_, given):
+            action.clears(*(own.has_copy for own in _named(resource, given)))
+        case events.RecreateCheckpoints():
+            for own in resource.checkpoints:
+                for node in log.nodes:
+                    exists = log.item(node, own.path).is_set
+                    is_here = [resource.group.owner.is_(node), own.listed.is_set, exists]
+                    action.includes(_saved(log, own, node).clears(*own.deadlines), when=is_here)
+        case _:
+            return None
+    return [action]
+
+
+def _named(resource: Resource, given: str | None) -> list[Checkpoint]:
+    return [own for own in resource.checkpoints if fold(own.given) == fold(given or "")]
+
+
+def _saved(log: Log, own: Checkpoint, node: Folded) -> Action:
+    return copied(log, own.path, node, own).sets(own.has_copy)
+
+
+def _list_changes(
+    log: Log, event: events.ClusterResourceControl, resource: Resource
+) -> Iterator[Action]:
+    """An addition captures the key on the owner, and a deletion removes the stored copy."""
+    added = [*log.added_paths(event)]
+    for own in () if added else _named(resource, event.input):
+        action = Action(event).needs("request", own.listed.is_set).clears(*own.deadlines)
+        yield action.clears(own.listed, own.has_copy, own.restored, own.severed)
+    for own in (own for own in resource.checkpoints if own.path in added):
+        for node in log.nodes:
+            here, exists = resource.group.owner.is_(node), log.item(node, own.path).is_set
+            action = Action(event).needs("request", [own.listed.is_unset, here, exists])
+            action.includes(_saved(log, own, node)).sets(own.listed)
+            yield action.sets(own.restored, when=resource.state.is_(ONLINE))
+
+
+def _backed_up(log: Log, path: str) -> Iterator[tuple[Var, Var]]:
+    """Yield each variable of the cluster database with its counterpart in a backup."""
+    table = "backup", fold(path)
+    for resource in log.resources.values():
+        flags = (var for own in resource.checkpoints for var in (own.listed, own.has_copy))
+        yield from ((var, Var(table, var)) for var in (resource.state, resource.wanted, *flags))
+    for own in log.checkpoints:
+        yield from ((e.value, e.var) for e in copied(log, own.path, own, (table, own)).effects)
+
+
+def _restored_database(log: Log, moment: Moment, path: str) -> Action:
+    """The other nodes leave, and the service restarts with every resource offline."""
+    action, backups = Action(), dict(_backed_up(log, path))
+    for node in (node for node in log.nodes if node != moment.node):
+        action.effects += lifetimes.crash(log, moment, node).effects
+    for now, backup in backups.items():
+        action.sets(now, backup)
+    for resource in log.resources.values():
+        state, group = backups[resource.state], resource.group
+        action.needs("request", state.is_set)
+        action.includes(lifetimes.logged_death(log, moment, resource, OFFLINE))
+        action.sets(resource.state, DELETED, when=state.is_(DELETED))
+        action.clears(resource.held, group.target).sets(group.busy_with, moment.first)
+    return action
+
+
+def blocked_path(log: Log, event: events.Hindrance) -> FoldedPath:
+    """Return the key or container whose restore an event can prevent."""
+    if isinstance(event, events.CryptSetProvParam):
+        return container_path(event.container)
+    return key_path(event.key, event.view, log.start.platform)
+
+
+def block(log: Log, event: events.Hindrance) -> Var:
+    """Return the variable that is set while a handle is open, or while access is denied."""
+    is_handle = isinstance(event, events.RegOpenKeyEx | events.RegCloseKey)
+    return Var("blocks", (fold(event.node), blocked_path(log, event), is_handle))

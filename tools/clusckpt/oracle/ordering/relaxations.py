@@ -1,0 +1,207 @@
+"""If a search takes long, try problems with fewer guards. One without a run shows a violation.
+
+**One read.** The line at which the search is stuck is often wrong whatever the earlier lines saw.
+Without their data, the search need not list every way to explain them.
+
+**One part.** A *part* is a set of groups whose checkpoints overlap. Its problem has only the lines,
+tests and effects that concern it, so the possibilities of two parts do not multiply. If every part
+has a run, the runs are merged under the guards of the whole. A crash or a clock that two parts
+share can make that fail, and then the whole is searched after all.
+"""
+
+from collections import defaultdict, deque
+from collections.abc import Callable, Hashable, Iterator, Sequence
+from copy import copy
+from dataclasses import replace
+from itertools import combinations, islice
+from typing import Final
+
+from clusckpt.oracle.common.budget import is_out_of_work, share_of_budget, work_budget
+from clusckpt.oracle.ordering.linearizability import Result, Taken, linearize
+from clusckpt_model.logs.actions import Action, Guard, InTime, NoneOf, State, Var
+from clusckpt_model.logs.cluster import DEADLINES, Group, Log
+from clusckpt_model.logs.definition import Definition, shows_copy
+from clusckpt_model.logs.moments import Moment, precedes
+from clusckpt_model.names import overlap
+from clusckpt_spec.formats import events
+
+_UNITS_FOR_THE_WHOLE: Final = 100_000
+_UNITS_PER_MOMENT: Final = 100
+"""Most logs need less work than this."""
+
+_SHARE_FOR_ONE_READ: Final = 0.3
+
+_TWO_STEPS: Final = events.TakeSnapshot, events.StoreSnapshot
+
+_UNCOVERED: Final = Group("the data under no checkpoint", ())
+
+_Moves = deque[tuple[Moment | None, Action]]
+
+_PartOf = Callable[[Var], Group | None]
+"""Returns the first group of a variable's part, or None if all parts share the variable."""
+
+
+def search_for_run(whole: Definition, *, may_split: bool) -> Result:
+    """Search for a run. `may_split` requires that the definition covers every event of the log."""
+    with work_budget(_UNITS_FOR_THE_WHOLE + _UNITS_PER_MOMENT * len(whole.moments)):
+        found = linearize(whole)
+    if found.is_decided or is_out_of_work():
+        return found
+    parts = _parts(whole.log)
+    if may_split and len({*parts.values()}) > 1 and (result := _in_parts(whole, parts)):
+        return result
+    return _refuted_read(whole, found) or linearize(whole)
+
+
+def _refuted_read(whole: Definition, nearest: Result) -> Result | None:
+    """Return the nearest run as the result, if no run at all has the data of its next line."""
+    stuck = nearest.stuck
+    read = stuck.taken.moment if stuck and stuck.condition.name == "data" else None
+    if not (stuck and read):
+        return None
+
+    def without_data(action: Action) -> Action:
+        return replace(action, guards=[own for own in action.guards if own.name != "data"])
+
+    problem = copy(whole)
+    problem.final, problem.moments = (
+        Action(),
+        [
+            (moment, ways if moment is read else [*map(without_data, ways)])
+            for moment, ways in whole.moments
+            if not precedes(read, moment)
+        ],
+    )
+    lines = (
+        m.line for m in whole.log.other_lines if m.line is read.line or m.line.event.traits.changes
+    )
+    if not any(map(shows_copy, lines)):
+        problem.hidden = [own for own in whole.hidden if not isinstance(own.event, _TWO_STEPS)]
+    with share_of_budget(_SHARE_FOR_ONE_READ):
+        found = linearize(problem)
+    if not (found.is_decided and found.stuck and found.stuck.taken.moment is read):
+        return None
+    return Result(nearest.run, stuck._replace(observed=found.stuck.observed), guards=found.guards)
+
+
+def _in_parts(whole: Definition, parts: dict[Group, Group]) -> Result | None:
+    part_of, runs = _classifier(whole.log, parts), []
+    for part in dict.fromkeys(parts.values()):
+        originals: dict[Action, Action] = {}
+        found = search_for_run(_projected(whole, part, part_of, originals), may_split=False)
+        if found.stuck or not found.is_decided:
+            return found
+        runs.append(deque((moment, originals[action]) for moment, action, _, _ in found.run))
+    run = _merged(whole, runs)
+    return None if run is None else Result(run)
+
+
+def _parts(log: Log) -> dict[Group, Group]:
+    first = {group: group for group in log.groups.values() if group.members}
+    for one, other in combinations(log.checkpoints, 2):
+        if overlap(one.path, other.path):
+            old, new = first[other.resource.group], first[one.resource.group]
+            first = {group: new if own is old else own for group, own in first.items()}
+    return first
+
+
+def _classifier(log: Log, parts: dict[Group, Group]) -> _PartOf:
+    known: dict[Hashable, Group] = {}
+    roots = {own.path: parts[own.resource.group] for own in log.checkpoints}
+    for (_, root), table in log.data_tables.items():
+        known[table] = roots.get(root, _UNCOVERED)
+    for resource in log.resources.values():
+        owned: list[Hashable] = [resource.group.owner.table, resource.state.table]
+        owned += resource.open_writes, resource.stop_deadline
+        owned += (key for own in resource.checkpoints for key in (own.table, *own.deadlines))
+        known |= dict.fromkeys(owned, parts[resource.group])
+    return lambda var: known.get(var if var.table == DEADLINES else var.table)
+
+
+def _variables(action: Action) -> Iterator[Var]:
+    for guard in action.guards:
+        if isinstance(guard, Guard):
+            yield from (test.var for option in guard.options for test in option)
+        elif isinstance(guard, NoneOf):
+            yield Var(guard.table)
+    yield from (effect.var for effect in action.effects)
+
+
+def _projected(
+    whole: Definition, part: Group, part_of: _PartOf, originals: dict[Action, Action]
+) -> Definition:
+    def is_own(action: Action) -> bool:
+        return any(part_of(var) is part for var in _variables(action))
+
+    def is_kept(var: Var) -> bool:
+        return part_of(var) in {part, None}
+
+    def relaxed(action: Action) -> Action:
+        own = replace(action, guards=[], effects=[e for e in action.effects if is_kept(e.var)])
+        for guard in action.guards:
+            if isinstance(guard, Guard):
+                own.needs(
+                    guard.name, *([t for t in tests if is_kept(t.var)] for tests in guard.options)
+                )
+            elif is_kept(Var(guard.table)):
+                own.guards.append(guard)
+        originals[own] = action
+        return own
+
+    lines = {id(moment.line) for moment, ways in whole.moments if any(map(is_own, ways))}
+    lines |= {
+        id(a.subject.line) for a in whole.hidden if isinstance(a.subject, Moment) and is_own(a)
+    }
+    problem = copy(whole)
+    problem.moments = [
+        (moment, [*map(relaxed, ways)])
+        for moment, ways in whole.moments
+        if id(moment.line) in lines
+    ]
+    problem.hidden = [
+        relaxed(action)
+        for action in whole.hidden
+        if is_own(action) or not any(map(part_of, _variables(action)))
+    ]
+    # The lines of other parts show how much time has passed.
+    problem.final, end = relaxed(whole.final), max(moment.begin for moment, _ in whole.moments)
+    problem.final.guards.append(InTime("deadline", DEADLINES, end))
+    return problem
+
+
+def _merged(whole: Definition, runs: Sequence[_Moves]) -> list[Taken] | None:
+    """Interleave some runs. Each hidden step comes as early as its own run allows."""
+    sharers = defaultdict[Moment | None, list[_Moves]](list)
+    for run in runs:
+        for moment, _ in run:
+            sharers[moment].append(run)
+    waiting, state, merged = deque(whole.moments), whole.initial, list[Taken]()
+    while True:
+        for run in runs:
+            while run and run[0][0] is None:
+                if (action := run.popleft()[1]).is_enabled(state):
+                    merged.append(Taken(None, action, state, state := action.after(state)))
+        if not (found := _next_line(waiting, sharers, state)):
+            return None if waiting or not whole.final.is_enabled(state) else merged
+        (position, action), moment = found, waiting[found[0]][0]
+        del waiting[position]
+        merged.append(Taken(moment, action, state, state := action.after(state)))
+        for run in sharers[moment]:
+            run.popleft()
+
+
+def _next_line(
+    waiting: Sequence[tuple[Moment, list[Action]]],
+    sharers: defaultdict[Moment | None, list[_Moves]],
+    state: State,
+) -> tuple[int, Action] | None:
+    """Return the first line that is ready and next in each of its runs, with a way to take it."""
+    for position, (moment, ways) in enumerate(waiting):
+        heads = [run[0] for run in sharers[moment]]
+        if all(head is moment for head, _ in heads) and not any(
+            precedes(other, moment) for other, _ in islice(waiting, position)
+        ):
+            for action in (*(own for _, own in heads), *ways):
+                if action.is_enabled(state):
+                    return position, action
+    return None

@@ -1,0 +1,406 @@
+"""Translate a run of the guards into steps of the reference model, which every report is built on.
+
+In a group with a log, each start, stop, move and death of the run becomes a call. In any other
+group, the operator's requests stay as they are. Work that no other line can see is one call. Longer
+work *opens* its group, which the model then leaves unfinished until a later step *closes* it.
+"""
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.ordering.linearizability import Taken
+from clusckpt.oracle.preparation.history import History
+from clusckpt_model.logs.actions import State
+from clusckpt_model.logs.cluster import (
+    DELETED,
+    FAILED,
+    OFFLINE,
+    ONLINE,
+    RUNNING,
+    STARTING,
+    Group,
+    Resource,
+    Write,
+    down,
+    status_of,
+)
+from clusckpt_model.logs.definition import Definition
+from clusckpt_model.logs.moments import Moment, Part
+from clusckpt_model.logs.requests import ACCEPTED, REQUESTS
+from clusckpt_model.names import fold, overlap
+from clusckpt_model.registry import key_path
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import UNKNOWN, Observation
+
+_Transfer = (
+    events.RestoreCheckpoint | events.CaptureCheckpoint | events.TakeSnapshot | events.StoreSnapshot
+)
+
+_OBSERVE: Final = events.Observe()
+_PENDING: Final = Status.ERROR_IO_PENDING.value
+
+
+class RunSteps:
+    """The `steps` of a run.
+
+    With `is_planned`, the model takes only the run's restores and captures. That is less work for
+    shared keys. Otherwise it considers every one, and can list all the values that are allowed.
+    """
+
+    def __init__(
+        self,
+        definition: Definition,
+        history: History,
+        run: Sequence[Taken],
+        *,
+        is_planned: bool,
+        is_rejected: bool,
+    ) -> None:
+        """If `is_rejected`, the last action is that of a line which the run cannot take."""
+        self._definition, self._log, self._history, self._run = (
+            definition,
+            definition.log,
+            history,
+            run,
+        )
+        self._is_planned, self._rejected = is_planned, len(run) - 1 if is_rejected else len(run)
+        self.steps: list[Step] = []
+        self._open: dict[Resource | Group, Step] = {}
+        self._at_once: dict[
+            Resource | Group, int
+        ] = {}  # until this position, one call does its work
+        self._arrived, self._observed, self._now = set[Group](), set[int](), None
+        self._landed = {id(action.subject) for moment, action, *_ in run if moment is None}
+        for position, (moment, action, _, _) in enumerate(run):
+            if moment is None:
+                self._hidden(position)
+            elif type(action.event) is events.RegSetValueEx and not (
+                moment.line.observed or moment.is_open
+            ):
+                self.steps.append(history.step(moment, len(self.steps)))
+                self._now = moment.line.at
+            else:
+                self._line(position, moment)
+        if is_planned and self.steps:
+            roots = tuple(
+                dict.fromkeys(c.path for c in self._log.checkpoints if not c.is_container)
+            )
+            self.steps[0] = replace(self.steps[0], planned_roots=roots)
+
+    def _add(self, moment: Moment, **changes: object) -> Step:
+        self.steps.append(replace(self._history.step(moment, len(self.steps)), **changes))
+        return self.steps[-1]
+
+    def _implied(self, position: int, event: events.AnyEvent, **changes: object) -> Step:
+        """Add a call that no line logs, as a part of its group's next start or of the next line."""
+        group, later = self._log.group_of(event), self._later_lines(position)
+        moment = next(later, None) or next(m for m, *_ in reversed(self._run) if m)
+        if group and group.is_logging and self._run[position].moment is None:
+            is_start = (
+                isinstance(moment.line.event, events.Started)
+                and self._log.group_of(moment.line.event) is group
+            )
+            moment = moment if is_start else self._log.next(moment, events.Started, group) or moment
+        node = group.owner.value(self._run[position].after) if group else None
+        fields = {"returned": None, "observed": None, "at": self._now, "done": None, "node": node}
+        return self._add(moment, event=event, **fields | changes)
+
+    def _later_lines(self, position: int) -> Iterator[Moment]:
+        return (m for n in range(position, len(self._run)) if (m := self._run[n].moment))
+
+    def _hidden(self, position: int) -> None:
+        _, action, before, after = self._run[position]
+        event, log = action.event, self._log
+        resource, group = (
+            log.resources.get(fold(getattr(event, "resource", ""))),
+            log.group_of(event),
+        )
+        if isinstance(action.subject, Moment):  # a call that never returned
+            if not (group and group.is_logging and type(event) in REQUESTS):
+                self._add(action.subject, observed=None, at=None)
+        elif isinstance(event, _Transfer):
+            is_part = any(self._at_once.get(own, -1) > position for own in (resource, group) if own)
+            if self._is_planned and not is_part:
+                self._implied(position, _OBSERVE, planned=event, at=None)
+        elif isinstance(event, events.NodeJoin):
+            self._implied(position, event)
+        elif group and group.is_logging and isinstance(event, events.FailoverClusterGroup):
+            for (
+                member
+            ) in group.members:  # The model would restart a failed resource after the move.
+                if member.state.value(before) == FAILED:
+                    self._implied(position, events.Died(member.name))
+            self._implied(position, events.MoveClusterGroup(group.name, event.node))
+            self._arrived.add(group)
+        elif resource and resource.group.is_logging:
+            self._change(position, resource, event)
+        self._close_finished(position, after)
+
+    def _change(self, position: int, resource: Resource, event: events.Event) -> None:
+        """Add the call for a hidden change of a resource's state."""
+        name = resource.name
+        if isinstance(event, events.BringOnline) and self._is_seen(position, resource):
+            self._arrive(position, resource.group)
+            step = self._implied(
+                position, events.OnlineClusterResource(name), opens=fold(resource.group.name)
+            )
+            self._open[resource] = step
+        elif isinstance(event, events.DllOnline):
+            self._implied(
+                position,
+                events.OnlineClusterResource(name),
+                observed=Observation({name: ONLINE}),
+                **self._closing(resource),
+            )
+        elif isinstance(event, events.TakeOffline):
+            self._stop(
+                position, resource, self._implied(position, events.OfflineClusterResource(name))
+            )
+        elif isinstance(event, events.DllOffline) and resource in self._open:
+            stop = self._open[resource]
+            self._implied(
+                position, event, number=stop.number, source=stop.source, **self._closing(resource)
+            )
+        elif isinstance(event, events.Died | events.DllTerminate):
+            self._implied(position, events.Died(name), **self._closing(resource))
+
+    def _arrive(self, position: int, group: Group) -> None:
+        """Every lifetime begins with a move, so that a slice can leave out the earlier ones."""
+        if group not in self._arrived:
+            node = self._log.start.nodes[group.owner.value(self._run[position].after)]
+            self._implied(position, events.MoveClusterGroup(group.name, node.name))
+            self._arrived.add(group)
+
+    def _stop(self, position: int, resource: Resource, step: Step) -> None:
+        # A call that returns 0 would also finish the stop of a dependent.
+        is_seen = any(map(self._open.get, resource.dependents)) or self._is_seen(position, resource)
+        group = fold(resource.group.name) if is_seen else None
+        self.steps[-1] = step = replace(step, returned=_PENDING if is_seen else 0, opens=group)
+        if is_seen:
+            self._open[resource] = step
+
+    def _opening(self, group: Group) -> dict[str, object]:
+        thread = self._open[group].thread if group in self._open else len(self.steps)
+        return {"thread": thread, "opens": fold(group.name)}
+
+    def _closing(self, subject: Resource | Group) -> dict[str, object]:
+        opening = self._open.pop(subject, None)
+        return {"thread": opening.thread, "closes": True} if opening else {}
+
+    def _close_finished(self, position: int, state: State) -> None:
+        for subject in [own for own in self._open if isinstance(own, Resource)]:
+            if subject.state.value(state) in {ONLINE, OFFLINE, FAILED}:
+                self._implied(position, _OBSERVE, **self._closing(subject))
+
+    def _is_seen(self, position: int, resource: Resource) -> bool:
+        """Return whether anything can see the start or stop that begins at a position."""
+        pending = resource.state.value(self._run[position].after)
+        ends = (events.Started, events.DllOnline) if pending == STARTING else (events.DllOffline,)
+        for later in range(position + 1, len(self._run)):
+            _, action, _, after = self._run[later]
+            if resource.state.value(after) != pending:
+                self._at_once[resource] = later if isinstance(action.event, ends) else -1
+                return not isinstance(action.event, ends)
+            if self._concerns(self._run[later], [resource]):
+                return True
+        self._at_once[resource] = len(self._run)
+        return False
+
+    def _concerns(self, taken: Taken, resources: Sequence[Resource]) -> bool:
+        """Return whether an action can see how far the work on some resources of a group is."""
+        (moment, action, state, _), log, group = taken, self._log, resources[0].group
+        event, seen = (moment.line.event, moment.line.observed) if moment else (action.event, None)
+        paths = [key_path(key) for tree in seen.registry.values() for key in tree] if seen else []
+        if isinstance(event, Write):
+            if fold(event.node) == group.owner.value(state) or not group.is_logging:
+                paths.append(self._definition.accesses.path_of(event))
+        elif moment is None:
+            other = log.resource_of(event)
+            if other and other not in resources and isinstance(event, _Transfer):
+                paths += (own.path for own in other.checkpoints)
+        elif isinstance(action.subject, Group):
+            return False
+        elif log.group_of(event) in {None, group} and not isinstance(event, events.Observe):
+            is_accepted = type(event) in REQUESTS and status_of(moment.line) in ACCEPTED
+            return not (is_accepted and (group.is_logging or moment.part is Part.RETURN))
+        is_poll = seen and any(
+            (seen.states, seen.owners, seen.groups, seen.stored, seen.containers)
+        )
+        if is_poll and not isinstance(event, events.RunEvent):
+            return True
+        return any(
+            overlap(c.path, path) for r in resources for c in r.checkpoints for path in paths
+        )
+
+    def _line(self, position: int, moment: Moment) -> None:
+        _, action, _, after = self._run[position]
+        line, group = moment.line, action.subject
+        if moment.part is Part.EFFECT and isinstance(line.event, events.RunEvent):
+            self._run_event(position, moment, line.event)
+        elif moment.part is Part.EFFECT:
+            self._effect(position, moment)
+        elif moment.part is Part.OBSERVATION and id(line) not in self._observed:
+            _, seen = _split(self._history.step(moment, 0).observed)
+            self._mark(moment, observed=self._visible(position, seen))
+        elif isinstance(group, Group) and group in self._open and self._open[group].source is line:
+            self._mark(moment, at=self._now, done=None, **self._closing(group))
+        self._close_finished(position, after)
+        if line.at is not None and moment.part is Part.EFFECT:
+            self._now = line.at
+
+    def _mark(self, moment: Moment, **changes: object) -> Step:
+        """Add a step of a line in which nothing happens."""
+        return self._add(
+            moment, **{"event": _OBSERVE, "returned": None, "observed": None} | changes
+        )
+
+    def _effect(self, position: int, moment: Moment) -> None:
+        event, group = moment.line.event, self._log.group_of(moment.line.event)
+        if event.traits.can_change("nodes", "quorum"):
+            self._keep_offline(position, RUNNING)
+        slow, is_request = [*self._slow_groups(position, moment)], type(event) in REQUESTS
+        for other in () if is_request else slow:
+            self._open[other] = self._mark(moment, **self._opening(other))
+        changes = self._changed_call(position, moment, slow)
+        is_poll, seen = isinstance(event, events.Observe), self._history.step(moment, 0).observed
+        look = position if is_poll else self._next_part(position, moment, Part.OBSERVATION)
+        takes_time = slow or (group and group.is_logging) or "event" in changes
+        if look is None or (takes_time and not is_poll):
+            seen, _ = _split(seen)
+        else:
+            self._observed.add(id(moment.line))
+            seen = self._visible(look, seen)
+        step = self._add(moment, observed=seen, **changes)
+        if is_request and slow:
+            self._open[slow[0]] = step
+        if isinstance(event, events.RestoreClusterDatabase):  # It brings back persistent states.
+            self._keep_offline(position, (*RUNNING, OFFLINE, FAILED, DELETED))
+            for other in (own for own in slow if own.is_logging):
+                self._implied(position, _OBSERVE, **self._closing(other))
+
+    def _keep_offline(self, position: int, earlier_states: Sequence[str]) -> None:
+        """Keep the model from restarting an application. Only a line of its own does that."""
+        _, _, before, after = self._run[position]
+        for own in (own for own in self._log.resources.values() if own.group.is_logging):
+            if own.state.value(after) == OFFLINE and own.state.value(before) in earlier_states:
+                self._implied(position, events.Died(own.name), **self._closing(own))
+
+    def _changed_call(self, position: int, moment: Moment, slow: list[Group]) -> dict[str, object]:
+        """Return how the step of a call differs from its line."""
+        line, group = moment.line, self._log.group_of(moment.line.event)
+        has_effect = self._run[position].action.event is line.event
+        if moment.is_open or (line.returned == UNKNOWN and not has_effect):
+            return {"event": _OBSERVE, "variant": int(id(moment) not in self._landed)}
+        if not (group and type(line.event) in REQUESTS):
+            return {}
+        is_accepted = status_of(line) in ACCEPTED
+        if group.is_logging and is_accepted:  # The hidden steps that carry it out are the calls.
+            return {"event": _OBSERVE, "returned": None}
+        is_pending = is_accepted and self._next_part(position, moment, Part.RETURN) is None
+        return (
+            self._opening(slow[0]) | ({"returned": _PENDING} if is_pending else {}) if slow else {}
+        )
+
+    def _slow_groups(self, position: int, moment: Moment) -> Iterator[Group]:
+        """Yield the groups in which something can see the work that a line causes."""
+        (_, _, before, after), event = self._run[position], moment.line.event
+        if event.traits.is_write or not self._log.is_timed:
+            return
+        for group in (own for own in self._log.groups.values() if own.members):
+            if group.is_logging:
+                yield from [group] if isinstance(event, events.RestoreClusterDatabase) else ()
+            elif group.busy_with.value(after) != group.busy_with.value(before):
+                is_slow = group in self._open or self._is_work_seen(position, group)
+                yield from [group] if is_slow else ()
+
+    def _is_work_seen(self, position: int, group: Group) -> bool:
+        for later in range(position + 1, len(self._run)):
+            if self._run[later].action.subject is group:
+                self._at_once[group] = later
+                return False
+            if self._concerns(self._run[later], group.members):
+                return True
+        return False
+
+    def _next_part(self, position: int, own: Moment, part: Part) -> int | None:
+        """Return the position of another part of a line, if no other line comes first."""
+        for later in range(position + 1, len(self._run)):
+            moment = self._run[later].moment
+            if moment and (moment.line is not own.line or moment.part is part):
+                return later if moment.line is own.line else None
+        return None
+
+    def _run_event(self, position: int, moment: Moment, event: events.RunEvent) -> None:
+        resource = self._log.resources[fold(event.resource)]
+        group, name, node = resource.group, resource.name, moment.node
+        here = Observation(owners={group.name: event.node})
+        seen = self._history.step(moment, 0).observed or here
+        seen = replace(seen, states={name: ONLINE}, groups={}, owners=here.owners)
+        self._now = self._now if moment.line.at is None else moment.line.at
+        if isinstance(event, events.Started):
+            self._arrive(position, group)
+            self._arrived.discard(group)
+            start = events.OnlineClusterResource(name)
+            self._mark(moment, event=start, observed=seen, node=node, **self._closing(resource))
+            return
+        if position == self._rejected or seen.registry or seen.containers or seen.stored:
+            self._mark(moment, observed=seen, node=node)
+        if position != self._rejected:
+            stop = events.OfflineClusterResource(name)
+            self._stop(position, resource, self._add(moment, event=stop, observed=here, node=node))
+
+    def _visible(self, position: int, seen: Observation | None) -> Observation | None:
+        """Drop what a poll shows of a state that is over, or that no line has logged yet."""
+        if (
+            seen is None
+            or position == self._rejected
+            or not self._log.is_timed
+            or not (seen.states or seen.owners or seen.groups)
+        ):
+            return seen
+        log, state = self._log, self._run[position].before
+
+        def is_current(group: Group) -> bool:
+            return not down(group.owner.value(state)).value(state)
+
+        def is_true(resource: Resource, label: str) -> bool:
+            return resource.state.value(state) == label and not (
+                resource.group.is_logging and label == FAILED
+            )
+
+        groups = {
+            name: label
+            for name, label in seen.groups.items()
+            if all(is_true(r, label) for r in log.groups[fold(name)].members)
+            or (not log.groups[fold(name)].is_logging and is_current(log.groups[fold(name)]))
+        }
+        states = {
+            name: label
+            for name, label in seen.states.items()
+            if is_true(log.resources[fold(name)], label)
+        }
+        owners = {
+            name: node for name, node in seen.owners.items() if is_current(log.groups[fold(name)])
+        }
+        return replace(seen, states=states, owners=owners, groups=groups)
+
+
+def _split(seen: Observation | None) -> tuple[Observation | None, Observation | None]:
+    """Separate the results of a call from what was read after it."""
+    if seen is None:
+        return None, None
+    own = Observation(
+        checkpoints=seen.checkpoints,
+        output=seen.output,
+        bytes_returned=seen.bytes_returned,
+        logged=seen.logged,
+        backup_files=seen.backup_files,
+    )
+    later = replace(
+        seen, checkpoints={}, output=None, bytes_returned=None, logged=None, backup_files={}
+    )
+    return None if own == Observation() else own, None if later == Observation() else later

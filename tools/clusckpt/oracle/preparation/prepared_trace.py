@@ -1,0 +1,80 @@
+"""The form in which every later stage takes a trace."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Final, Self
+
+from clusckpt.files.trace_line import is_extended
+from clusckpt.oracle.preparation.history import History
+from clusckpt.oracle.preparation.refused_writes import without_refused_write
+from clusckpt.oracle.preparation.whole_keys import with_whole_keys
+from clusckpt_model.logs.cluster import CAPTURE_SECONDS
+from clusckpt_model.logs.moments import orders_by_time
+from clusckpt_model.names import Folded
+from clusckpt_model.rules import Rulebook
+from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
+
+
+@dataclass(frozen=True, slots=True)
+class Exceptions:
+    """Departures from the ordinary run. They serve to find out why it rejects a trace.
+
+    `slow` has the resources that may take any time, each with the line from which on it may.
+    """
+
+    slow: Mapping[Folded, int] = field(default_factory=dict)
+    unseen_restarts: bool = False
+    late_captures: bool = False
+    failed_restores: bool = False
+
+
+NO_EXCEPTIONS: Final = Exceptions()
+
+
+def capture_seconds(header: Header) -> float:
+    """Return the longest capture delay of the ordinary run."""
+    return CAPTURE_SECONDS if header.capture_delay is None else header.capture_delay
+
+
+def longest_delay(header: Header) -> float:
+    """Return the most time that the clocks can show between a change and its capture."""
+    return capture_seconds(header) + (header.skew or 0)
+
+
+@dataclass(frozen=True, slots=True)
+class PreparedTrace:
+    """A trace, and the rules to check it with.
+
+    Attributes:
+        lines: they can be iterated more than once. Without `history`, they are events of the model
+            in their order. With it, they are as they were logged, in one possible order.
+    """
+
+    header: Header
+    lines: Iterable[TraceLine]
+    rules: Rulebook
+    exceptions: Exceptions = NO_EXCEPTIONS
+    history: History | None = None
+
+    def under(self, rules: Rulebook) -> Self:
+        """Return the same trace with other rules."""
+        return replace(self, rules=rules)
+
+
+def prepare(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> PreparedTrace:
+    """Prepare a trace. Lines that are not in memory are read only if the header has `skew`."""
+    if header.skew is None and not (isinstance(lines, Sequence) and any(map(is_extended, lines))):
+        return PreparedTrace(header, lines, rules)
+    given = list(lines)
+    if header.skew is None and not any(
+        orders_by_time(line) or line.returned == UNKNOWN for line in given
+    ):
+        return PreparedTrace(
+            header,
+            [without_refused_write(header, line) for line in with_whole_keys(header, given)],
+            rules,
+        )
+    history = History(header, given)
+    return PreparedTrace(
+        header, [moment.line for moment in history.moments], rules, history=history
+    )
