@@ -30,7 +30,7 @@ from clusckpt.oracle.ordering.broken_guards import (
 from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
 from clusckpt.oracle.ordering.problem import Problem
 from clusckpt.oracle.ordering.relaxations import search_for_run
-from clusckpt.oracle.ordering.run_steps import RunSteps
+from clusckpt.oracle.ordering.run_steps import RunSteps, with_unknown_writes
 from clusckpt.oracle.ordering.search import OrderSearch
 from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
@@ -137,6 +137,7 @@ class GuardSearch:
         if found.stuck:
             return self._violation(found.stuck, create)
         if self._problem.is_exact and self._is_standard:
+            self._found = found._replace(run=with_unknown_writes(self._problem, found.run))
             steps = self._steps(is_planned=self._plans[0])
             return FollowerResult(name, VerdictKind.CONFORMS, len(steps), run=steps)
         return self._confirmed(create)

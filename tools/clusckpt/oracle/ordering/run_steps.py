@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.ordering.linearizability import Taken
 from clusckpt.oracle.preparation.history import History
-from clusckpt_model.logs.actions import State
+from clusckpt_model.logs.actions import Action, State
 from clusckpt_model.logs.cluster import (
     DELETED,
     FAILED,
@@ -42,6 +42,33 @@ _Transfer = (
 
 _OBSERVE: Final = events.Observe()
 _PENDING: Final = Status.ERROR_IO_PENDING.value
+
+
+_MAX_DIAGNOSED: Final = 300
+"""A longer run is not searched for a lost setting."""
+
+
+def with_unknown_writes(definition: Definition, run: list[Taken]) -> list[Taken]:
+    """Let each write that never returned take effect, if the run stays possible.
+
+    The search leaves such a write out unless a line sees it. A report should say if it was lost.
+    It comes at once, or else at the last moment, such as just before a death.
+    """
+    late = (own for own in definition.hidden if own.event.traits.is_write)
+    for write in late if len(run) <= _MAX_DIAGNOSED else ():
+        places = [n for n, taken in enumerate(run, 1) if write.is_enabled(taken.after)]
+        tried = (_inserted(run, place, write) for place in (*places[:1], *places[-1:]))
+        run = next(filter(None, tried), run)
+    return run
+
+
+def _inserted(run: list[Taken], place: int, write: Action) -> list[Taken] | None:
+    other, state = run[:place], run[place - 1].after
+    for moment, action in [(None, write), *((own.moment, own.action) for own in run[place:])]:
+        if not action.is_enabled(state):
+            return None
+        other.append(Taken(moment, action, state, state := action.after(state)))
+    return other
 
 
 class RunSteps:
