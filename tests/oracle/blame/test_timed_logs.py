@@ -6,7 +6,7 @@ import pytest
 
 import clusckpt
 
-CASES = Path(__file__).parents[2] / "data" / "logs" / "cases"
+CASES = Path(__file__).parents[2] / "data" / "logs"
 
 
 @pytest.mark.parametrize(
@@ -17,9 +17,16 @@ CASES = Path(__file__).parents[2] / "data" / "logs" / "cases"
         ("28", "CKPT-CAPTURE-ONLINE"),
         ("39", "CKPT-RESTORE-BEFORE-ONLINE"),
         ("43", "CKPT-DELETED-WITH-RESOURCE"),
+        ("q06", "CKPT-OFFLINE-OVERWRITTEN"),
     ],
 )
 def test_rule(case, rule):
-    report = clusckpt.check(next(CASES.glob(f"{case}-*.bad.jsonl")), strict=True)
+    report = clusckpt.check(next(CASES.glob(f"*/{case}-*.bad.jsonl")), strict=True)
 
     assert str(report).startswith(f"violates {rule} ")
+
+
+def test_a_group_that_never_left_breaks_the_rule_of_the_move():
+    report = clusckpt.check(CASES.parent / "concurrent" / "small" / "ignored-move.jsonl")
+
+    assert str(report).startswith("violates CKPT-MOVE-GROUP ")

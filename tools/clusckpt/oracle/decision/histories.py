@@ -35,7 +35,7 @@ from clusckpt.oracle.ordering.search import OrderSearch
 from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import VerdictKind
-from clusckpt_model.logs.actions import Action
+from clusckpt_model.logs.actions import Action, Guard
 from clusckpt_model.logs.cluster import OFFLINE, STOPPING
 from clusckpt_model.logs.lifetimes import logged_death
 from clusckpt_model.logs.moments import Moment, precedes
@@ -186,16 +186,9 @@ class GuardSearch:
     def _violation(self, stuck: Stuck, create: NewFollower) -> FollowerResult | None:
         is_proved = self.refuted_line is not None
         steps = self._steps(is_planned=self._plans[0])
-        if cut := overlap_in(self._problem.log, stuck, steps):
+        cut = overlap_in(self._problem.log, stuck, steps)
+        if cut := cut or (self._ignored_request(stuck, steps) if is_proved else None):
             return self._with_broken_guard(cut)
-        if is_proved and (late := late_line(self._problem.log, stuck)):
-            step = self._history.step(late[0], len(steps))
-            return self._with_broken_guard(
-                [
-                    *steps,
-                    structs.replace(step, event=events.Observe(), observed=None, broken=late[1]),
-                ]
-            )
         for result in self._replays(stuck, steps, create, is_proved=is_proved):
             if result.rejection and result.run and result.explained == len(result.run) - 1:
                 return result if is_proved or self._is_certain(result) else None
@@ -210,11 +203,26 @@ class GuardSearch:
             return self._with_broken_guard([*steps[:-1], with_broken_guard(stuck, steps[-1])])
         return None
 
+    def _ignored_request(self, stuck: Stuck, steps: list[Step]) -> list[Step] | None:
+        """Return the steps up to a line that shows a request not to have been carried out."""
+        seen = steps[-1].moment.line.observed
+        if "linger" in self._found.guards and seen and seen.owners:
+            # The nearest run avoids that guard in some odd way, so the model would mislead.
+            lingers = stuck._replace(condition=Guard("linger", ()))
+            return [*steps[:-1], with_broken_guard(lingers, steps[-1])]
+        if late := late_line(self._problem.log, stuck):
+            step = self._history.step(late[0], len(steps))
+            return [
+                *steps,
+                structs.replace(step, event=events.Observe(), observed=None, broken=late[1]),
+            ]
+        return None
+
     def _replays(
         self, stuck: Stuck, first: list[Step], create: NewFollower, *, is_proved: bool
     ) -> Iterator[FollowerResult]:
         """Yield the model's verdicts on the nearest run, the most precise attempt first."""
-        is_offline = shows_offline_change(self._problem.log, stuck, self._found.run)
+        is_offline = shows_offline_change(self._problem, stuck, self._found.run)
         can_narrow = self._history.has_choices and is_proved and stuck.observed
         for is_planned in self._plans:
             *steps, whole = (

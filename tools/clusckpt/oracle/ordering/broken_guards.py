@@ -9,6 +9,7 @@ from clusckpt.oracle.common.steps import BrokenGuard, Step
 from clusckpt.oracle.ordering.linearizability import Stuck, Taken
 from clusckpt_model.logs.actions import Guard, all_hold
 from clusckpt_model.logs.cluster import ONLINE, RUNNING, Checkpoint, Log, Resource
+from clusckpt_model.logs.definition import Definition
 from clusckpt_model.logs.moments import Moment, Part
 from clusckpt_model.names import fold, overlap
 from clusckpt_model.registry import key_path
@@ -182,17 +183,19 @@ def with_broken_guard(stuck: Stuck, step: Step) -> Step:
     return replace(step, event=events.Observe(), returned=None, observed=None, broken=broken)
 
 
-def shows_offline_change(log: Log, stuck: Stuck, run: Sequence[Taken]) -> bool:
+def shows_offline_change(definition: Definition, stuck: Stuck, run: Sequence[Taken]) -> bool:
     """Return whether a start sees a value that was last written while its resource was offline."""
-    moment, guard = stuck.taken.moment, stuck.condition
+    log, moment, guard = definition.log, stuck.taken.moment, stuck.condition
     if not (moment and isinstance(moment.line.event, events.Started) and isinstance(guard, Guard)):
         return False
     resource = log.resources[fold(moment.line.event.resource)]
     wrong = {t.var: t for own in guard.options for t in own if t.var in stuck.observed}
-    for _, action, before, after in reversed(run):
+    late = {own.subject: own for own in definition.hidden if own.subject}
+    for earlier, taken, before, _ in reversed(run):
+        action = late.get(earlier, taken)
         is_write = action.event.traits.is_write and action.effects
         if is_write and (test := wrong.pop(action.effects[0].var, None)):
-            is_new = all_hold([test], after) and not all_hold([test], before)
+            is_new = all_hold([test], action.after(before)) and not all_hold([test], before)
             if is_new and resource.state.value(before) not in RUNNING:
                 return not any(_is_shared(log, own) for own in resource.checkpoints)
     return False
