@@ -5,6 +5,7 @@ a part of one. The first argument of `needs` is the name of the guard.
 """
 
 from collections.abc import Iterator
+from math import inf
 from typing import Final
 
 from clusckpt_model.logs.actions import NO_ENTRIES, Action, Option, Test, Var
@@ -79,7 +80,10 @@ def seen_online(log: Log, moment: Moment, resource: Resource, guard: str) -> Act
             continue
         action.needs(guard, own.state.is_(ONLINE, STARTING)).includes(fully_restored(own, guard))
         action.sets(own.state, ONLINE).includes(noticed(own))
-        early = Action().sets(own.wanted).sets(own.may_stop).sets(own.may_die)
+        # Without an owner, a line after a `Started` could excuse any offline change by two deaths.
+        is_first = not log.is_just_after(moment, events.Started, own, inf)
+        may_die = is_first or bool(moment.line.observed and moment.line.observed.owners)
+        early = Action().sets(own.wanted).sets(own.may_stop).sets(own.may_die, when=may_die)
         early.sets(own.started_by, moment.end + PENDING_SECONDS + log.skew)
         action.includes(early, when=own.state.is_(STARTING))
     return action

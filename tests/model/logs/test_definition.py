@@ -156,6 +156,25 @@ PAIRS = {
         "500 poll A Online",
         "500 poll A Failed",
     ),
+    "offline change long after a poll": (
+        [START, "2 poll A Online", "900 set N2 5"],
+        "901 Started A N2 1",
+        "901 Started A N2 5",
+    ),
+    "offline change long after a request": (
+        [
+            call(0, "OnlineClusterResource", resource="A", returned=0) | {"done": 2},
+            START,
+            "900 set N2 5",
+        ],
+        "901 Started A N2 1",
+        "901 Started A N2 5",
+    ),
+    "first lifetime without Started": (
+        ["1 online A 0", "2 set N1 5"],
+        "901 Started A N2 5",
+        "901 Started A N2 2",
+    ),
     "logged death": ([START, "2 set N1 5", "3 Died A"], "4 Started A N2 1", "4 Stopped A N1"),
 }
 
