@@ -27,7 +27,7 @@ have no cycle, which a test checks.
 
 from bisect import bisect_left
 from collections import Counter, defaultdict, deque
-from collections.abc import Generator, Iterable, Sequence
+from collections.abc import Generator, Iterable, Iterator, Sequence
 from functools import cached_property
 from itertools import accumulate
 from math import inf
@@ -357,12 +357,19 @@ class _Search:
                 reason.facts_for_writes.append(fact)
                 self._consider_lines(reason, fact, self._control_writers)
                 for numbers in self._hidden_writers.against(fact):
-                    reason.consider(((None, self._hidden[number]) for number in numbers), fact)
+                    reason.consider(self._hidden_moves(numbers, reason.first), fact)
             elif reason.facts_for_writes:
                 self._consider_lines(reason, reason.facts_for_writes.pop(), self._data_writers)
             else:
                 return reason.deaths.popleft() if reason.deaths else None
         return reason.moves.popleft()
+
+    def _hidden_moves(self, numbers: Iterable[int], first: int) -> Iterator[_Move]:
+        """Leave out the late effects of calls that cannot even begin before the first line."""
+        for action in map(self._hidden.__getitem__, numbers):
+            call = action.subject
+            if not (isinstance(call, Moment) and precedes(self._moments[first], call)):
+                yield None, action
 
     def _consider_lines(self, reason: "_Reason", fact: Test, writers: Writers) -> None:
         """A line that could change a fact was taken, or must wait, or is a move to consider."""

@@ -26,7 +26,7 @@ from clusckpt_model.names import overlap
 from clusckpt_spec.formats import events
 
 _UNITS_FOR_THE_WHOLE: Final = 100_000
-_UNITS_PER_MOMENT: Final = 100
+_UNITS_PER_MOMENT: Final = 250
 """Most logs need less work than this."""
 
 _SHARE_FOR_ONE_READ: Final = 0.3
