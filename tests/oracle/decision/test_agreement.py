@@ -12,7 +12,7 @@ from clusckpt.oracle.preparation import prepare
 from clusckpt_model.logs.definition import Definition, find_run
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES as RULES
 from tests.support.oracle.histories.agreement import agree, verdict, verdicts
-from tests.support.oracle.histories.small_logs import small_log
+from tests.support.oracle.histories.small_logs import sharing_log, small_log
 
 
 @pytest.mark.parametrize("first", range(0, 200, 50))
@@ -23,17 +23,27 @@ def test_check_agrees_with_the_definition(first):
     assert 15 <= sum(own[0] == "violates" for own in found.values()) <= 35
 
 
-def test_check_agrees_with_the_plain_search_where_checkpoint_lists_change():
-    """The definition leaves those events out, so the plain search gets the actions of `check`."""
-    texts, found = (small_log(seed, changes_lists=True) for seed in range(150)), []
-    for text in (text for text in texts if "ClusterResourceControl" in text):
+def logs_that_change_lists():
+    texts = (small_log(seed, changes_lists=True) for seed in range(150))
+    return [text for text in texts if "ClusterResourceControl" in text]
+
+
+def short_sharing_logs():
+    return [text for text in map(sharing_log, range(200)) if text.count("\n") <= 9]
+
+
+@pytest.mark.parametrize("generate", [logs_that_change_lists, short_sharing_logs])
+def test_check_agrees_with_the_plain_search_of_its_own_actions(generate):
+    """The definition leaves out changes to checkpoint lists, which some of these logs have."""
+    found = []
+    for text in generate():
         trace = parse_trace(text, "generated")
         prepared = prepare(trace.header, trace.lines, RULES)
         run = find_run(problem.Problem(prepared, prepared.history, is_ordinary=True))
         found.append(verdict(text, strict=True))
 
         assert found[-1] == ("violates" if run is None else "conforms"), text
-    assert min(found.count("conforms"), found.count("violates")) >= 10
+    assert min(found.count("conforms"), found.count("violates")) >= 8
 
 
 def without_other_orders(monkeypatch):

@@ -25,6 +25,14 @@ def small_log(seed, *, changes_lists=False):
     return _Simulation(Random(seed)).text(changes_lists=changes_lists)  # noqa: S311 - repeatable
 
 
+def sharing_log(seed):
+    """Return a log of two instances on one node, with at most one kind of fault, and no damage.
+
+    `small_log` rarely gets that far without some other violation.
+    """
+    return _Sharing(Random(seed)).text(changes_lists=False)  # noqa: S311 - repeatable
+
+
 class _Simulation:
     def __init__(self, rng):
         self.rng, self.now, self.lines, self.serial = rng, 1, [], 2
@@ -50,6 +58,12 @@ class _Simulation:
         self.faults = rng.choice([0.1, 0.4, 0.6, 0.7, 0.7])
 
     def text(self, *, changes_lists):
+        self.simulate(changes_lists=changes_lists)
+        if not any("done" in line or line["call"] == "Started" for line in self.lines):
+            self.lines[0]["done"] = self.lines[0]["at"]
+        return "\n".join(map(json.dumps, [self.header(), *self.lines])) + "\n"
+
+    def simulate(self, *, changes_lists):
         rng, length = self.rng, self.rng.randint(4, 9)
         self.start("A" if rng.random() < 0.5 else rng.choice([*self.roots]))
         steps = [self.write] * 5 + [self.read, self.poll, self.move, self.move, self.crash]
@@ -63,9 +77,6 @@ class _Simulation:
         del self.lines[12:]
         while self.is_faulty():
             self.damage()
-        if not any("done" in line or line["call"] == "Started" for line in self.lines):
-            self.lines[0]["done"] = self.lines[0]["at"]
-        return "\n".join(map(json.dumps, [self.header(), *self.lines])) + "\n"
 
     def header(self):
         (trees, owners, first_roots), resources = self.first, []
@@ -221,9 +232,8 @@ class _Simulation:
             return
         self.state[name] = "OnlinePending"
         self.poll(name, 0.25)
-        for root in self.roots[name] if not self.is_faulty() else ():
-            others = {k: v for k, v in self.trees[node].items() if k not in self.tree(node, root)}
-            self.trees[node] = others | deepcopy(self.copies[name, root])
+        if not self.is_faulty():
+            self.restore(name, node)
         while rng.random() < 0.25:
             rng.choice([self.write, self.write, self.read])(rng.choice([name, *self.roots]))
         if self.view != "application" and rng.random() < 0.15:  # The start is abandoned.
@@ -239,6 +249,11 @@ class _Simulation:
         if name in self.silent and rng.random() < 0.6:
             self.poll(name, 0.5)
             self.read(name)
+
+    def restore(self, name, node):
+        for root in self.roots[name]:
+            others = {k: v for k, v in self.trees[node].items() if k not in self.tree(node, root)}
+            self.trees[node] = others | deepcopy(self.copies[name, root])
 
     def stop(self, name):
         if self.state[name] == "Online":
@@ -318,3 +333,68 @@ class _Simulation:
                 self.restart(
                     other, self.elsewhere(other), [n for n in running if n in self.members(other)]
                 )
+
+
+class _Sharing(_Simulation):
+    def __init__(self, rng):
+        super().__init__(rng)
+        while len(self.roots) != 2 or len(self.nodes) != 2 or self.view == "operator":
+            super().__init__(rng)
+        self.roots = dict(zip("AB", LAYOUTS[rng.choice(["shared", "nested"])], strict=False))
+        self.owner, self.faults = dict.fromkeys(self.owner, "N1"), 0
+        self.first = deepcopy(self.trees), dict(self.owner), dict(self.roots)
+        self.copies = {(r, k): self.tree("N1", k) for r in "AB" for k in self.roots[r]}
+        self.fault = rng.choice(["deaf", "restores twice", "late write", "stray restore", "list"])
+
+    def simulate(self, **_):
+        rng, name = self.rng, self.rng.choice("AAB")
+        if self.fault == "list":
+            self.change_list(rng.choice("AB"))
+        self.start("B" if name == "A" else "A")
+        if self.fault == "restores twice":
+            self.start_with_two_writes(name)
+        else:
+            self.late_write(name) if rng.random() < 0.4 else None
+            self.start(name)
+        for _ in range(rng.randint(1, 3)):
+            rng.choice([self.write] * 3 + [self.read])(name)
+        if self.fault == "late write":
+            self.land_an_old_write(name)
+        elif self.fault == "stray restore":
+            self.log("Died", resource=name)
+            self.end([name])
+            self.restore(name, "N1")
+            self.log("Observe", clock="N1")["observed"] = self.seen(name, "N1")
+            self.restart(name, "N2", [*self.end(self.members(name)), name])
+        else:
+            rng.choice([self.die, self.die, self.move])(name)
+        self.late_write(rng.choice("AB")) if rng.random() < 0.4 else None
+
+    def capture(self, name, roots):
+        if self.fault != "deaf":
+            super().capture(name, roots)
+
+    def start_with_two_writes(self, name):
+        since, self.state[name] = self.now, "OnlinePending"
+        self.restore(name, "N1")
+        self.write(name)
+        self.capture(name, self.roots[name])
+        self.write(name)
+        self.restore(name, "N1")
+        line = self.log("Started", since=since, resource=name, node="N1")
+        line["observed"], self.state[name] = self.seen(name, "N1"), "Online"
+
+    def land_an_old_write(self, name):
+        """The write times out, and takes effect at once or in the next lifetime."""
+        key = self.roots[name][0]
+        fields = {"node": "N1", "key": key, "name": "X", "value": 99, "returned": "unknown"}
+        self.log("RegSetValueEx", **fields)
+        self.read(name)
+        if self.rng.random() < 0.6:
+            for own in "BA":
+                self.take_offline(own)
+            self.log("Observe", observed={"states": dict(self.state)})
+            self.bring_online(name)
+        self.trees["N1"][key]["X"] = 99
+        self.capture(name, self.roots[name])
+        self.die(name)
