@@ -77,6 +77,7 @@ class Resource:
         self.cause = Var(table, "cause")  # the kind of line that its next start follows
         self.unconfirmed = Var(table, "unconfirmed")  # no line has shown this start yet
         self.started_by = Var(table, "started by")  # a deadline, if it was seen online before that
+        self.ambiguous = Var(table, "ambiguous")  # that line may be about the previous lifetime
         self.gave_up_on = Var(table, "gave up on")  # the node of an abandoned start
         self.may_stop, self.may_die = Var(table, "may stop"), Var(table, "may die")  # unlogged
         self.leave_by = Var(table, "leave by")  # the time by which a request has stopped it

@@ -307,11 +307,11 @@ class Accesses:
         for starter in resource.starters:
             is_alone = starter.died_on(node).is_unset, starter.started_on.is_(None, node)
             alone.needs("two lifetimes", *is_alone, *excuses)
-        is_confirmed = resource.unconfirmed.is_unset
+        is_confirmed = resource.unconfirmed.is_unset, resource.ambiguous.is_unset
         reasons: list[Option] = [start.overlaps, *([not start.is_far, *other] for other in others)]
         # After a death, a pending poll can be one that lags behind the old lifetime's `Started`.
-        reasons.append([is_confirmed, start.is_here or resource.died_on(node).is_unset])
-        is_over = [resource.state.is_not(STARTING), is_confirmed]
+        reasons.append([*is_confirmed, start.is_here or resource.died_on(node).is_unset])
+        is_over = [resource.state.is_not(STARTING), *is_confirmed]
         early.needs("early write", is_over, own.restored.is_unset, ~here, *reasons)
         return alive, alone, early
 

@@ -43,7 +43,7 @@ def ended(resource: Resource, state: str) -> Action:
     """End a run. Its captures in progress and its unknown writes end with it."""
     action = Action().sets(resource.state, state).sets(Var(resource.open_writes), NO_ENTRIES)
     action.clears(resource.unconfirmed, resource.started_by, resource.may_stop, resource.may_die)
-    action.clears(resource.must_stop, resource.polled, resource.stop_deadline)
+    action.clears(resource.must_stop, resource.polled, resource.stop_deadline, resource.ambiguous)
     for own in resource.checkpoints:
         action.clears(own.restored, own.severed, *own.deadlines)
     return action
@@ -82,8 +82,9 @@ def seen_online(log: Log, moment: Moment, resource: Resource, guard: str) -> Act
         action.sets(own.state, ONLINE).includes(noticed(own))
         # Without an owner, a line after a `Started` could excuse any offline change by two deaths.
         is_first = not log.is_just_after(moment, events.Started, own, inf)
-        may_die = is_first or bool(moment.line.observed and moment.line.observed.owners)
-        early = Action().sets(own.wanted).sets(own.may_stop).sets(own.may_die, when=may_die)
+        is_clear = is_first or bool(moment.line.observed and moment.line.observed.owners)
+        early = Action().sets(own.wanted).sets(own.may_stop).sets(own.may_die, when=is_clear)
+        early.sets(own.ambiguous, when=[not is_clear, own.unnoticed_on.is_set])
         early.sets(own.started_by, moment.end + PENDING_SECONDS + log.skew)
         action.includes(early, when=own.state.is_(STARTING))
     return action
@@ -104,7 +105,9 @@ def started(log: Log, moment: Moment, resource: Resource) -> Action:
             action.includes(noticed(other), when=other.unnoticed_on.is_not(None, node))
     action.clears(group.pinned, group.left, group.moved_unseen).sets(group.busy_with, moment.first)
     action.clears(resource.cause, started_by, resource.may_stop, resource.leave_by)
-    action.sets(resource.may_die, _may_die(log, moment, resource) or None)
+    action.clears(resource.ambiguous).sets(
+        resource.may_die, _may_die(log, moment, resource) or None
+    )
     return action.sets(resource.started_on, node)
 
 

@@ -166,7 +166,10 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
             "request", resource.state.is_not(*(RUNNING if is_done else [ONLINE])), may_wait
         )
     if is_done:
-        return seen_online(log, moment, resource, "request")
+        start = log.next(moment, events.Started, resource)
+        has_started = bool(start and not precedes(moment, start))  # Then it means that start.
+        action.needs("request", not has_started, resource.state.is_(ONLINE))
+        return action.includes(seen_online(log, moment, resource, "request"))
     return action.needs("request", resource.state.is_not(OFFLINE))
 
 

@@ -170,6 +170,25 @@ PAIRS = {
         "901 Started A N2 1",
         "901 Started A N2 5",
     ),
+    "offline change soon after a poll": (
+        [START, "2 poll A Online", "9 set N2 5"],
+        "10 Started A N2 1",
+        "10 Started A N2 5",
+    ),
+    "offline change soon after a request": (
+        [
+            call(0, "OnlineClusterResource", resource="A", returned=0) | {"done": 2},
+            START,
+            "9 set N2 5",
+        ],
+        "10 Started A N2 1",
+        "10 Started A N2 5",
+    ),
+    "poll of the next lifetime": (
+        [START, "2 set N1 5", "100 poll A Online"],
+        "101 Started A N2 1",
+        "900 Started A N2 1",
+    ),
     "first lifetime without Started": (
         ["1 online A 0", "2 set N1 5"],
         "901 Started A N2 5",
