@@ -103,10 +103,19 @@ def _mixed_state(log: Log, moment: Moment, group: Group, label: str) -> Action:
     for own in members:
         action.needs("poll", own.state.is_not(*excluded)).includes(noticed(own))
         is_starting = [label == PENDING, own.state.is_(STARTING)]
-        action.clears(own.unconfirmed, when=label == PENDING).sets(
-            own.polled, STARTING, is_starting
-        )
+        action.includes(_seen_running(log, moment, own), when=label == PENDING)
+        action.sets(own.polled, STARTING, is_starting)
     return action
+
+
+def _seen_running(log: Log, moment: Moment, resource: Resource) -> Action:
+    """Confirm a start. A poll that may only lag behind `Started` excuses no write long after it."""
+    seen, start = moment.line.observed, log.next(moment, events.Started, resource)
+    may_lag = log.is_just_after(moment, events.Started, resource, PENDING_SECONDS)
+    is_clear = not may_lag or log.is_near(moment, start) or bool(seen and seen.owners)
+    action = Action().clears(resource.unconfirmed)
+    action.clears(resource.ambiguous, when=[is_clear, resource.state.is_(STARTING)])
+    return action.sets(resource.ambiguous, when=[not is_clear, resource.unnoticed_on.is_set])
 
 
 def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[Option]:
@@ -141,7 +150,7 @@ def _state(log: Log, moment: Moment, resource: Resource, label: str, *excuses: O
     action.includes(noticed(resource)).clears(resource.gave_up_on)
     if label not in {*RUNNING, PENDING}:
         return action.clears(resource.stale)
-    action.clears(resource.unconfirmed)
+    action.includes(_seen_running(log, moment, resource))
     if label in {ONLINE, STOPPING}:
         action.sets(last, label, when=state.is_(ONLINE, STARTING))
     else:

@@ -184,6 +184,16 @@ PAIRS = {
         "10 Started A N2 1",
         "10 Started A N2 5",
     ),
+    "offline change long after a poll that lags": (
+        [START, "2 poll A OnlinePending", "900 set N2 5"],
+        "901 Started A N2 1",
+        "901 Started A N2 5",
+    ),
+    "write in a polled start soon after a death": (
+        [START, "9 poll A OnlinePending", "10 set N2 5"],
+        "11 Started A N2 5",
+        "11 Started A N2 2",
+    ),
     "poll of the next lifetime": (
         [START, "2 set N1 5", "100 poll A Online"],
         "101 Started A N2 1",
