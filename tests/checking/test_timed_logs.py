@@ -55,6 +55,23 @@ def test_stop_after_its_request_has_succeeded_is_the_line_at_fault():
     assert "Stopped after the request at line 3 had succeeded" in text
 
 
+@pytest.mark.parametrize("reading", ["mscs-page", "kb174070", "ms-cmrp", "windows-observed"])
+@pytest.mark.parametrize(("seen", "status"), [(1, 0), (5, 0), (2, 1)])
+def test_a_write_after_stopped_is_kept_or_lost_under_every_reading(reading, seen, status):
+    log = tiny_log("1 Started A N1", "2 Stopped A N1", "3 set N1 5", f"9 Started A N2 {seen}")
+
+    assert clusckpt.check(log, reading=reading, strict=True).status == status
+
+
+@pytest.mark.parametrize("reading", ["mscs-page", "kb174070", "ms-cmrp", "windows-observed"])
+@pytest.mark.parametrize(("begin", "status"), [(1, 0), (3, 1)])
+def test_a_write_survives_only_during_a_start_under_every_reading(reading, begin, status):
+    start = {"at": begin, "done": 4, "call": "Started", "resource": "A", "node": "N1"}
+    log = tiny_log("2 set N1 5", start, "5 read N1 5")
+
+    assert clusckpt.check(log, reading=reading, strict=True).status == status
+
+
 def with_sharer(root, *lines, **more):
     """Return a log in which B, on N1, checkpoints a key."""
     own = {"name": "A", "group": "G", "registry_checkpoints": [{"key": KEY}], **more}

@@ -70,8 +70,12 @@ def _is_watched(log: Log, own: Checkpoint, node: Folded) -> list[Test | bool]:
 
 
 def _touched(log: Log, own: Checkpoint, node: Folded) -> Action:
-    """A change may be captured, even if the resource is starting or stopping."""
-    is_restored = [not log.reading.overwrites_pending_changes, *_is_watched(log, own, node)[:-1]]
+    """A change may be captured, even if the resource is starting or stopping.
+
+    Some readings forbid that. But an application can log `Started` late and `Stopped` early.
+    """
+    is_allowed = bool(own.resource.starters) or not log.reading.overwrites_pending_changes
+    is_restored = [is_allowed, *_is_watched(log, own, node)[:-1]]
     return Action().sets(own.due, AtMost(OPTIONAL), when=is_restored)
 
 
@@ -201,11 +205,9 @@ class Accesses:
                 own.severed, when=[is_severed, *is_watched, log.item(node, own.path).is_set]
             )
             # The sources let a change undo a restore, but `Started` is taken at its word.
-            is_early = [resource.state.is_(STARTING), *is_watched[1:-1]]
-            if log.reading.overwrites_pending_changes:
-                on_change.clears(own.restored, when=is_early)
-            elif not resource.starters:
-                on_change.sets(own.restored, _AGAIN, when=is_early)
+            is_early = [not resource.starters, resource.state.is_(STARTING), *is_watched[1:-1]]
+            undone = None if log.reading.overwrites_pending_changes else _AGAIN
+            on_change.sets(own.restored, undone, when=is_early)
         return _Change(checkpoints, action.effects, on_change.effects, deadlines.effects)
 
     def write(
