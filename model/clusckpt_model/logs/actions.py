@@ -4,7 +4,7 @@ Guards and effects are data, so that a search can find out why an action is not 
 """
 
 from collections.abc import Callable, Container, Hashable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Final, NamedTuple, Self, TypeAlias
 
 from rpds import HashTrieMap
@@ -207,6 +207,10 @@ class Action:
         if (tests := _tests(when)) is not None:
             self.effects += [Effect(var, value, tests + own) for var, value, own in other.effects]
         return self
+
+    def without(self, guard: str) -> "Action":
+        """Return a copy that lacks the guards with one name."""
+        return replace(self, guards=[other for other in self.guards if other.name != guard])
 
     def is_enabled(self, state: State) -> bool:
         """Return whether every guard holds."""

@@ -109,6 +109,11 @@ class Checkpoint:
         self.deadlines = self.due, self.snapshot_due
 
 
+def capture_seconds(header: Header) -> float:
+    """Return the longest capture delay of the ordinary run."""
+    return CAPTURE_SECONDS if header.capture_delay is None else header.capture_delay
+
+
 def container_path(container: str) -> FoldedPath:
     """Return a path for a key container. It is treated as a key with one value."""
     return _CONTAINERS, container_id(container)

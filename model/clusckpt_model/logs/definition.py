@@ -6,7 +6,6 @@ from dataclasses import replace
 from clusckpt_model.logs import lifetimes, polls, requests
 from clusckpt_model.logs.actions import Action, InTime, State, Var
 from clusckpt_model.logs.cluster import (
-    CAPTURE_SECONDS,
     DEADLINES,
     OFFLINE,
     ONLINE,
@@ -14,6 +13,7 @@ from clusckpt_model.logs.cluster import (
     Group,
     Log,
     Write,
+    capture_seconds,
     down,
     status_of,
 )
@@ -53,8 +53,7 @@ class Definition:
     def of(cls, trace: Trace, rules: Rulebook = WINDOWS_OBSERVED_RULES) -> "Definition":
         """Return the actions of a trace."""
         header = trace.header
-        delay = CAPTURE_SECONDS if header.capture_delay is None else header.capture_delay
-        return cls(Log(header, moments_of(header, trace.lines), rules, delay))
+        return cls(Log(header, moments_of(header, trace.lines), rules, capture_seconds(header)))
 
     def hidden_steps(self) -> Iterator[Action]:
         """Yield the steps of the Cluster service."""

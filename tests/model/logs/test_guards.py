@@ -24,8 +24,8 @@ def test_example_conforms_only_without_its_guard(guard, monkeypatch):
     log = Definition.of(tiny_log(*EXAMPLES[guard]))
     assert find_run(log) is None
 
-    for action in (*log.hidden, log.final, *(way for _, ways in log.moments for way in ways)):
-        action.guards = [own for own in action.guards if own.name != guard]
+    log.hidden, log.final = [step.without(guard) for step in log.hidden], log.final.without(guard)
+    log.moments = [(moment, [way.without(guard) for way in ways]) for moment, ways in log.moments]
     if guard == "order":
         monkeypatch.setattr(definition, "precedes", lambda *_: False)
 

@@ -8,7 +8,7 @@ reported first if the restore evidently took place: the node has data that it di
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from clusckpt.oracle.common.calls import is_online_trigger
+from clusckpt.oracle.common.calls import is_online_trigger, resource_of
 from clusckpt.oracle.common.candidates import Candidate, can_affect, changes_at
 from clusckpt.oracle.verdict import Mismatch, OtherRule
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
@@ -112,7 +112,7 @@ class WrongKey:
 
     def _completes_a_start(self) -> bool:
         """Return whether the line ends a start in which the key was restored, and then written."""
-        name = fold(getattr(self._event, "resource", ""))
+        name = resource_of(self._event)
         states = (old.state.resources.get(name) for old in self._before)
         was_pending = any(own and own.state is ResourceState.ONLINE_PENDING for own in states)
         return was_pending and is_online_trigger(self._event) and _RESTORE in self._changes
@@ -208,7 +208,7 @@ class WrongKey:
         if not unseen:
             return _RESTORE, None
         # Of several instances that share the key, the one that starts here has restored it last.
-        starts = fold(getattr(self._event, "resource", ""))
+        starts = resource_of(self._event)
         _, capture, name, entry = max(unseen, key=lambda found: (found[2] == starts, found[0]))
         # A save at offline only completes a missed capture, but an add makes its own copy.
         if capture is RuleID.KB_SAVE_AT_OFFLINE and self._has_changed_online(entry):

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from types import MappingProxyType
 from typing import Final
 
-from clusckpt.oracle.common.calls import is_online_trigger
+from clusckpt.oracle.common.calls import is_online_trigger, resource_of
 from clusckpt.oracle.common.candidates import Candidate, Provenance, can_affect, changes_at
 from clusckpt.oracle.verdict import Mismatch
 from clusckpt_model.containers import container_id
@@ -130,7 +130,7 @@ def rule_of_removal(
     follow if the checkpoint was added again, or another one has been restored there since.
     The deletion of a whole resource counts only for the start of its namesake.
     """
-    starting = fold(getattr(event, "resource", ""))
+    starting = resource_of(event)
     removals = [
         (moment, rule)
         for (part, subject, name), entries in provenance.latest.items()

@@ -5,6 +5,8 @@ from collections.abc import Iterator, Sequence
 from itertools import accumulate, chain
 from typing import Final, NamedTuple
 
+from msgspec.structs import replace
+
 from clusckpt.oracle.common.budget import spend
 from clusckpt_model.logs import moments
 from clusckpt_model.logs.moments import NEVER, Moment, Place, by_end
@@ -60,6 +62,11 @@ class Step(TraceLine, frozen=True, gc=False):
     shows_offline_change: bool = False
     planned: InternalEvent | None = None
     planned_roots: tuple[FoldedPath, ...] = ()
+
+
+def without_call(step: Step) -> Step:
+    """Return a step of the same line in which nothing happens and nothing is observed."""
+    return replace(step, event=Observe(), returned=None, observed=None)
 
 
 def is_planned(line: TraceLine) -> bool:

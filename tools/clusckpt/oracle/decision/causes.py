@@ -19,9 +19,10 @@ from clusckpt.oracle.decision.advice import NOTHING, Gaps
 from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.decision.passes import Findings, ordinary_report
 from clusckpt.oracle.preparation.accepted_run import accepted_lines
-from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, capture_seconds
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.preparation.resource_failures import is_failure
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
+from clusckpt_model.logs.cluster import capture_seconds
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionKind, AssumptionRecord

@@ -14,7 +14,7 @@ from typing import Any, Final
 from msgspec import structs
 
 from clusckpt.oracle.common.budget import is_out_of_work, out_of_work_message
-from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.common.steps import Step, without_call
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factory import is_standard
 from clusckpt.oracle.following.follower import BaseFollower
@@ -159,7 +159,7 @@ class GuardSearch:
         """Whether the model gets the restores and captures of the run: the first way to try."""
         if self._trace.rules.has_side_effects or not (self._is_standard and self._history.is_timed):
             return (False,)
-        return (True, False) if self._history.is_crowded else (False, True)
+        return (True, False) if self._history.is_long_with_shared_keys else (False, True)
 
     def _steps(self, *, is_planned: bool) -> list[Step]:
         """Return the steps of the run. If it is stuck, the last one belongs to that line."""
@@ -177,10 +177,7 @@ class GuardSearch:
                 break
             steps.pop()
         if not steps or steps[-1].source is not moment.line:
-            step = history.step(moment, len(steps))
-            steps.append(
-                structs.replace(step, event=events.Observe(), returned=None, observed=None)
-            )
+            steps.append(without_call(history.step(moment, len(steps))))
         return steps
 
     def _violation(self, stuck: Stuck, create: NewFollower) -> FollowerResult | None:
@@ -260,11 +257,14 @@ class GuardSearch:
         """
         wrong = result.rejections[0]
         step, is_checked = wrong.source, wrong.mismatch and wrong.mismatch.part in _CHECKED_PARTS
-        if not isinstance(step, Step) or is_checked or step.event.traits.is_write:
+        if (
+            not isinstance(step, Step)
+            or step.event is not step.moment.line.event
+            or is_checked
+            or step.event.traits.is_write
+        ):
             return not (self._history.has_choices or needs_unchecked)
         moment = step.moment
-        if step.event is not moment.line.event:
-            return not (self._history.has_choices or needs_unchecked)
         return all(
             not other.is_open and (precedes(other, moment) or precedes(moment, other))
             for other in self._problem.log.other_lines

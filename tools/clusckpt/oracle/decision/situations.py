@@ -75,7 +75,9 @@ def relevant_ambiguities(trace: PreparedTrace, report: Report) -> set[A]:
     if places.had_blocked_start:
         found |= {A.A25, A.A26, A.A28}
     # In a long history of instances, an optional overwrite at any moment would explain any loss.
-    is_busy = trace.history and trace.history.is_crowded and places.is_in_use(violation)
+    is_busy = (
+        trace.history and trace.history.is_long_with_shared_keys and places.is_in_use(violation)
+    )
     return found | {*(() if is_busy else places.early_restores(violation, seen))}
 
 

@@ -5,7 +5,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.oracle.common.steps import BrokenGuard, Step
+from clusckpt.oracle.common.steps import BrokenGuard, Step, without_call
 from clusckpt.oracle.ordering.linearizability import Stuck, Taken
 from clusckpt_model.logs.actions import Guard, all_hold
 from clusckpt_model.logs.cluster import ONLINE, RUNNING, Checkpoint, Log, Resource
@@ -180,7 +180,7 @@ def with_broken_guard(stuck: Stuck, step: Step) -> Step:
         got, allowed = "a status that the state rules out", "status 0 means that it was carried out"
         rule = _REQUEST_RULES.get(type(event), rule)
     broken = BrokenGuard(got, allowed, rule)
-    return replace(step, event=events.Observe(), returned=None, observed=None, broken=broken)
+    return replace(without_call(step), broken=broken)
 
 
 def shows_offline_change(definition: Definition, stuck: Stuck, run: Sequence[Taken]) -> bool:

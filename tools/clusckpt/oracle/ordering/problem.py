@@ -10,7 +10,7 @@ from typing import Final, get_args
 
 from clusckpt.oracle.ordering.rare_events import block, blocked_path, cluster_changes
 from clusckpt.oracle.preparation.history import History
-from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace, capture_seconds
+from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt_model.logs import requests
 from clusckpt_model.logs.actions import Action, Var
 from clusckpt_model.logs.cluster import (
@@ -25,6 +25,7 @@ from clusckpt_model.logs.cluster import (
     Log,
     Resource,
     Write,
+    capture_seconds,
     down,
     status_of,
 )
@@ -77,8 +78,8 @@ class Problem(Definition):
         delay = capture_seconds(header) if has_bound else None
         super().__init__(Log(header, history.moments, trace.rules, delay))
         if not checks_data:
-            for action in (action for _, ways in self.moments for action in ways):
-                action.guards[:] = [own for own in action.guards if own.name != "data"]
+            for _, ways in self.moments:
+                ways[:] = [way.without("data") for way in ways]
         for own in self._blockable:
             self.final.needs("restore", _unlogged_failure(own).is_unset)
 
@@ -183,7 +184,7 @@ class Problem(Definition):
         """Add the checkpoint lists, the logged failures of restores, and slow failovers."""
         action = super().polled(moment, seen)
         if not all(self.is_prompt(moment, self.log.groups[fold(name)]) for name in seen.owners):
-            action.guards = [own for own in action.guards if own.name != "failover"]
+            action = action.without("failover")
         for name, roots in seen.checkpoints.items():
             known, listed = self.log.resources[fold(name)].checkpoints, {*map(fold, roots)}
             spellings = {fold(own.given): own for own in known if not own.is_container}

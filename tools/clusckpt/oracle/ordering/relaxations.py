@@ -47,8 +47,8 @@ def search_for_run(whole: Definition, *, may_split: bool) -> Result:
         found = linearize(whole)
     if found.is_decided or is_out_of_work():
         return found
-    parts = _parts(whole.log)
-    if may_split and len({*parts.values()}) > 1 and (result := _in_parts(whole, parts)):
+    parts = _parts(whole.log) if may_split else {}
+    if len({*parts.values()}) > 1 and (result := _in_parts(whole, parts)):
         return result
     return _refuted_read(whole, found) or linearize(whole)
 
@@ -60,18 +60,13 @@ def _refuted_read(whole: Definition, nearest: Result) -> Result | None:
     if not (stuck and read):
         return None
 
-    def without_data(action: Action) -> Action:
-        return replace(action, guards=[own for own in action.guards if own.name != "data"])
-
     problem = copy(whole)
-    problem.final, problem.moments = (
-        Action(),
-        [
-            (moment, ways if moment is read else [*map(without_data, ways)])
-            for moment, ways in whole.moments
-            if not precedes(read, moment)
-        ],
-    )
+    problem.final = Action()
+    problem.moments = [
+        (moment, ways if moment is read else [way.without("data") for way in ways])
+        for moment, ways in whole.moments
+        if not precedes(read, moment)
+    ]
     lines = (
         m.line for m in whole.log.other_lines if m.line is read.line or m.line.event.traits.changes
     )

@@ -88,18 +88,13 @@ class RunSteps:
         is_rejected: bool,
     ) -> None:
         """If `is_rejected`, the last action is that of a line which the run cannot take."""
-        self._definition, self._log, self._history, self._run = (
-            definition,
-            definition.log,
-            history,
-            run,
-        )
+        self._definition, self._log = definition, definition.log
+        self._history, self._run = history, run
         self._is_planned, self._rejected = is_planned, len(run) - 1 if is_rejected else len(run)
         self.steps: list[Step] = []
         self._open: dict[Resource | Group, Step] = {}
-        self._at_once: dict[
-            Resource | Group, int
-        ] = {}  # until this position, one call does its work
+        # Until this position, one call does the work of a resource or a group.
+        self._at_once: dict[Resource | Group, int] = {}
         self._arrived, self._observed, self._now = set[Group](), set[int](), None
         self._landed = {id(action.subject) for moment, action, *_ in run if moment is None}
         for position, (moment, action, _, _) in enumerate(run):
@@ -142,10 +137,7 @@ class RunSteps:
     def _hidden(self, position: int) -> None:
         _, action, before, after = self._run[position]
         event, log = action.event, self._log
-        resource, group = (
-            log.resources.get(fold(getattr(event, "resource", ""))),
-            log.group_of(event),
-        )
+        resource, group = log.resource_of(event), log.group_of(event)
         if isinstance(action.subject, Moment):  # a call that never returned
             if not (group and group.is_logging and type(event) in REQUESTS):
                 self._add(action.subject, observed=None, at=None)
@@ -156,9 +148,8 @@ class RunSteps:
         elif isinstance(event, events.NodeJoin):
             self._implied(position, event)
         elif group and group.is_logging and isinstance(event, events.FailoverClusterGroup):
-            for (
-                member
-            ) in group.members:  # The model would restart a failed resource after the move.
+            # The model would restart a failed resource after the move.
+            for member in group.members:
                 if member.state.value(before) == FAILED:
                     self._implied(position, events.Died(member.name))
             self._implied(position, events.MoveClusterGroup(group.name, event.node))

@@ -8,7 +8,7 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.common.steps import Step, without_call
 from clusckpt.oracle.preparation.refused_writes import without_refused_write
 from clusckpt.oracle.preparation.whole_keys import with_whole_keys
 from clusckpt_model.initial import initial_state
@@ -44,7 +44,7 @@ class History:
         return not is_total or any(line.returned == UNKNOWN for line in self.lines)
 
     @cached_property
-    def is_crowded(self) -> bool:
+    def is_long_with_shared_keys(self) -> bool:
         """Whether checkpoints share keys, and there are too many lines to try every restore."""
         resources = initial_state(self.header).resources.values()
         roots = sorted(
@@ -113,7 +113,7 @@ class History:
     def _ways_of(self, moment: Moment, step: Step) -> Iterator[tuple[Step, ...]]:
         event, bare = (
             step.event,
-            structs.replace(step, event=events.Observe(), returned=None, observed=None),
+            without_call(step),
         )
         if isinstance(event, events.RunEvent):
             group = self._groups[fold(event.resource)]

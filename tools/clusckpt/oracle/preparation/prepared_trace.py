@@ -8,7 +8,7 @@ from clusckpt.files.trace_line import is_extended
 from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.refused_writes import without_refused_write
 from clusckpt.oracle.preparation.whole_keys import with_whole_keys
-from clusckpt_model.logs.cluster import CAPTURE_SECONDS
+from clusckpt_model.logs.cluster import capture_seconds
 from clusckpt_model.logs.moments import orders_by_time
 from clusckpt_model.names import Folded
 from clusckpt_model.rules import Rulebook
@@ -29,11 +29,6 @@ class Exceptions:
 
 
 NO_EXCEPTIONS: Final = Exceptions()
-
-
-def capture_seconds(header: Header) -> float:
-    """Return the longest capture delay of the ordinary run."""
-    return CAPTURE_SECONDS if header.capture_delay is None else header.capture_delay
 
 
 def longest_delay(header: Header) -> float:
