@@ -2,6 +2,8 @@
 
 import pytest
 
+from clusckpt.files.trace_line import LINE_CALLS
+from clusckpt.oracle.ordering.problem import KNOWN_EVENTS
 from tests.support.oracle.histories.model_logs import (
     FEATURES,
     LAYOUTS,
@@ -10,6 +12,12 @@ from tests.support.oracle.histories.model_logs import (
     verdict,
     wrong_verdicts,
 )
+
+
+def test_every_event_is_classified():
+    of_service = {event for event in LINE_CALLS.values() if event.traits.origin == "service"}
+
+    assert {*LINE_CALLS.values()} - of_service == KNOWN_EVENTS
 
 
 @pytest.mark.parametrize(("seed", "feature"), [*enumerate(FEATURES)])

@@ -20,6 +20,7 @@ from clusckpt_spec.register import RuleID
 _ONE_NODE: Final = (
     "one node at a time; if the old run had ended, log its Stopped or Died, or raise skew"
 )
+_UNEXPLAINED: Final = "a line that the earlier lines rule out"
 _STOP_ORDER: Final = "dependents stop first; log Stopped when the request to stop arrives"
 
 _RESTORE: Final = RuleID.RESTORE_BEFORE_ONLINE
@@ -175,7 +176,9 @@ def late_line(log: Log, stuck: Stuck) -> tuple[Moment, BrokenGuard] | None:
 def with_broken_guard(stuck: Stuck, step: Step) -> Step:
     """Return a step that is rejected for its guard, whatever the model would say."""
     name = stuck.condition.name
-    got, allowed, rule = _TEXTS.get(name, _TEXTS["request"])
+    got, allowed, rule = _TEXTS.get(
+        name, (_UNEXPLAINED, f'see the guard "{name}" in events.md', _MOVE)
+    )
     if name == "request" and (event := step.moment.line.event).traits.origin == "request":
         got, allowed = "a status that the state rules out", "status 0 means that it was carried out"
         rule = _REQUEST_RULES.get(type(event), rule)

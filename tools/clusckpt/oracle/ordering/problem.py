@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from functools import cached_property
 from typing import Final, get_args
 
-from clusckpt.oracle.ordering.rare_events import block, blocked_path, cluster_changes
+from clusckpt.oracle.ordering.rare_events import RARE_EVENTS, block, blocked_path, cluster_changes
 from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt_model.logs import requests
@@ -49,6 +49,9 @@ DEFINED_EVENTS: Final = frozenset(
     | {events.Started, events.Stopped}
 )
 """The events whose every result the definition checks."""
+
+KNOWN_EVENTS: Final = DEFINED_EVENTS | RARE_EVENTS
+"""The events that have actions. With any other, the lack of a run proves no violation."""
 
 _CHOICES_WITHOUT_ACTIONS: Final = (
     "captures_while_failed",
@@ -122,7 +125,7 @@ class Problem(Definition):
             return is_change and bool(event.input_bytes or event.caller)
         if isinstance(event, events.CreateClusterResource):
             return self.log.group_of(event) is not self.log.groups[fold(event.group)]
-        return event.traits.origin == "service" or not getattr(event, "exportable", True)
+        return type(event) not in KNOWN_EVENTS or not getattr(event, "exportable", True)
 
     def is_prompt(self, moment: Moment, group: Group) -> bool:
         """A slow group has no time by which it has finished."""

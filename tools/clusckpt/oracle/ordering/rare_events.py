@@ -5,6 +5,7 @@ confirm a run that has one of them.
 """
 
 from collections.abc import Iterator
+from typing import Final, get_args
 
 from clusckpt_model.logs import lifetimes
 from clusckpt_model.logs.actions import Action, Var
@@ -25,6 +26,17 @@ from clusckpt_model.names import Folded, FoldedPath, fold
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
+
+RARE_EVENTS: Final = frozenset(get_args(events.Hindrance)) | {
+    events.BackupClusterDatabase,
+    events.ClusterResourceControl,
+    events.CreateClusterResource,
+    events.DeleteClusterResource,
+    events.LoseStoredCopy,
+    events.QuorumChange,
+    events.RecreateCheckpoints,
+    events.RestoreClusterDatabase,
+}
 
 
 def cluster_changes(log: Log, moment: Moment) -> list[Action] | None:
