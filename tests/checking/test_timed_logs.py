@@ -99,3 +99,24 @@ def test_a_shared_registry_key_excuses_no_offline_change_of_a_container(label, v
 
 def test_advice_names_the_copy_of_the_resource_that_starts():
     assert 'record the stored copy of Software\\Acme of A ("stored")' in text_of("28")
+
+
+@pytest.mark.parametrize(
+    ("lines", "verdict"),
+    [
+        (["1 Started A N1", "2 set N1 5", "100 Stopped A N1", "101 Started A N2 5"], "conforms"),
+        (["1 Started A N1", "2 set N1 5", "100 Stopped A N1", "101 Started A N2 1"], "violates"),
+        # Nothing is restored, so a change on the passive node stays.
+        (["1 Started A N1", "9 Stopped A N1", "300 set N2 7", "900 Started A N2 7"], "conforms"),
+        (["1 Started A N1", "9 Stopped A N1", "300 set N2 7", "900 Started A N2 1"], "violates"),
+        # The next change replaces it.
+        (
+            ["1 set N2 7", "2 Started A N1", "3 set N1 5", "99 Stopped A N1", "100 Started A N2 7"],
+            "violates",
+        ),
+    ],
+)
+def test_live_replication_is_decided(lines, verdict):
+    (report,) = clusckpt.check(tiny_log(*lines), reading="live-pair", strict=True).traces
+
+    assert report.verdict == verdict

@@ -1,7 +1,7 @@
 """Writes and reads, and the hidden steps that copy data: restores and captures."""
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from functools import cache, lru_cache
 from typing import Final, NamedTuple
 
@@ -160,6 +160,7 @@ class Accesses:
         self._counts = Counter(self._written.values())
         self._counts.update(pair for node in log.nodes for pair in log.initial_items(node))
         self._has_requests = any(m.line.event.traits.origin == "request" for m in log.other_lines)
+        self.open_since = dict[Var, None]()
         self._below = defaultdict[FoldedPath, dict[Item, None]](dict)
         deleted = {path for (path, name), data in self._counts if name is None and data is None}
         for (path, name), _ in self._counts if deleted else ():
@@ -169,6 +170,11 @@ class Accesses:
                     self._below[top] |= dict.fromkeys(
                         [(path, name), *((k, None) for k in keys[depth:])]
                     )
+
+    @property
+    def written_data(self) -> Iterable[tuple[Item, object]]:
+        """Each item with each data that it has at the start or that a line gives it."""
+        return self._counts.keys()
 
     def path_of(self, event: Write) -> FoldedPath:
         """Return the key or container that a write changes."""
@@ -265,7 +271,8 @@ class Accesses:
     def _leave_open(self, moment: Moment, change: _Change, call: Action, effect: Action) -> Action:
         """A write that never returned belongs to the runs that cover its key, or to its node."""
         of_node = Var(("open writes", moment.node), moment.first)
-        call.sets(of_node)
+        of_node_since, begin = self._since(of_node.table), AtMost(moment.begin)
+        call.sets(of_node).sets(of_node_since, begin)
         owners = [of_node]
         for resource in dict.fromkeys(
             r for own in change.checkpoints for r in own.resource.starters
@@ -273,8 +280,18 @@ class Accesses:
             owners.append(Var(resource.open_writes, moment.first))
             is_running = [resource.state.is_(*RUNNING), resource.group.owner.is_(moment.node)]
             call.sets(owners[-1], when=is_running).clears(of_node, when=is_running)
+            call.sets(self._since(resource.open_writes), begin, when=is_running)
+            call.sets(of_node_since, of_node_since, when=is_running)
         late = Action(effect.event, subject=moment).needs("unknown", *(v.is_set for v in owners))
         return late.includes(effect).clears(*owners)
+
+    def _since(self, table: Hashable) -> Var:
+        """Return a time before which no write in a table of open writes began.
+
+        No guard reads it. A search uses it to rule out all older writes with one test.
+        """
+        self.open_since[var := Var(table, "since")] = None
+        return var
 
     def _next_start(self, resource: Resource, moment: Moment, node: Folded) -> _NextStart:
         log, is_here, is_far, overlaps, is_overtaken = self._log, False, False, False, False

@@ -1,21 +1,20 @@
 """The actions of a history: those of the definition, with additions for all that it leaves out.
 
-The additions are the events of `rare_events`, restores that fail, the early restores of some
+The additions are the events of `rare_events`, restores that fail, the `early_restores` of some
 readings, and the runs that are not ordinary, in which the cluster may be arbitrarily slow.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import cached_property
 from typing import Final, get_args
 
+from clusckpt.oracle.ordering.early_restores import EarlyRestores
 from clusckpt.oracle.ordering.rare_events import RARE_EVENTS, block, blocked_path, cluster_changes
 from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt_model.logs import requests
 from clusckpt_model.logs.actions import Action, Var
 from clusckpt_model.logs.cluster import (
-    AT_ONCE,
-    DEADLINES,
     FAILED,
     OFFLINE,
     STARTING,
@@ -29,7 +28,6 @@ from clusckpt_model.logs.cluster import (
     down,
     status_of,
 )
-from clusckpt_model.logs.data import written_back
 from clusckpt_model.logs.definition import Definition
 from clusckpt_model.logs.lifetimes import ended
 from clusckpt_model.logs.moments import Moment, Place
@@ -178,7 +176,7 @@ class Problem(Definition):
         if isinstance(event, _OF_CLUSTER):
             yield from super().cluster_effects(moment)
         elif (ways := cluster_changes(self.log, moment)) is not None:
-            yield from ways
+            yield from (form for way in ways for form in self._with_early_restores(way))
         else:
             yield from (Action(event).includes(own) for own in self.hidden if own.event == event)
             yield Action()
@@ -225,20 +223,19 @@ class Problem(Definition):
     def hidden_steps(self) -> Iterator[Action]:
         """Add failed restores, terminations, failbacks, and early or skipped restores."""
         log, has_side_effects = self.log, self.log.rules.has_side_effects
-        may_skip = log.rules.remembers_node or log.reading.product.restore_when == "continuous"
+        is_live = log.reading.product.restore_when == "continuous"
         for action in super().hidden_steps():
-            if may_skip and isinstance(action.event, events.RestoreCheckpoint):
+            is_restore = isinstance(action.event, events.RestoreCheckpoint)
+            if is_restore and (is_live or log.rules.remembers_node):
                 flags = [
                     effect for effect in action.effects if not isinstance(effect.var.table, int)
                 ]
                 yield Action(guards=[*action.guards], effects=flags)
-            yield action.includes(self._early_restores(action)) if has_side_effects else action
+            if not (is_restore and is_live):
+                yield from self._with_early_restores(action)
         for own in log.checkpoints:
             yield from self._failed_restores(own)
-            for node in own.resource.hosts if has_side_effects else ():
-                due = _early_restore(own, node)
-                skipped = Action().needs("restore", due.is_set).clears(due)
-                yield from (written_back(log, own, node).includes(skipped), skipped)
+            yield from self._early_restores.steps(own) if has_side_effects else ()
         for resource in log.resources.values():
             if not resource.is_logging and (self._exceptions.slow or not self._is_prompt):
                 is_stuck = [resource.group.target.is_unset, resource.state.is_(STOPPING)]
@@ -249,19 +246,12 @@ class Problem(Definition):
             if not group.is_logging and (group.shown_on or self._exceptions.unseen_restarts):
                 yield from _failbacks(group, log.start.groups[name].preferred)
 
-    def _early_restores(self, cause: Action) -> Action:
-        """A capture is sent to the other nodes (A31), or a move restores on arrival (A30)."""
-        rules, event, action = self.log.rules, cause.event, Action()
-        resource, group = self.log.resource_of(event), self.log.group_of(event)
-        if isinstance(event, events.CaptureCheckpoint | events.StoreSnapshot) and resource:
-            for own in (own for own in resource.checkpoints if own.given == event.checkpoint):
-                for node in resource.hosts if rules.spreads_copies else ():
-                    is_peer = resource.group.owner.is_not(node), down(node).is_unset
-                    action.sets(_early_restore(own, node), AT_ONCE, when=is_peer)
-        if isinstance(event, events.FailoverClusterGroup) and group and rules.restores_at_move:
-            for own in (own for member in group.members for own in member.checkpoints):
-                action.sets(_early_restore(own, fold(event.node)), AT_ONCE)
-        return action
+    @cached_property
+    def _early_restores(self) -> EarlyRestores:
+        return EarlyRestores(self.log, self.accesses.written_data)
+
+    def _with_early_restores(self, action: Action) -> Iterable[Action]:
+        return self._early_restores.after(action) if self.log.rules.has_side_effects else [action]
 
     def _failed_restores(self, own: Checkpoint) -> Iterator[Action]:
         log, resource = self.log, own.resource
@@ -296,10 +286,6 @@ def _may_hang(resource: Resource) -> Var:
 def _unlogged_failure(checkpoint: Checkpoint) -> Var:
     """In the ordinary run, a line has to log each restore that fails."""
     return Var("unlogged failures", checkpoint.table)
-
-
-def _early_restore(checkpoint: Checkpoint, node: Folded) -> Var:
-    return Var(DEADLINES, f"{checkpoint.table} on {node}")
 
 
 def _is_about(entry: LoggedEvent, checkpoint: Checkpoint) -> bool:

@@ -1,0 +1,105 @@
+"""Actions for the readings that write a stored copy to a node before the resource starts there.
+
+A capture that changes the copy is sent to the other nodes (A31), or a move restores on arrival
+(A30). Either one sets a deadline, which the restore has to meet before the next line.
+"""
+
+from collections import defaultdict
+from collections.abc import Hashable, Iterable, Iterator
+from typing import Final
+
+from clusckpt_model.logs.actions import Action, Effect, Option, Var
+from clusckpt_model.logs.cluster import AT_ONCE, DEADLINES, Checkpoint, Item, Log, down
+from clusckpt_model.logs.data import written_back
+from clusckpt_model.names import Folded, fold, lies_under
+from clusckpt_spec.formats import events
+
+_MAX_COMPARED_VALUES: Final = 200
+"""A guard that compares two trees lists every value. With more, any capture may be sent or not."""
+
+
+class EarlyRestores:
+    """The early restores of one log."""
+
+    def __init__(self, log: Log, written: Iterable[tuple[Item, object]]) -> None:
+        """`written` has every item with each data that it can have."""
+        self._log, rules = log, log.rules
+        self._values = defaultdict[Item, dict[object, None]](lambda: {None: None})
+        for (path, name), data in written:
+            self._values[path, name][data] = None
+            for depth in range(len(path)):
+                self._values[path[: depth + 1], None][True] = None
+        self._is_optional = (
+            rules.of_product
+            or rules.may_skip_early_restores
+            or rules.restores_at_move
+            or sum(map(len, self._values.values())) > _MAX_COMPARED_VALUES
+        )
+
+    def after(self, cause: Action) -> Iterator[Action]:
+        """Yield the forms of an action, each with the restores that it makes due."""
+        log, event = self._log, cause.event
+        resource, group = log.resource_of(event), log.group_of(event)
+        if isinstance(event, events.FailoverClusterGroup) and group and log.rules.restores_at_move:
+            for checkpoint in (c for member in group.members for c in member.checkpoints):
+                cause.sets(_due(checkpoint, fold(event.node)), AT_ONCE)
+        if (
+            isinstance(event, events.ClusterResourceControl)
+            and resource
+            and log.rules.spreads_copies
+        ):
+            for checkpoint in resource.checkpoints:  # To add one is to capture it.
+                if Effect(checkpoint.has_copy, value=True) in cause.effects:
+                    cause.includes(_sent(checkpoint))
+        is_capture = isinstance(event, events.CaptureCheckpoint | events.StoreSnapshot)
+        if is_capture and resource and log.rules.spreads_copies:
+            given = getattr(event, "checkpoint", "")
+            yield from self._captures(
+                cause, next(c for c in resource.checkpoints if c.given == given)
+            )
+        else:
+            yield cause
+
+    def _captures(self, capture: Action, checkpoint: Checkpoint) -> Iterator[Action]:
+        """Yield a capture that changes the copy and is sent, and one that changes nothing."""
+        log = self._log
+        sent = Action(capture.event).includes(capture).includes(_sent(checkpoint))
+        if self._is_optional:
+            yield sent
+            return
+        differences: list[Option] = [checkpoint.has_copy.is_unset]
+        sources = self._sources(capture)
+        for (path, name), values in self._values.items():
+            if lies_under(checkpoint.path, path):
+                stored = log.item(checkpoint, path, name)
+                read = Var(sources[stored.table], stored.name)
+                capture.needs("capture", *([read.is_(v), stored.is_(v)] for v in values))
+                differences += ([read.is_(v), stored.is_not(v)] for v in values)
+        yield sent.needs("capture", *differences)
+        yield capture.needs("capture", checkpoint.has_copy.is_set)
+
+    @staticmethod
+    def _sources(capture: Action) -> dict[Hashable, Hashable]:
+        """Return the table from which a capture fills each table of the stored copy."""
+        return {var.table: value.table for var, value, _ in capture.effects if type(value) is Var}
+
+    def steps(self, checkpoint: Checkpoint) -> Iterator[Action]:
+        """Yield the restores of a checkpoint that can become due."""
+        for node in checkpoint.resource.hosts:
+            due = _due(checkpoint, node)
+            skipped = Action().needs("restore", due.is_set).clears(due)
+            yield written_back(self._log, checkpoint, node).includes(skipped)
+            if self._is_optional:
+                yield skipped
+
+
+def _sent(checkpoint: Checkpoint) -> Action:
+    action, resource = Action(), checkpoint.resource
+    for node in resource.hosts:
+        is_peer = resource.group.owner.is_not(node), down(node).is_unset
+        action.sets(_due(checkpoint, node), AT_ONCE, when=is_peer)
+    return action
+
+
+def _due(checkpoint: Checkpoint, node: Folded) -> Var:
+    return Var(DEADLINES, f"{checkpoint.table} on {node}")
