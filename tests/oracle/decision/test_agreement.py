@@ -46,6 +46,20 @@ def test_check_agrees_with_the_plain_search_of_its_own_actions(generate):
     assert min(found.count("conforms"), found.count("violates")) >= 8
 
 
+def logs_with_open_writes():
+    logs = (generate(seed) for seed in range(400) for generate in (small_log, sharing_log))
+    return [text for text in logs if '"unknown"' in text and text.count("\n") <= 11]
+
+
+def test_ruling_out_old_writes_with_one_fact_changes_no_verdict(monkeypatch):
+    logs = logs_with_open_writes()
+    listed = [verdict(text, strict=True) for text in logs]
+    monkeypatch.setattr(linearizability, "_MAX_LISTED_WRITES", 0)
+
+    assert [verdict(text, strict=True) for text in logs] == listed
+    assert min(listed.count("conforms"), listed.count("violates")) >= 8
+
+
 def without_other_orders(monkeypatch):
     monkeypatch.setattr(linearizability._Search, "_consider_lines", lambda *_: None)  # noqa: SLF001
 

@@ -51,6 +51,7 @@ from clusckpt_spec.formats.trace import TraceLine
 
 _MOVE_UNITS: Final = 8
 _MAX_FIRST_STEPS: Final = 64
+_MAX_LISTED_WRITES: Final = 16
 
 _END: Final = Moment(
     TraceLine(0, Observe()), Folded(""), Folded(""), inf, inf, NEVER, NEVER, NEVER, NEVER
@@ -136,6 +137,7 @@ class _Search:
         self._earliest: dict[int, list[Place]] = {}
         self._hidden_writers = Writers(enumerate([action] for action in self._hidden))
         self._control_writers = self._line_writers(of_data=False)
+        self._open_since = definition.accesses.open_since
 
     def _line_writers(self, *, of_data: bool) -> Writers:
         pairs = zip(self._moments, enumerate(self._ways), strict=True)
@@ -357,18 +359,27 @@ class _Search:
                 reason.facts_for_writes.append(fact)
                 self._consider_lines(reason, fact, self._control_writers)
                 for numbers in self._hidden_writers.against(fact):
-                    reason.consider(self._hidden_moves(numbers, reason.first), fact)
+                    reason.consider(self._hidden_moves(numbers, reason), fact)
             elif reason.facts_for_writes:
                 self._consider_lines(reason, reason.facts_for_writes.pop(), self._data_writers)
             else:
                 return reason.deaths.popleft() if reason.deaths else None
         return reason.moves.popleft()
 
-    def _hidden_moves(self, numbers: Iterable[int], first: int) -> Iterator[_Move]:
-        """Leave out the late effects of calls that cannot even begin before the first line."""
+    def _hidden_moves(self, numbers: Sequence[int], reason: "_Reason") -> Iterator[_Move]:
+        """Leave out the late effects of calls that are yet to begin, and of writes that are over.
+
+        A long log can have thousands of those. A fact for each would make the search quadratic.
+        """
+        first, is_long = self._moments[reason.first], len(numbers) > _MAX_LISTED_WRITES
+        times = (var.value(reason.state) for var in self._open_since)
+        oldest = min([first.begin, *(t for t in times if t is not None)]) if is_long else -inf
+        reason.add(~var.is_below(oldest) for var in self._open_since if is_long)
         for action in map(self._hidden.__getitem__, numbers):
             call = action.subject
-            if not (isinstance(call, Moment) and precedes(self._moments[first], call)):
+            if not isinstance(call, Moment) or not (
+                (call.begin < oldest and action.event.traits.is_write) or precedes(first, call)
+            ):
                 yield None, action
 
     def _consider_lines(self, reason: "_Reason", fact: Test, writers: Writers) -> None:
