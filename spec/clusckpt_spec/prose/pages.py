@@ -220,8 +220,10 @@ def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
     clauses = {item.name: item for system in SPECIFICATIONS for item in every_clause(system)}
     formulas = [_without_action(clauses[entry.formula.name]) for entry in PAGE]
     theorem = _guarantee(seven_rules.setting_survives, MSCS_PAGE)
-    initial = lines(formula(seven_rules.initial(declare(State, unbounded(), MSCS_PAGE))))
-    texts = {"theorem": theorem, "initial": "\n".join(initial)}
+    s = declare(State, unbounded(), MSCS_PAGE)
+    initial = lines(formula(seven_rules.initial(s)))
+    kept = clause_of_terms({"kept": survival.kept(s, *survival.elements(s))}, State)
+    texts = {"theorem": theorem, "initial": "\n".join(initial), "kept": kept}
     shown = " ".join([*formulas, *texts.values()])
     words: dict[str, tuple[str, str, str]] = {}
     for word in reversed([word for system in systems[:2] for word in system.words]):

@@ -282,9 +282,10 @@ def status_and_owner(s: State, t: State, r: Term, p: Term) -> Term:
 def setting_survives(s: State, t: State, r: Term, p: Term, k: Term, d: Term) -> Guarantee:
     """A setting under a root is there whenever its resource is online.
 
-    A setting is what a key has when the root is added, or what is written while the resource is
-    online. It survives any number of moves, crashes and failures, until the key is edited on the
-    owner while the resource is running. The data may be `absent`: deletions survive too.
+    A setting is what a key has when the root is added, or what a write changes it to while the
+    resource is online. Writing the data that the key already has makes no new setting. A setting
+    survives any number of moves, crashes and failures, until the key is edited on the owner while
+    the resource is running. The data may be `absent`: deletions survive too.
 
     **What is written while online pending or offline pending may be kept or lost.** It is not
     a setting, and it ends the guarantee for the earlier one.

@@ -74,18 +74,19 @@ def elements(s: State) -> list[Term]:
     return [bound(s, sort, name)[0] for name, sort in VARIABLES.items()]
 
 
+def kept(s: State, r: Term, p: Term, k: Term, d: Term) -> Term:
+    """Return the inductive invariant of `setting_survives`."""
+    can_capture = Or(online(s, r), stopping(s, r))
+    is_there = Implies(can_capture, s.registry(s.owner(r), k) == d)
+    return And(_is_stored(s, r, p, k, d), is_there)
+
+
 def induction(s: State, t: State) -> Term:
     """Return the induction step of `setting_survives`, with its variables free."""
     r, p, k, d = elements(s)
     guarantee = setting_survives(s, t, r, p, k, d)
-
-    def kept(state: State) -> Term:
-        can_capture = Or(online(state, r), stopping(state, r))
-        is_there = Implies(can_capture, state.registry(state.owner(r), k) == d)
-        return And(_is_stored(state, r, p, k, d), is_there)
-
-    applies = And(Or(guarantee.start, kept(s)), _goes_on(guarantee))
-    return Implies(applies, And(kept(t), guarantee.conclusion))
+    applies = And(Or(guarantee.start, kept(s, r, p, k, d)), _goes_on(guarantee))
+    return Implies(applies, And(kept(t, r, p, k, d), guarantee.conclusion))
 
 
 def collision_needs_a_key_collision(s: State, t: State) -> Term:

@@ -96,6 +96,14 @@ def test_overview_quotes_each_rule_with_its_formula() -> None:
         assert texts[rule.id].count("```text\n") == 1
 
 
+def test_overview_shows_the_invariant_of_the_main_theorem() -> None:
+    _, invariant = CODE.findall(section(OVERVIEW, "The main theorem"))
+
+    assert invariant.splitlines()[1] == "kept:"
+    assert "copy(r, p, k) = d" in invariant
+    assert "registry(owner(r), k) = d" in invariant
+
+
 def test_model_page_has_the_choices_that_differ() -> None:
     """Every ambiguity links to its section, and the choices are shown where readings differ."""
     text = section("reference/model.md", "Where the documents differ")
