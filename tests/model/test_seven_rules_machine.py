@@ -85,6 +85,7 @@ class SevenRules(RuleBasedStateMachine):
             trees, {**OWNERS}, is_immediate=not rulebook.delays_captures
         )
         self.unchecked, self.failures, self.length = [], [], 0
+        self.is_rolled_back = False
 
     def send(self, event, choice=0, effect=None, *, valid=False):
         """Apply an event, and continue from one outcome. `effect` is what a success should do.
@@ -93,6 +94,7 @@ class SevenRules(RuleBasedStateMachine):
         """
         note(f"    # {event}")
         self.length += 1
+        self.exercised["events after a database restore"] += self.is_rolled_back
         results = self.outcomes(event, effect)
         if valid and self.is_settled():
             best = min((status for status, *_ in results), default=None)
@@ -282,13 +284,20 @@ class SevenRules(RuleBasedStateMachine):
     @precondition(lambda self: self.expected.backup is not None and self.state.nodes["N1"].up)
     @rule()
     def try_the_backup(self):
-        """A backup includes the checkpoints only if a database restore would bring them back."""
+        """A backup includes the checkpoints only if a database restore brings them back.
+
+        The run goes on from the restored database, once the other nodes have joined again.
+        """
         event = events.RestoreClusterDatabase("B", "N1", force=True)
         (outcome,) = self.model(self.state, event, self.rulebook)
         self.require(
             RuleID.IN_BACKUP, "restored backup", copies_in(outcome.state), self.expected.backup
         )
         self.report(event)
+        self.send(event, effect=ExpectedCluster.restore_database)
+        for node in NODES[1:]:
+            self.send(events.NodeJoin(node))
+        self.is_rolled_back = True
 
     def require(self, name, assertion, actual, expected):
         """Compare, and count that a rule was exercised."""
@@ -376,6 +385,7 @@ class SevenRules(RuleBasedStateMachine):
         online."
         """
         if expected.started or expected.has_restored:
+            self.exercised["starts after a database restore"] += self.is_rolled_back
             self.require(
                 RuleID.RESTORE_BEFORE_ONLINE, "order", expected.started & expected.unrestored, set()
             )
@@ -448,6 +458,8 @@ SIZE = settings(
 
 
 UNSHRUNK = settings(SIZE, phases=[Phase.generate])
+SEEDS = (0, 1, 2, 3)
+"""The main test uses each, so that it does not depend on the luck of one."""
 
 
 def run(rulebook, model=step, number=0, size=SIZE):
@@ -466,7 +478,8 @@ def run(rulebook, model=step, number=0, size=SIZE):
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE", "CKPT-IN-BACKUP", "CKPT-INSTANCES")
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 def test_the_model_obeys_the_seven_rules(rulebook):
-    exercised = run(rulebook)
+    share = settings(SIZE, max_examples=80)
+    exercised = sum((run(rulebook, number=number, size=share) for number in SEEDS), Counter())
 
     assert [
         name
@@ -477,6 +490,8 @@ def test_the_model_obeys_the_seven_rules(rulebook):
             "deletions",
             "overwrites",
             "codes while pending",
+            "events after a database restore",
+            "starts after a database restore",
         )
         if exercised[name] < 25
     ] == []

@@ -38,7 +38,7 @@ class ExpectedCluster:
         """`is_immediate` is true if a change is captured in its own step."""
         self.registries, self.owners, self.is_immediate = registries, owners, is_immediate
         self.groups, self.states, self.copies, self.snapshots = {}, {}, {}, {}
-        self.backup = None
+        self.backup, self.backup_groups = None, None
         self.settings = {}  # by checkpoint, the tree that the main theorem promises
         self.unsaved, self.unrestored, self.unwatched, self.edited = set(), set(), set(), set()
         self._forget_event()
@@ -72,8 +72,15 @@ class ExpectedCluster:
         return self.states[resource] == "stopped"
 
     def back_up(self):
-        """Remember the stored copies."""
-        self.backup = {**self.copies}
+        """Remember the stored copies, and the group of each resource."""
+        self.backup, self.backup_groups = {**self.copies}, {**self.groups}
+
+    def restore_database(self):
+        """Stop every resource, and bring back the backup. The registries stay as they are."""
+        for checkpoint in [*self.copies]:
+            self.remove(checkpoint)
+        self.copies, self.groups = {**self.backup}, {**self.backup_groups}
+        self.states = dict.fromkeys(self.groups, "stopped")
 
     def add(self, checkpoint):
         """Add a checkpoint, whose first copy is the tree on the owner."""

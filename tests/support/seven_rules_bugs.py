@@ -78,7 +78,7 @@ def refuse_moves(state, event, rules):
 FIRST_TO_FAIL = {
     "capture": "skip capture",
     "due capture": "watch a tree once",
-    "no capture": "capture after the resource is offline",
+    "no capture": "capture while offline",
     "overwrite": "r2-restore-compares-root-values-only",
     "order": "restore after online",
     "restore": "restore on the wrong node",
