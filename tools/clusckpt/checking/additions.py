@@ -12,7 +12,7 @@ from clusckpt.oracle.common import rulebook_for, with_choice
 from clusckpt.oracle.decision import count_checkpoints, judge_prepared
 from clusckpt.oracle.explanation import slice_of
 from clusckpt.oracle.preparation import PreparedTrace
-from clusckpt_model.names import fold_path, parse_path
+from clusckpt_model.names import fold, fold_path, parse_path
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import (
     ClusterResourceControl,
@@ -95,7 +95,8 @@ def _may_delete_root(file: TraceFile) -> bool:
                 return True  # The root can be in a raw buffer.
             roots.add(line.event.input)
     aliases = "Wow6432Node\\CurrentControlSet\\ControlSet001"
-    names = {name for root in (*roots, aliases) for name in fold_path(parse_path(root))}
+    # The input of a control code may be a container or malformed, so it is split, not parsed.
+    names = {fold(name) for root in (*roots, aliases) for name in root.split("\\")}
     return any(names.issuperset(fold_path(parse_path(key))[-1:]) for key in deleted)
 
 
