@@ -3,11 +3,14 @@
 `clusckpt.ReferenceCluster` adds a convenient constructor, the validation of arguments, and `print`.
 """
 
+from collections import Counter
+from typing import Any
+
 from clusckpt_model.containers import container_id
 from clusckpt_model.initial import initial_state
-from clusckpt_model.names import fold, parse_path
+from clusckpt_model.names import Folded, fold, parse_path
 from clusckpt_model.registry import RegistryKey, canonical, find
-from clusckpt_model.registry.serialization import written_value
+from clusckpt_model.registry.serialization import written_tree, written_value
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.settling import settle, text_of_effect
 from clusckpt_model.state import PENDING, ClusterState, Container
@@ -16,8 +19,10 @@ from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
+from clusckpt_spec.formats.trace import Header, Observation, ObservedTree, Trace, TraceLine
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
+
+_HIVES = ("HKLM", "HKEY_")
 
 
 class CallRefused(RuntimeError):
@@ -45,7 +50,7 @@ class ModelCluster:
         """
         outcome = self._choose(self.snapshot, event)
         if outcome is None:
-            message = f"{event} cannot happen in the present state"
+            message = f"{event} cannot happen in the present state{self._why_refused(event)}"
             raise CallRefused(message)
         recovers = not isinstance(event, events.FailClusterResource)
         self.snapshot, _ = settle(outcome, event, self._rules, self._choose, recovers=recovers)
@@ -60,12 +65,21 @@ class ModelCluster:
 
     def _require(self, event: events.AnyEvent) -> None:
         if (status := self.perform(event)) not in {Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING}:
-            message = f"{event} returned {status.name}"
+            message = f"{event} returned {status.name}{self._why_refused(event)}"
             raise CallRefused(message)
+
+    def _why_refused(self, event: events.AnyEvent) -> str:
+        """Return the end of the message for a refused event."""
+        needs_node = isinstance(event, events.NodeCrash | events.RestoreClusterDatabase)
+        node = self.snapshot.nodes.get(fold(getattr(event, "node", "")))
+        return f": {node.name} is down" if needs_node and node and not node.up else ""
 
     def _control(self, resource: str, code: ControlCode, given: str) -> None:
         name = f"CLUSCTL_RESOURCE_{code.name}"
         self._require(events.ClusterResourceControl(resource, name, given))
+
+    def close(self) -> None:
+        """Do nothing: the cluster holds no file, thread or connection, and stays usable."""
 
     # What applications do on a node
 
@@ -199,8 +213,11 @@ class ModelCluster:
         found = self.snapshot.resources.get(fold(resource))
         return sorted(entry.given for entry in found.checkpoints.values()) if found else []
 
-    def stored_copy(self, resource: str, checkpoint: str) -> WrittenTree | str | None:
-        """Return the quorum's copy of a root as `{key: values}`, a container's label, or None."""
+    def stored_copy(self, resource: str, checkpoint: str) -> WrittenTree | Any:  # noqa: ANN401
+        """Return the quorum's copy of a root as `{key: values}`, a container's label, or None.
+
+        The caller knows which to expect, so `Any` lets it index a tree without a cast.
+        """
         for (owner, name), copy in self.snapshot.copies.items():
             if owner == fold(resource) and fold(name.folded) == fold(checkpoint):
                 if isinstance(copy, Container):
@@ -239,9 +256,34 @@ def _observation(state: ClusterState) -> Observation | None:
     return Observation(
         states={name: state.resource_state(name) for name in resources},
         owners={g.name: state.nodes[g.owner].name for _, g in sorted(state.groups.items())},
-        registry={
-            node: {key: {**values} for key, values in state.registry(node).items()}
+        registry={node: _observed(state.registry(node)) for node in nodes},
+        containers={
+            node: {name: container.keys for name, container in sorted(containers.items())}
             for node in nodes
+            if (containers := state.nodes[fold(node)].containers)
         },
+        stored={name: copies for name in resources if (copies := _stored_trees(state, fold(name)))},
         exact=True,
     )
+
+
+def _stored_trees(state: ClusterState, resource: Folded) -> dict[str, ObservedTree | None]:
+    """Return the stored copy of each root, with keys that start with the root as it was added.
+
+    A trace cannot name a path that is listed in both views (A10), or a malformed one (A8). The
+    copy of a missing key (A6) is neither a tree nor no copy, and is left out too.
+    """
+    entries = state.resources[resource].checkpoints.values()
+    count = Counter(fold(entry.given) for entry in entries)
+    trees: dict[str, ObservedTree | None] = {}
+    for entry in sorted(entries, key=lambda entry: entry.given):
+        is_path = entry.root and all(entry.root) and not fold(entry.given).startswith(_HIVES)
+        copy = state.copies.get((resource, entry.name))
+        if is_path and count[fold(entry.given)] == 1 and isinstance(copy, RegistryKey | None):
+            root = parse_path(entry.given)
+            trees[entry.given] = None if copy is None else _observed(written_tree(copy, root))
+    return trees
+
+
+def _observed(tree: WrittenTree) -> ObservedTree:
+    return {key: {**values} for key, values in tree.items()}

@@ -235,6 +235,10 @@ class ClusterState(CachedHash):
 
     __hash__ = CachedHash.__hash__
 
+    def __deepcopy__(self, _: object) -> ClusterState:
+        """Return the state itself: it is immutable, and shares its trees with other states."""
+        return self
+
     @property
     def is_served(self) -> bool:
         """Whether at least one node is up. Otherwise every cluster API call fails."""

@@ -129,3 +129,13 @@ def test_design_file_shows_its_collision():
 def test_mistake_is_refused(mistake):
     with pytest.raises(UnusableInput):
         mistake()
+
+
+@pytest.mark.parametrize(("reading", "keys"), [("mscs-page", "N1"), ("kb174070", "new")])
+def test_new_keys_survive_a_planned_move_only_if_the_reading_saves(reading, keys):
+    cluster = ReferenceCluster(containers={"SQL": [BOX]}, reading=reading)
+    cluster.online("SQL")
+    cluster.generate_keys("N1", BOX, "new")
+    cluster.move("SQL", "N2")
+
+    assert cluster.read_container("N2", BOX) == keys

@@ -108,6 +108,10 @@ class Reading(ChoicePredicates):
         """Hash by content, since the mappings have no hash of their own."""
         return hash((self.name, tuple(sorted(self.choices.items())), self.product))
 
+    def __reduce__(self) -> tuple[type["Reading"], tuple[object, ...]]:
+        """Pickle and copy the mappings as dictionaries, since a read-only view allows neither."""
+        return Reading, (self.name, self.summary, {**self.choices}, {**self.reasons}, self.product)
+
 
 Answer = TypeVar("Answer")
 

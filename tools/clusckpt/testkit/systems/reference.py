@@ -1,24 +1,51 @@
-"""`ReferenceCluster`: the model as an ordinary object, with validated arguments and a table."""
+"""`ReferenceCluster`: the model as an ordinary object, with validated arguments and a table.
 
+The model has no registry links. As in a review, checkpoints that meet through a link are therefore
+rewritten to one spelling, and the key of each call is translated to that spelling.
+"""
+
+import pathlib
 from collections.abc import Iterator, Mapping, Sequence
+from copy import deepcopy
 from os import PathLike, fspath
+from typing import Any
 
 from msgspec.structs import replace
 
+from clusckpt.files.atomic_write import write_file
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.conversion import plain
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import without_hive
+from clusckpt.files.key_checks import KnownNames, container_fault, spelling_fault
 from clusckpt.files.locations import FileLine
-from clusckpt.files.messages import cut, did_you_mean, listed, printable, quoted
+from clusckpt.files.messages import cut, invalid, listed, printable, quoted
+from clusckpt.files.registry_links import (
+    follow_links,
+    may_be_linked,
+    spelled_as,
+    with_links_resolved,
+)
 from clusckpt.files.trace_checks import ClusterNames
+from clusckpt.files.trace_file import dump_trace
 from clusckpt.files.trace_line import event_of
-from clusckpt.oracle.api import checked_header, named_reading, require_model_event
-from clusckpt.testkit.systems.small_cluster import SmallCluster
+from clusckpt.oracle.api import (
+    UnusableArgument,
+    checked_header,
+    named_reading,
+    require_model_event,
+)
+from clusckpt.testkit.systems.reference_design import (
+    PLACE,
+    described,
+    registry_roots,
+    respelled_tree,
+    with_containers,
+    with_empty_roots,
+)
 from clusckpt_model.cluster import ModelCluster
-from clusckpt_model.containers import container_id
 from clusckpt_model.initial import registry_checkpoint
-from clusckpt_model.names import fold, join_path
+from clusckpt_model.names import Folded, Path, fold, join_path, parse_path
 from clusckpt_model.registry import RegistryKey
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.api.status import Status
@@ -28,11 +55,11 @@ from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.values import WrittenTree
 from clusckpt_spec.readings import Reading
 
-_PLACE = "ReferenceCluster"
-
 
 class ReferenceCluster(ModelCluster):
     r"""A cluster in memory that follows the checkpoint rules. See model/README.md.
+
+    `copy.copy`, `copy.deepcopy` and `pickle` give an independent cluster with the same history.
 
     Args:
         cluster: a design, or the path of a design file. Without it, the keywords describe one.
@@ -41,11 +68,15 @@ class ReferenceCluster(ModelCluster):
         nodes: the names of the nodes; by default N1 and N2.
         resources: the roots of each resource; by default, SQL checkpoints `Software\Acme`.
         groups: the group of a resource. By default each has a group of its own name.
-        owners: the first owner of a group, if it is not the first node.
+        owners: the first owner of a group, if it is not the first node that can host it.
+        possible_owners: the nodes that can host a resource; by default all.
+        dependencies: the resources of its group that a resource needs.
+        containers: the key containers that a resource checkpoints.
         reading: the interpretation of the rules, by default Microsoft's page.
 
     Raises:
-        UnusableInput: for an invalid argument, also in a method.
+        UnusableInput: for an invalid argument, also in a method. For an unknown name in an
+            observation, such as `state`, it is also a `KeyError`.
 
     >>> cluster = ReferenceCluster(resources={"Web": ["App"]})
     >>> cluster.online("Web")
@@ -53,62 +84,229 @@ class ReferenceCluster(ModelCluster):
     >>> cluster.crash("N1")
     >>> cluster.read_key("N2", "App")
     {'Port': 80}
+    >>> cluster
+    <ReferenceCluster mscs-page: nodes N1 (down), N2; resources Web (Online on N2)>
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - one keyword for each part of a design
         self,
         cluster: Cluster | str | PathLike[str] | None = None,
-        registry: Mapping[str, WrittenTree] | None = None,
+        registry: Mapping[str, Mapping[str, Mapping[str, object]]] | None = None,
         *,
         nodes: Sequence[str] | None = None,
         resources: Mapping[str, Sequence[str]] | None = None,
         groups: Mapping[str, str] | None = None,
         owners: Mapping[str, str] | None = None,
+        possible_owners: Mapping[str, Sequence[str]] | None = None,
+        dependencies: Mapping[str, Sequence[str]] | None = None,
+        containers: Mapping[str, Sequence[str]] | None = None,
         reading: str | Reading = "mscs-page",
     ) -> None:
         """Start with every node up and every resource offline."""
-        fields = {"nodes": nodes, "resources": resources, "groups": groups, "owners": owners}
+        fields = {
+            "nodes": nodes,
+            "resources": resources,
+            "groups": groups,
+            "owners": owners,
+            "possible_owners": possible_owners,
+            "dependencies": dependencies,
+            "containers": containers,
+        }
         given = {name: value for name, value in fields.items() if value is not None}
         if cluster is None:
-            cluster = _described(given)
+            cluster = described(given)
         elif given:
             came = f"both a design and {', '.join(given)}"
-            raise UnusableInput(_PLACE, None, came, "one of the two", "change the design instead")
+            raise UnusableInput(PLACE, None, came, "one of the two", "change the design instead")
         elif isinstance(cluster, str | PathLike):
             cluster = load_cluster(fspath(cluster))
-        header = checked_header(
-            _PLACE, Header(TRACE_FORMAT, cluster, registry={**(registry or {})})
+        trees: Any = {**registry} if isinstance(registry, Mapping) else registry or {}
+        header = self._resolved(
+            checked_header(PLACE, Header(TRACE_FORMAT, cluster, registry=trees))
         )
-        rules = rulebook(named_reading(_PLACE, reading))
-        super().__init__(_with_initial_data(header) if registry is None else header, rules)
+        if registry is None:
+            header = with_empty_roots(header)
+        if registry is None or containers:
+            header = with_containers(header)
+        super().__init__(header, rulebook(named_reading(PLACE, reading)))
         self._names = ClusterNames.of(header.cluster)
+
+    # Registry links
+
+    def _resolved(self, header: Header) -> Header:
+        """Resolve the links of a design, and remember how it spelled each rewritten root."""
+        design, resolved = header.cluster, with_links_resolved(header.cluster)
+        self._has_links = design.platform == "x64"
+        self._spellings: tuple[Path, ...] = tuple(filter(may_be_linked, registry_roots(resolved)))
+        self._given: dict[tuple[Folded, Folded], str] = {}
+        for old, new in zip(design.resources, resolved.resources, strict=True):
+            for entry in old.registry_checkpoints if old is not new else ():
+                if entry not in new.registry_checkpoints:
+                    root = join_path(follow_links(registry_checkpoint(entry).root))
+                    self._given[fold(old.name), fold(root)] = entry.key
+        trees = {n: respelled_tree(tree, self._in_model) for n, tree in header.registry.items()}
+        return replace(header, cluster=resolved, registry=trees)
+
+    def _in_model(self, key: str) -> str:
+        """Return the path under which the model has a key."""
+        is_linked = self._has_links and not spelling_fault(key) and may_be_linked(parse_path(key))
+        return spelled_as(key, self._spellings) if is_linked else key
+
+    def _use(self, key: str) -> str:
+        """Return `_in_model`, and keep that spelling, in case a checkpoint is added later."""
+        key = self._in_model(key)
+        if not spelling_fault(key) and may_be_linked(path := parse_path(key)):
+            self._spellings = tuple(dict.fromkeys((*self._spellings, path)))
+        return key
+
+    def _root(self, resource: str, checkpoint: str) -> str:
+        """Return the name under which the model lists a checkpoint."""
+        checkpoint = without_hive(_text("checkpoint", checkpoint))
+        for root in super().checkpoints(_text("resource", resource)):
+            if fold(checkpoint) == fold(root):
+                return checkpoint  # Its letter case matters under some readings (A9).
+            if fold(checkpoint) == fold(self._as_given(resource, root)):
+                return root
+        return self._in_model(checkpoint)
+
+    def _as_given(self, resource: str, root: str) -> str:
+        return self._given.get((fold(resource), fold(root)), root)
+
+    # Calls
 
     def _checked(self, event: events.AnyEvent) -> events.AnyEvent:
         """Validate an event as in a trace, which also removes a hive from its key."""
-        require_model_event(_PLACE, event)
-        source = FileLine(_PLACE)
+        require_model_event(PLACE, event)
+        source = FileLine(PLACE)
         return event_of(plain(event, source), type(event), source, self._names)
 
     def perform(self, event: events.AnyEvent) -> Status:
         """Apply any event of `clusckpt_spec.formats.events`, and return its status."""
-        status = super().perform(self._checked(event))
+        event = self._checked(event)
+        if isinstance(event, events.KeyEvent):
+            event = replace(event, key=self._use(event.key))
+        elif isinstance(event, events.ClusterResourceControl):
+            # A hive prefix stays in the input of a control code, where it affects the result.
+            if event.input and event.input == without_hive(event.input):
+                event = replace(event, input=self._root(event.resource, event.input))
+        elif root := getattr(event, "checkpoint", None):
+            event = replace(event, checkpoint=self._root(getattr(event, "resource", ""), root))
+        status = super().perform(event)
         self._names.learn(event)
         return status
 
+    def add_checkpoint(self, resource: str, key: str) -> None:
+        """Add a registry checkpoint."""
+        key = without_hive(_text("key", key))
+        super().add_checkpoint(resource, root := self._use(key))
+        self._given[fold(resource), fold(root)] = key
+
+    def remove_checkpoint(self, resource: str, key: str) -> None:
+        """Remove a registry checkpoint."""
+        super().remove_checkpoint(resource, without_hive(_text("key", key)))
+
+    def _why_refused(self, event: events.AnyEvent) -> str:
+        """Explain the refusals whose status says nothing, because no source gives them a code."""
+        reason = ""
+        if isinstance(event, events.ClusterResourceControl):
+            reason = self._checkpoint_problem(event.resource, str(event.code), event.input or "")
+        elif isinstance(event, events.RestoreClusterDatabase):
+            is_missing = fold(event.path) not in self.snapshot.backups
+            reason = (
+                f"there is no backup {quoted(event.path)}; call back_up first" if is_missing else ""
+            )
+        return f": {reason}" if reason else super()._why_refused(event)
+
+    def _checkpoint_problem(self, resource: str, code: str, name: str) -> str:
+        """Return why a checkpoint cannot be added or removed, if the state shows that."""
+        if fault := (spelling_fault if "REGISTRY" in code else container_fault)(name):
+            return f"{fault.came}; {fault.advice}"
+        if fold(resource) not in self.snapshot.resources:
+            return f"{quoted(resource)} was deleted"
+        owner, own = self.snapshot.owner(resource), self.checkpoints(resource)
+        if not self.snapshot.nodes[fold(owner)].up:
+            return f"the owner {owner} is down"
+        if "DELETE" in code:
+            is_missing = fold(name) not in map(fold, own)
+            return f"the checkpoints of {quoted(resource)} are {listed(own)}" if is_missing else ""
+        read = self.read_key if "REGISTRY" in code else self.read_container
+        is_missing = read(owner, name) is None
+        return (
+            f"{quoted(name)} does not exist on the owner {owner}; create it first"
+            if is_missing
+            else ""
+        )
+
+    # Observations
+
     def _key(self, node: str, key: str) -> RegistryKey | None:
         checked = self._checked(events.RegOpenKeyEx(node, key))
-        return super()._key(node, getattr(checked, "key", key))
+        return super()._key(node, self._in_model(getattr(checked, "key", key)))
+
+    def read_container(self, node: str, container: str) -> str | None:
+        """Return the label of the keys in a container, or None if it does not exist."""
+        _require_known("node", node, self._names.node)
+        return super().read_container(node, _text("container", container))
+
+    def state(self, resource: str) -> str:
+        """Return Online, Offline or Failed."""
+        # A deleted resource has no state, although events may still name it.
+        if not isinstance(resource, str) or fold(resource) not in self.snapshot.resources:
+            _require_known("resource", resource, KnownNames("resource", self._resources()))
+        return super().state(resource)
+
+    def owner(self, group: str) -> str:
+        """Return the node that owns a group."""
+        _require_known("group", group, self._names.group)
+        return super().owner(group)
 
     def checkpoints(self, resource: str) -> list[str]:
         """Return the roots and containers of a resource. A deleted resource has none."""
-        self._checked(events.OnlineClusterResource(resource))
-        return super().checkpoints(resource)
+        _require_known("resource", resource, self._names.resource)
+        return sorted(self._as_given(resource, root) for root in super().checkpoints(resource))
 
-    def stored_copy(self, resource: str, checkpoint: str) -> WrittenTree | str | None:
+    def stored_copy(self, resource: str, checkpoint: str) -> WrittenTree | Any:  # noqa: ANN401
         """Return the quorum's copy of a root as `{key: values}`, a container's label, or None."""
         # A misspelt resource must not look like a deleted one.
-        self._checked(events.OnlineClusterResource(resource))
-        return super().stored_copy(resource, without_hive(checkpoint))
+        _require_known("resource", resource, self._names.resource)
+        copy = super().stored_copy(resource, root := self._root(resource, checkpoint))
+        asked = without_hive(checkpoint)
+        if not isinstance(copy, dict) or fold(root) == fold(asked):
+            return copy
+        return {asked + key[len(root) :]: values for key, values in copy.items()}
+
+    def save_trace(self, path: str | PathLike[str]) -> None:
+        """Write `trace` to a file, for `clusckpt check` and `load_trace`."""
+        name = _text("path", fspath(path) if isinstance(path, PathLike) else path)
+        write_file(pathlib.Path(name), dump_trace(self.trace).encode(), "path")
+
+    # Copying and printing
+
+    def __getstate__(self) -> dict[str, Any]:
+        """Return the attributes, with copies of those that a call changes in place.
+
+        A rulebook holds closures, which cannot be pickled, so its reading replaces it.
+        """
+        own = {"_calls": [*self._calls], "_given": {**self._given}, "_names": deepcopy(self._names)}
+        return {**vars(self), **own, "_rules": self._rules.reading}
+
+    def __setstate__(self, attributes: dict[str, Any]) -> None:
+        vars(self).update(attributes, _rules=rulebook(attributes["_rules"]))
+
+    def __repr__(self) -> str:
+        """Return one line with the reading, the nodes and the resources."""
+        state = self.snapshot
+        nodes = (
+            n if state.nodes[fold(n)].up else f"{n} (down)" for n in self._header.cluster.nodes
+        )
+        resources = (f"{r} ({self.state(r)} on {state.owner(r)})" for r in self._resources())
+        first, second = (cut(", ".join(part), 200) or "none" for part in (nodes, resources))
+        return (
+            f"<{type(self).__name__} {self._rules.reading.name}: nodes {first}; resources {second}>"
+        )
+
+    def _resources(self) -> list[str]:
+        return sorted(resource.name for resource in self.snapshot.resources.values())
 
     def __str__(self) -> str:
         """Return a table of the nodes with their data, and the resources with their copies."""
@@ -125,7 +323,7 @@ class ReferenceCluster(ModelCluster):
             data = [*_keys(state.registry(name)), *containers]
             yield from _block(name, "Up" if node.up else "Down", data)
         yield "Resource", "State", "Stored copy"
-        for name in sorted(resource.name for resource in state.resources.values()):
+        for name in self._resources():
             data = []
             for root in self.checkpoints(name):
                 copy = self.stored_copy(name, root)
@@ -133,36 +331,16 @@ class ReferenceCluster(ModelCluster):
             yield from _block(name, f"{self.state(name)} on {state.owner(name)}", data)
 
 
-def _described(fields: Mapping[str, object]) -> Cluster:
-    try:
-        small = SmallCluster()(**fields)
-        groups = {name: name for name in small.resources} | {**small.groups}
-        cluster = small(groups=groups).header.cluster
-    except UnusableInput as error:
-        raise UnusableInput(_PLACE, None, error.came, error.allowed, error.advice) from None
-    for kind, used, known in (
-        ("resource", small.groups, [*small.resources]),
-        ("group", small.owners, [*groups.values()]),
-    ):
-        for name in (name for name in used if name not in known):
-            advice = did_you_mean(name, known, "remove it")
-            raise UnusableInput(
-                _PLACE, None, f"unknown {kind} {quoted(name)}", listed(known), advice
-            )
-    return cluster
+def _text(what: str, value: object) -> str:
+    """Return an argument that must be a string."""
+    if not isinstance(value, str):
+        raise UnusableInput(PLACE, None, invalid(value), f"the {what} as text", "pass a string")
+    return value
 
 
-def _with_initial_data(header: Header) -> Header:
-    cluster = header.cluster
-    entries = (entry for resource in cluster.resources for entry in resource.registry_checkpoints)
-    paths = (join_path(registry_checkpoint(entry, cluster.platform).root) for entry in entries)
-    roots = {fold(path): path for path in paths}.values()
-    names = {container_id(name): name for r in cluster.resources for name in r.crypto_checkpoints}
-    return replace(
-        header,
-        registry={node: {root: {} for root in roots} for node in cluster.nodes},
-        containers={node: dict.fromkeys(names.values(), node) for node in cluster.nodes if names},
-    )
+def _require_known(kind: str, name: str, known: KnownNames) -> None:
+    for _, fault in known.unknown([((), _text(kind, name))]):
+        raise UnusableArgument(PLACE, None, *fault[:3])
 
 
 def _keys(tree: WrittenTree) -> list[str]:
