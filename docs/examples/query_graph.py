@@ -1,21 +1,26 @@
-"""List the keys at which resources collide: `python query_graph.py`."""
+"""List the resources that collide, and draw them: `python query_graph.py [DESIGN [PICTURE]]`."""
+
+import sys
 
 import networkx as nx
 
 import clusckpt
 
+graph = clusckpt.resource_graph(sys.argv[1] if sys.argv[1:] else "cluster.yaml")
+for first, second, edge in graph.edges(data=True):
+    print(f"{first} and {second}: {edge['severity']}")
+    print("  keys:", *edge["keys"].splitlines())
+    if edge["certain"]:
+        print("  nodes:", *edge["nodes"].splitlines())
+    else:
+        print("  reason:", edge["reason"])
+print(
+    "Repair together:", [sorted(part) for part in nx.connected_components(graph) if len(part) > 1]
+)
 
-def collisions(graph):
-    """Yield each checkpointed key with two resources that collide at it or at a subkey."""
-    kind, name = graph.nodes(data="kind"), graph.nodes(data="name")
-    for holder, key, relation in graph.edges(data="relation"):
-        if relation == "checkpoints":
-            nodes = {vertex for vertex in graph[holder] if kind[vertex] == "node"}
-            for other in nx.ancestors(graph, key) - {holder}:
-                if kind[other] == "resource" and not nodes.isdisjoint(graph[other]):
-                    yield name[key], *sorted((name[holder], name[other]))
-
-
-if __name__ == "__main__":
-    for key, *resources in sorted(set(collisions(clusckpt.collision_graph("cluster.yaml")))):
-        print(key, resources)
+if sys.argv[2:]:  # This needs pydot and Graphviz.
+    for *_, edge in graph.edges(data=True):
+        edge["label"] = f"{edge['keys']}\n{edge['severity']}".replace("\\", "\\\\")
+        edge["style"] = "solid" if edge["certain"] else "dashed"
+    graph.graph["graph"] = {"rankdir": "LR"}
+    nx.nx_pydot.to_pydot(graph).write_svg(sys.argv[2])

@@ -36,7 +36,7 @@ from clusckpt.moved import keep_old_names as _keep_old_names
 
 if TYPE_CHECKING:
     from clusckpt.checking.api import check
-    from clusckpt.design.api import collision_graph, review, review_html
+    from clusckpt.design.api import collision_graph, resource_graph, review, review_html
     from clusckpt.files.cluster_file import load_cluster
     from clusckpt.files.trace_file import load_trace
     from clusckpt.oracle import Report, VerdictKind
@@ -77,6 +77,7 @@ __all__ = [
     "load_cluster",
     "load_trace",
     "replay",
+    "resource_graph",
     "review",
     "review_html",
     "rulebook",
@@ -87,7 +88,7 @@ _MODULE_EXPORTS = {
     "clusckpt.checking.api": ("check",),
     "clusckpt_model.state": ("ClusterState",),
     "clusckpt_model.steps": ("Outcome",),
-    "clusckpt.design.api": ("collision_graph", "review", "review_html"),
+    "clusckpt.design.api": ("collision_graph", "resource_graph", "review", "review_html"),
     "clusckpt.testkit.api": ("conform",),
     "clusckpt.testkit.systems.copier": ("Copier",),
     "clusckpt.testkit.systems.memory": ("MemoryCopier",),

@@ -191,7 +191,7 @@ def test_commands_run_from_the_wheel(
 
 
 EXAMPLES = {
-    "graph": ("query_graph.py", 0, "Software\\Acme ['Billing', 'Payroll']"),
+    "graph": ("query_graph.py", 0, "Payroll and Billing: one-failure"),
     "review": ("run_review.py", 0, "one-failure Billing Payroll"),
     "state": ("read_state.py", 0, "Online N2 {'Port': 1}"),
     "conform": ("run_conform.py", 0, "conforms\n"),
@@ -221,3 +221,39 @@ def test_examples_run_from_the_wheel(unpacked, tmp_path, name):
 
     assert finished.returncode == status, finished.stdout + finished.stderr
     assert expected in finished.stdout
+
+
+def test_every_package_of_the_wheel_is_marked_as_typed(unpacked):
+    packages = [path for path in unpacked.iterdir() if not path.name.endswith(".dist-info")]
+
+    assert [path.name for path in packages if not (path / "py.typed").is_file()] == []
+
+
+TYPED_PROGRAM = """\
+from clusckpt import ReferenceCluster, resource_graph
+
+registry = {"N1": {"App": {"Port": 1, "Name": "web"}}}
+cluster = ReferenceCluster(resources={"SQL": ["App"]}, registry=registry)
+print(cluster.stored_copy("SQL", "App")["App"]["Port"], resource_graph("cluster.yaml").edges)
+cluster.onlien("SQL")
+cluster.crash(1)
+"""
+
+
+@pytest.mark.thorough
+def test_mypy_finds_only_the_mistakes_in_a_users_program(unpacked, tmp_path):
+    (tmp_path / "program.py").write_text(TYPED_PROGRAM, encoding="utf-8")
+    finished = subprocess.run(
+        [sys.executable, "-m", "mypy", "--strict", "program.py"],
+        cwd=tmp_path,
+        env={**os.environ, "PYTHONPATH": str(unpacked)},
+        capture_output=True,
+        encoding="utf-8",
+        check=False,
+    )
+    errors = [line for line in finished.stdout.splitlines() if ": error: " in line]
+
+    assert [(line.split(":")[1], line.split()[-1]) for line in errors] == [
+        ("6", "[attr-defined]"),
+        ("7", "[arg-type]"),
+    ], finished.stdout

@@ -1,10 +1,11 @@
-"""The public functions `review`, `review_html` and `collision_graph` of `clusckpt`.
+"""The public functions of `clusckpt` that review a design or return its graphs.
 
 All validate a `Cluster` argument in the same way as a cluster file.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from clusckpt.design import collisions
 from clusckpt.design.collisions.links import with_links_resolved
@@ -24,6 +25,9 @@ from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE, Reading
+
+if TYPE_CHECKING:
+    import networkx as nx
 
 Design = Cluster | str | Path | Iterable[str | Path]
 
@@ -100,22 +104,49 @@ def _is_review_of(document: object, cluster: Cluster) -> bool:
     )
 
 
-def collision_graph(cluster: Design, *more: str | Path) -> collisions.CollisionGraph:
+def resource_graph(
+    design: Design, *more: str | Path, reading: str | Reading = MSCS_PAGE
+) -> "nx.Graph[str]":
+    """Return a networkx Graph of resource names, whose edges are the collisions of `review`.
+
+    docs/reference/library.md lists its attributes.
+
+    >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Group
+    >>> from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource
+    >>> pair = (Resource(n, "G", registry_checkpoints=(RegistryCheckpoint("App"),)) for n in "AB")
+    >>> graph = resource_graph(Cluster(CLUSTER_FORMAT, ("N1", "N2"), (Group("G"),), (*pair,)))
+    >>> [*graph.edges(data="keys")], graph.edges["A", "B"]["certain"]
+    ([('A', 'B', 'App')], False)
+
+    Raises:
+        UnusableInput: if a file or an argument cannot be used.
+    """
+    from clusckpt.design.review.resource_graph import graph_of  # noqa: PLC0415 - slow to import
+
+    options = ReviewOptions(rulebook(named_reading("resource_graph", reading)))
+    given = _read("resource_graph", design, more)
+    with failed_outputs():
+        return graph_of(review_design(given, options))
+
+
+def collision_graph(cluster: Design, *more: str | Path) -> "nx.DiGraph[str]":
     """Return a networkx DiGraph of resources, keys and nodes (see docs/reference/library.md).
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
     >>> graph = collision_graph(Cluster(CLUSTER_FORMAT, ("N1", "N2"), (), ()))
-    >>> [attributes["name"] for _, attributes in graph.nodes(data=True)]
-    ['N1', 'N2']
+    >>> [*graph.nodes(data="kind")]
+    [('N1', 'node'), ('N2', 'node')]
 
     Raises:
         UnusableInput: if the arguments are neither a valid cluster nor files that describe one.
     """
+    from clusckpt.design.collisions.writable_graph import with_names  # noqa: PLC0415 - as above
+
     if isinstance(cluster, Cluster) and not more:
-        return collisions.collision_graph(
-            with_links_resolved(_validated("collision_graph", cluster))
-        )
-    return collisions.collision_graph(_read("collision_graph", cluster, more).cluster)
+        design = with_links_resolved(_validated("collision_graph", cluster))
+    else:
+        design = _read("collision_graph", cluster, more).cluster
+    return with_names(collisions.collision_graph(design))
 
 
 def _read(place: str, design: Design, more: Sequence[str | Path]) -> ReviewInput:

@@ -87,7 +87,7 @@ CollisionGraph: TypeAlias = "nx.DiGraph[Vertex]"
 
 
 def collision_graph(cluster: Cluster) -> CollisionGraph:
-    """Return the graph of a design. docs/reference/library.md lists its attributes."""
+    """Return the graph of a design. `writable_graph.with_names` makes the public one from it."""
     graph = checkpoint_graph(
         entry for resource in cluster.resources for entry in roots_of(resource, cluster.platform)
     )
@@ -111,10 +111,9 @@ def collision_graph(cluster: Cluster) -> CollisionGraph:
 
 def checkpoint_graph(entries: Iterable[CheckpointedRoot]) -> CollisionGraph:
     """Return the subgraph of resources and roots for some checkpoints."""
-    # networkx is slow to import, and `--help` imports this module.
-    from clusckpt.design.collisions.writable_graph import WritableGraph  # noqa: PLC0415
+    import networkx as nx  # noqa: PLC0415 - slow to import, and `--help` imports this module
 
-    graph: CollisionGraph = WritableGraph()
+    graph: CollisionGraph = nx.DiGraph()
     roots = []
     for entry in entries:
         resource = ResourceVertex(fold(entry.resource))

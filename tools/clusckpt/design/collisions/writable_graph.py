@@ -1,24 +1,44 @@
-"""A networkx graph that the GraphML and GEXF writers accept.
+"""The graphs that users get: their vertices are names, and every writer of networkx accepts them.
 
-The writers reject every attribute value whose exact type is not a built-in one, even a `StrEnum`.
-They read attributes with `items()`, so that method returns text, while a lookup returns the object.
+Two writers need help. GraphML and GEXF reject a value whose exact type is not a built-in one, even
+a `StrEnum`. `to_pydot` quotes nothing, so it reads `Disk S:` as a vertex with a port, and it fails
+on an attribute called `name`.
 """
 
-from collections.abc import ItemsView
-from enum import StrEnum
-from typing import Any, Self
+import re
+import sys
+from collections import Counter
+from collections.abc import ItemsView, Mapping
+from typing import Any, Final, Self
 
 import networkx as nx
+from networkx.classes.reportviews import EdgeView, NodeView, OutEdgeView
 
+from clusckpt.design.collisions.graph import CollisionGraph, Vertex
 from clusckpt.design.collisions.roots import CheckpointedRoot
+
+_FROM_DESIGN: Final = frozenset({"entry", "group", "keys", "nodes", "reason"})
+"""The attributes that can hold any text. Those that a user adds are left alone."""
+
+
+class EntryText(str):  # noqa: SLOT000 - a subclass of `str` cannot have a slot for `entry`
+    """A checkpoint as the design spells it, with the attributes of its `CheckpointedRoot`."""
+
+    entry: CheckpointedRoot
+
+    def __getattr__(self, name: str) -> object:
+        # `pickle` and `copy` must not find the special methods of the entry.
+        if name.startswith("_"):
+            raise AttributeError(name)
+        return getattr(self.entry, name)
 
 
 class EdgeAttributes(dict[str, Any]):
-    """The attributes of an edge."""
+    """The attributes of an edge. Writers use `items()`, while a lookup returns the object."""
 
     def items(self) -> ItemsView[str, Any]:  # type: ignore[override]
-        """Return the attributes, with a relation or a checkpoint as plain text."""
-        return {name: _as_text(value) for name, value in super().items()}.items()
+        """Return the attributes, with a relation or a checkpoint as a plain `str`."""
+        return {k: str(v) if isinstance(v, str) else v for k, v in super().items()}.items()
 
     def copy(self) -> Self:
         """Return a copy of the same type, because the GEXF writer reads a copy."""
@@ -29,13 +49,89 @@ class EdgeAttributes(dict[str, Any]):
         return type(self), (dict(self),)
 
 
-def _as_text(value: object) -> object:
-    if isinstance(value, CheckpointedRoot):
-        return value.given
-    return value.value if isinstance(value, StrEnum) else value
+class WritableGraph(nx.Graph):  # type: ignore[type-arg]
+    """A `Graph` whose copies, subgraphs and directed version are writable too.
 
-
-class WritableGraph(nx.DiGraph):  # type: ignore[type-arg]
-    """A `DiGraph` whose copies and subgraphs are writable too."""
+    `to_pydot` has no hook, and reads a graph exactly as the GraphML writer does, which must get the
+    names unquoted. Only the caller tells the two apart.
+    """
 
     edge_attr_dict_factory = EdgeAttributes
+
+    @property
+    def nodes(self) -> Any:  # noqa: ANN401 - as in networkx
+        """The vertices."""
+        return _for_dot(self).nodes if _is_read_by_pydot() else NodeView(self)
+
+    @property
+    def edges(self) -> Any:  # noqa: ANN401 - as in networkx
+        """The edges."""
+        if _is_read_by_pydot():
+            return _for_dot(self).edges
+        return OutEdgeView(self) if self.is_directed() else EdgeView(self)
+
+    def to_directed_class(self) -> type["WritableDiGraph"]:
+        """Return the type of `to_directed()`."""
+        return WritableDiGraph
+
+    def to_undirected_class(self) -> type["WritableGraph"]:
+        """Return the type of `to_undirected()`."""
+        return WritableGraph
+
+
+class WritableDiGraph(nx.DiGraph, WritableGraph):  # type: ignore[type-arg]
+    """The directed version of `WritableGraph`."""
+
+    edges = WritableGraph.edges
+
+
+def _is_read_by_pydot() -> bool:
+    """Return whether `to_pydot` reads the property that asks."""
+    return sys._getframe(2).f_code.co_name == "to_pydot"  # noqa: SLF001 - documented, despite its name
+
+
+def _for_dot(graph: "nx.Graph[Any]") -> "nx.Graph[str]":
+    """Return a copy with the text of the design quoted, and the `name` of a vertex as its label."""
+
+    def attributes(own: Mapping[str, Any]) -> dict[str, Any]:
+        kept = ((key, value) for key, value in own.items() if key != "name")
+        return {key: _dot_string(value) if key in _FROM_DESIGN else value for key, value in kept}
+
+    copy: nx.Graph[str] = nx.DiGraph() if graph.is_directed() else nx.Graph()
+    for vertex, own in graph.nodes(data=True):
+        # In a label, Graphviz reads a backslash or an ampersand as the start of an escape.
+        label = str(own.get("name", vertex)).replace("\\", "\\\\").replace("&", "&amp;")
+        label = '"' + label.replace('"', '\\"') + '"'
+        copy.add_nodes_from([(_dot_string(vertex), {"label": label} | attributes(own))])
+    copy.add_edges_from(
+        (_dot_string(start), _dot_string(end), attributes(own))
+        for start, end, own in graph.edges(data=True)
+    )
+    return copy
+
+
+def _dot_string(value: object) -> str:
+    """Quote a value. DOT can have a backslash before a quote or a line end only as a pair."""
+    text = re.sub(r'\\+(?=["\n]|\Z)', r"\g<0>\g<0>", str(value))
+    return '"' + text.replace('"', '\\"') + '"'
+
+
+def with_names(graph: CollisionGraph) -> "nx.DiGraph[str]":
+    """Return a graph of the same structure whose vertices are names.
+
+    A name that several vertices have, such as a node and a resource, is followed by the kind.
+    """
+    count = Counter(own["name"] for _, own in graph.nodes(data=True))
+    named = WritableDiGraph()
+    names: dict[Vertex, str] = {}
+    for vertex, own in graph.nodes(data=True):
+        name = own["name"]
+        while count[name] > 1 or (name != own["name"] and name in count) or name in named:
+            name += f" ({own['kind']})"
+        named.add_node(names.setdefault(vertex, name), **own)
+    for start, end, own in graph.edges(data=True):
+        named.add_edge(names[start], names[end], **own)
+        if entry := own.get("entry"):
+            text = named[names[start]][names[end]]["entry"] = EntryText(entry.given)
+            text.entry = entry
+    return named
