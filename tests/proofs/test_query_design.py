@@ -21,7 +21,7 @@ from clusckpt_proofs.queries import (
     there_exists,
 )
 from clusckpt_proofs.queries.design import load_design
-from clusckpt_proofs.queries.design_system import with_design, with_hosts
+from clusckpt_proofs.queries.design_system import for_designs
 from clusckpt_proofs.queries.without import excluded_actions, specification_without
 from clusckpt_proofs.unbounded import after_action, check_unsat
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
@@ -95,13 +95,10 @@ def test_group_prevents_collision():
 
 
 @pytest.mark.parametrize("reading", READINGS)
-@pytest.mark.parametrize("selected", [(), "Payroll"])
-def test_initial_states_satisfy_the_invariants(reading, selected):
+def test_initial_states_satisfy_the_invariants(reading):
     """A proof about a design assumes every shipped invariant and lemma."""
-    specification = specification_without(excluded_actions("faults"))
-    system = TransitionSystem(
-        with_design(specification, load_design(COLLIDING, selected)), READINGS[reading], unbounded()
-    )
+    specification = for_designs(specification_without(excluded_actions("faults")))
+    system = TransitionSystem(specification, READINGS[reading], unbounded())
 
     assert (
         check_unsat([*system.axioms.values(), system.initial, Not(system.invariant)]).result
@@ -134,9 +131,9 @@ def test_counterexample_keeps_a_group_together(tmp_path):
     moved = check_invariant(stays, design=design)
 
     assert moved.steps == ("move", "move")
-    assert "1. move(A, East)" in str(moved)
-    assert "2. move(B, East)" in str(moved)
-    assert check_invariant(split, design=design, steps=4).status == 3
+    assert "move(A, East)" in str(moved)
+    assert "move(B, East)" in str(moved)
+    assert check_invariant(split, design=design).verdict == "unreachable"
 
 
 def test_unknown_possible_owners_allow_any(tmp_path):
@@ -161,7 +158,7 @@ def test_roots_are_compared_as_the_registry_does(tmp_path):
     narrow = {"name": "B", "registry_checkpoints": [{"key": "software\\A", "view": "32"}]}
     design = write_design(tmp_path, [with_roots("A", "Software\\Wow6432Node\\a"), narrow])
 
-    assert load_design(design).roots == ("Software\\Wow6432Node\\a",)
+    assert load_design(design).whole.roots == ("Software\\Wow6432Node\\a",)
 
 
 @pytest.mark.parametrize(
@@ -220,10 +217,19 @@ def test_copies_that_meet_where_neither_resource_runs(tmp_path):
     assert check_invariant(ALONE, "live-pair", design=design).verdict == "proved"
 
 
+def test_a_resource_stays_on_its_hosts():
+    """It is the only new invariant if copies are not replicated."""
+    system = TransitionSystem(for_designs(CHECKPOINTS), WINDOWS_OBSERVED, unbounded())
+    claim = system.invariants_after["stays_on_its_hosts"]
+    actions = system.specification.actions_under(system.reading)
+
+    assert {check_unsat(after_action(system, a, claim)).result for a in actions} == {"holds"}
+
+
 @pytest.mark.parametrize("without", [(), case("faults", thorough=True)])
 def test_invariants_stay_inductive_with_separate_hosts(without):
     """Under live-pair, a proof about a design assumes changed invariants."""
-    specification = with_hosts(specification_without(excluded_actions(without)))
+    specification = for_designs(specification_without(excluded_actions(without)))
     system = TransitionSystem(specification, READINGS["live-pair"], unbounded())
     results = {
         check_unsat(after_action(system, action, claim)).result
@@ -301,18 +307,18 @@ def _has_no_root(s, r):
 
 
 @pytest.mark.parametrize(
-    ("body", "small", "large"),
+    ("body", "verdict"),
     [
-        (lambda s, r: _other(s, r, lambda s, x: s.alone(x)), "proved", "not inductive"),
-        (lambda s, r: Not(_other(s, r, lambda s, x: s.alone(x))), "violated", "violated"),
-        (lambda s, r: Not(_other(s, r, lambda s, x: Not(s.alone(x)))), "proved", "not inductive"),
-        (lambda s, r: _other(s, r, _has_no_root), "violated", "not inductive"),
-        (lambda s, r: s.alone(r), "proved", "proved"),
+        (lambda s, r: _other(s, r, lambda s, x: s.alone(x)), "proved"),
+        (lambda s, r: Not(_other(s, r, lambda s, x: s.alone(x))), "violated"),
+        (lambda s, r: Not(_other(s, r, lambda s, x: Not(s.alone(x)))), "proved"),
+        (lambda s, r: _other(s, r, _has_no_root), "violated"),
+        (lambda s, r: s.alone(r), "proved"),
     ],
 )
-def test_inner_quantifiers_range_over_the_whole_design(tmp_path, body, small, large):
-    """A design that is too large to search may leave a query undecided, but never wrong."""
-    for keys, verdict in (("C", small), ("CDEFGHI", large)):
+def test_inner_quantifiers_range_over_the_whole_design(tmp_path, body, verdict):
+    """The second design has too many roots to search them all."""
+    for keys in ("C", "CDEFGHI"):
         roots = {"R0": "A", "R1": "B", "R2": keys}
         resources = [
             with_roots(name, *own, possible_owners=["West"]) for name, own in roots.items()
@@ -365,7 +371,7 @@ def test_counterexample_has_the_keys_of_other_resources():
 
     design = EXAMPLES / "cluster-repaired.yaml"
 
-    assert check_invariant(covers_all, design=design, resources="Payroll", steps=0).status == 3
+    assert check_invariant(covers_all, design=design, resources="Payroll").verdict == "unreachable"
 
 
 @pytest.mark.parametrize(

@@ -25,11 +25,12 @@ def test_twenty_resources_are_proved():
     assert ask("t5", "shop.yaml").verdict == "proved"
 
 
-def test_collision_is_a_move_and_two_starts_of_the_whole_design():
+def test_collision_is_one_group_move_and_two_starts_of_the_whole_design():
     result = ask("t5", "shop-clash.yaml")
 
+    # The group has four resources.
     assert sorted(result.steps) == sorted(
-        ["move", *["begin_online", "restore", "complete_online"] * 2]
+        [*["move"] * 4, *["begin_online", "restore", "complete_online"] * 2]
     )
     assert len(result.trace.header.cluster.resources) == 20
     assert clusckpt.check(result.trace, other_readings=False).passed

@@ -11,8 +11,8 @@ from clusckpt_proofs.queries import load_queries, reachable
 
 
 def test_published_scenario_is_found():
-    """Microsoft's A[0]/A[1] scenario needs no bounds. The timeout allows for a busy machine."""
-    result = check_invariant(SCENARIO, timeout=600)
+    """Microsoft's A[0]/A[1] scenario needs no bounds."""
+    result = check_invariant(SCENARIO)
 
     assert (result.verdict, len(result.steps)) == ("reachable", 11)
 

@@ -1,11 +1,10 @@
 """Bounded model checking: the transition system in a finite scope, as a SAT problem."""
 
-import time
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from functools import cache, cached_property
-from itertools import combinations
+from functools import cache, cached_property, lru_cache, partial
+from itertools import combinations, count, islice
 from typing import Final, cast
 
 import z3
@@ -15,11 +14,11 @@ from clusckpt_proofs.finite.evaluation import Value
 from clusckpt_proofs.finite.instance import sizes
 from clusckpt_proofs.finite.interpretation import Interpretation
 from clusckpt_proofs.queries.building import SYMBOLS
+from clusckpt_proofs.queries.effort import BOOLEAN, Effort
 from clusckpt_proofs.queries.without import FAULTS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, equalities
 from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table
-from clusckpt_spec.system.solver import check_interruptibly
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Role, Scope, bound, mutable_symbols
 from clusckpt_spec.system.system import TransitionSystem
@@ -107,127 +106,33 @@ class FiniteRun:
         return {**self.program.rigid, **self.predicates, **dict(zip(names, state, strict=True))}
 
 
-def is_satisfiable(solver: z3.Solver, deadline: float) -> bool:
-    """Run a solver until a time of `time.monotonic`.
-
-    Raises:
-        TimeoutError: if it has no answer by then.
-    """
-    milliseconds = int(min(deadline - time.monotonic(), 1e6) * 1000)
-    if milliseconds > 0:
-        solver.set("timeout", milliseconds)
-        if (answer := check_interruptibly(solver)) != z3.unknown:
-            return bool(answer == z3.sat)
-    raise TimeoutError
-
-
 class Encoding:
     """One Boolean variable for each value of each table entry, and a copy of them for each step.
 
     History symbols are left out unless `symbols` depend on them.
     """
 
-    def __init__(
-        self,
-        system: TransitionSystem,
-        scope: Scope,
-        symbols: Iterable[str],
-        constraints: Constraints,
-    ) -> None:
+    def __init__(self, system: TransitionSystem, scope: Scope, symbols: Iterable[str]) -> None:
         """Encode nothing yet."""
-        self._constraints, self._constants = constraints, {**_CONSTANTS, **constraints.constants}
-        self._system, self._scope, self._sizes = system, scope, sizes(scope)
+        self.constants = {**_CONSTANTS}
+        self.system, self._scope, self._sizes = system, scope, sizes(scope)
         self._symbols = {
             *symbols,
             *(name for name, symbol in SYMBOLS.items() if symbol.role is not Role.HISTORY),
         }
-        self._actions = system.specification.actions_under(system.reading)
+        self.actions = system.specification.actions_under(system.reading)
         self._terms = Interpretation(Logic(TermAlgebra()), self._sizes, self._leaf)
         self._bits: list[tuple[str, str]] = []
-        self._one_hot: list[Term] = []
-        self._searched: dict[int, tuple[Term, int]] = {}
-
-    def searched(self, goal: Term) -> int:
-        """Return the length up to which no run reaches a goal, or -1 before any search."""
-        return self._searched.get(goal.get_id(), (goal, -1))[1]
-
-    def shortest_runs(
-        self, goal: Term, steps: int, deadline: float, *, is_step: bool = False
-    ) -> Iterator[FiniteRun]:
-        """Yield runs from an initial state to a goal, all of the least length.
-
-        If `is_step`, the goal is about the last step of the run, and not its last state.
-
-        Raises:
-            TimeoutError: at the deadline.
-        """
-        state = self._system.before
-        resource, node = bound(state, "resource", "r")[0], bound(state, "node", "n")[0]
-        plain = self._encode(
-            z3.ForAll([resource, node], cast("State", state).possible(resource, node))
-        )
-        target, step = self._encode(goal), self._transition
-        always = self._encode(*self._constraints.always)
-        at_end = self._encode(*self._constraints.at_end)
-        given = (*self._system.axioms.values(), *self._constraints.axioms)
-        first = self._encode(self._system.initial, *given, *self._constraints.at_start)
-        path = [first, *self._one_hot]
-        step = z3.And(step, self._encode(*self._constraints.each_step), *self._one_hot)
-        for depth in range(steps + 1):
-            path.append(self._at_depth(always, depth))
-            start = depth - 1 if is_step else depth
-            terms = [*path, self._at_depth(target, start) if start >= 0 else z3.BoolVal(val=False)]
-            terms.append(self._at_depth(at_end, depth))
-            if depth > self.searched(goal) and is_satisfiable(solver := _solver(*terms), deadline):
-                # A run with few faults, and without restrictions on owners, is easier to read.
-                usual = self._least_unusual(solver.model(), terms, depth, deadline)
-                for candidate in (_solver(*terms, usual, plain), _solver(*terms, usual), solver):
-                    while is_satisfiable(candidate, deadline):
-                        chosen = self._chosen(model := candidate.model(), depth)
-                        yield self._decode(model, chosen)
-                        taken = (_bit(action.name, "!", n) for n, action in enumerate(chosen))
-                        candidate.add(z3.Or([*map(z3.Not, taken)]))
-                return
-            # The goal is kept, so that Z3 does not reuse its ID.
-            self._searched[goal.get_id()] = goal, max(depth, self.searched(goal))
-            path.append(self._at_depth(step, depth))
-
-    def _chosen(self, model: z3.ModelRef, depth: int) -> list[Action]:
-        return [
-            next(action for action in self._actions if _is_set(model, action.name, "!", index))
-            for index in range(depth)
-        ]
-
-    def _least_unusual(
-        self, model: z3.ModelRef, terms: Sequence[Term], depth: int, deadline: float
-    ) -> Term:
-        """Return the lowest bound on a run's cost that is found in a part of the remaining time."""
-        costs = [(_bit(name, "!", n), cost) for name, cost in _COSTS.items() for n in range(depth)]
-        deadline = (2 * time.monotonic() + deadline) / 3
-        with suppress(TimeoutError):
-            while total := sum(_COSTS.get(action.name, 0) for action in self._chosen(model, depth)):
-                if not is_satisfiable(
-                    solver := _solver(*terms, z3.PbLe(costs, total - 1)), deadline
-                ):
-                    break
-                model = solver.model()
-        return z3.PbLe(costs, total) if costs else z3.BoolVal(val=True)
-
-    def step_satisfying(
-        self, terms: Iterable[Term], action: Action, deadline: float
-    ) -> FiniteRun | None:
-        """Return a state and an instance of the action in which all the terms hold, if any."""
-        given = (*self._constraints.always, *self._constraints.axioms)
-        solver = _solver(self._encode(*terms, *given), *self._one_hot)
-        return self._decode(solver.model(), [action]) if is_satisfiable(solver, deadline) else None
+        self.one_hot: list[Term] = []
 
     @cached_property
-    def _transition(self) -> Term:
-        before, after = self._system.before, self._system.after
+    def transition(self) -> Term:
+        """One step of any action."""
+        before, after = self.system.before, self.system.after
         names = [symbol.name for symbol in mutable_symbols(State)]
         steps = {
             action.name: action.clause(before, *action.arguments(before.sorts))
-            for action in self._actions
+            for action in self.actions
         }
         updates = {
             name: dict(zip(names, equalities(step.after, after), strict=True))
@@ -238,7 +143,7 @@ class Encoding:
         effects = [
             z3.Implies(
                 _bit(name, "!"),
-                self._encode(
+                self.encode(
                     step.guard,
                     *(term for symbol, term in updates[name].items() if symbol in needed),
                 ),
@@ -247,28 +152,34 @@ class Encoding:
         ]
         return z3.And(_exactly_one([_bit(name, "!") for name in steps]), *effects)
 
-    def _encode(self, *terms: Term) -> Term:
+    def encode(self, *terms: Term) -> Term:
+        """Return the conjunction of some terms over the Boolean variables of the first step."""
         return z3.And([self._terms.formula(term) for term in terms])
 
     def _leaf(self, name: str, sort: str, arguments: tuple[int, ...]) -> Value:
-        if name in self._constants:
-            return self._constants[name]
+        if name in self.constants:
+            return self.constants[name]
         entries = [(name, f"{arguments}{value}") for value in range(self._sizes.get(sort, 1))]
         self._bits += entries
         bits = [_bit(*entry) for entry in entries]
         if sort == "Bool":
             return bits[0]
-        self._one_hot.append(_exactly_one(bits))
+        self.one_hot.append(_exactly_one(bits))
         return tuple(bits)
 
-    def _at_depth(self, term: Term, depth: int) -> Term:
+    def at_depth(self, term: Term, depth: int) -> Term:
+        """Return an encoded term over the variables of a later step."""
         # `z3.substitute` compares the sorts of each pair in Python, which dominates a search.
-        count, context = len(self._bits), term.ctx
-        old = (z3.Ast * count)(*(_bit(*entry).ast for entry in self._bits))
-        new = (z3.Ast * count)(*(_bit(*entry, depth).ast for entry in self._bits))
-        return z3.BoolRef(z3.Z3_substitute(context.ref(), term.ast, count, old, new), context)
+        size, context = len(self._bits), term.ctx
+        old = (z3.Ast * size)(*(_bit(*entry).ast for entry in self._bits))
+        new = (z3.Ast * size)(*(_bit(*entry, depth).ast for entry in self._bits))
+        return z3.BoolRef(z3.Z3_substitute(context.ref(), term.ast, size, old, new), context)
 
-    def _decode(self, model: z3.ModelRef, actions: Iterable[Action]) -> FiniteRun:
+    def decode(
+        self, model: z3.ModelRef, actions: Iterable[Action], given: Constraints
+    ) -> FiniteRun:
+        """Return the run of a model."""
+
         def table(
             name: str, sorts: tuple[str, ...], index: tuple[int, ...] = (), depth: int = 0
         ) -> Table:
@@ -282,7 +193,7 @@ class Encoding:
             name: table(name, (*symbol.domain, symbol.range)) for name, symbol in SYMBOLS.items()
         } | _CONSTANTS
         rigid = {name: tables[name] for name in _RIGID}
-        program = Program(CHECKPOINTS, self._system.reading, self._scope, rigid, history=True)
+        program = Program(CHECKPOINTS, self.system.reading, self._scope, rigid, history=True)
         steps = tuple(
             (
                 action.name,
@@ -291,15 +202,104 @@ class Encoding:
             for depth, action in enumerate(actions)
         )
         predicates = {
-            name: table(name, (*sorts, "bool"))
-            for name, sorts in self._constraints.predicates.items()
+            name: table(name, (*sorts, "bool")) for name, sorts in given.predicates.items()
         }
         return FiniteRun(
             program,
             program.concrete(**tables),
             steps,
-            {**predicates, **self._constraints.constants},
+            {**predicates, **given.constants},
         )
+
+
+encoding_for = lru_cache(maxsize=16)(Encoding)
+"""An encoding takes longer to build than most searches, and does not depend on the design."""
+
+
+class Search:
+    """The search for a run to one goal. It has no run of up to `searched` steps."""
+
+    def __init__(
+        self, encoding: Encoding, given: Constraints, goal: Term, effort: Effort, *, is_step: bool
+    ) -> None:
+        """If `is_step`, the goal is about the last step of the run, and not its last state."""
+        encoding.constants |= given.constants
+        self._encoding, self._given, self._effort = encoding, given, effort
+        self._is_satisfiable = partial(effort.is_satisfiable, speed=BOOLEAN)
+        self._goal, self._is_step, self.searched = goal, is_step, -1
+
+    def _paths(self) -> Iterator[list[Term]]:
+        """Yield the conditions on a run of no steps, then on a run of one step, and so on."""
+        encoding, given, system = self._encoding, self._given, self._encoding.system
+        target, always = encoding.encode(self._goal), encoding.encode(*given.always)
+        at_end = encoding.encode(*given.at_end)
+        first = *system.axioms.values(), *given.axioms, system.initial, *given.at_start
+        path = [encoding.encode(*first), always, *encoding.one_hot]
+        yield [*path, at_end, z3.BoolVal(val=False) if self._is_step else target]
+        step = z3.And(encoding.transition, encoding.encode(*given.each_step), *encoding.one_hot)
+        for depth in count(1):
+            path += encoding.at_depth(step, depth - 1), encoding.at_depth(always, depth)
+            last = encoding.at_depth(target, depth - self._is_step)
+            yield [*path, last, encoding.at_depth(at_end, depth)]
+
+    def shortest(self, steps: int, deadline: float) -> tuple[z3.Solver, list[Term]] | None:
+        """Return a solver that has found a run of the least length, and its conditions.
+
+        Raises:
+            TimeoutError: at the deadline.
+        """
+        for terms in islice(self._paths(), self.searched + 1, steps + 1):
+            if self._is_satisfiable(solver := _solver(*terms), deadline):
+                return solver, terms
+            self.searched += 1
+        return None
+
+    def shortest_runs(self, steps: int, deadline: float) -> Iterator[FiniteRun]:
+        """Yield runs from an initial state to the goal, all of the least length.
+
+        Raises:
+            TimeoutError: at the deadline.
+        """
+        if not (found := self.shortest(steps, deadline)):
+            return
+        (solver, terms), state = found, cast("State", self._encoding.system.before)
+        (r,), (n,) = bound(state, "resource", "r"), bound(state, "node", "n")
+        # A run with few faults, and without restrictions on owners, is easier to read.
+        plain = self._encoding.encode(z3.ForAll([r, n], state.possible(r, n)))
+        usual = self._least_unusual(solver.model(), terms, deadline)
+        for candidate in (_solver(*terms, usual, plain), _solver(*terms, usual), solver):
+            while self._is_satisfiable(candidate, deadline):
+                chosen = self._chosen(model := candidate.model())
+                yield self._encoding.decode(model, chosen, self._given)
+                taken = (_bit(action.name, "!", index) for index, action in enumerate(chosen))
+                candidate.add(z3.Or([*map(z3.Not, taken)]))
+
+    def _chosen(self, model: z3.ModelRef) -> list[Action]:
+        return [
+            next(a for a in self._encoding.actions if _is_set(model, a.name, "!", index))
+            for index in range(self.searched + 1)
+        ]
+
+    def _least_unusual(self, model: z3.ModelRef, terms: Sequence[Term], deadline: float) -> Term:
+        """Return the lowest bound on a run's cost that is found in a part of the remaining time."""
+        depths = range(self.searched + 1)
+        costs = [(_bit(name, "!", n), cost) for name, cost in _COSTS.items() for n in depths]
+        deadline = (2 * self._effort.now() + deadline) / 3
+        with suppress(TimeoutError):
+            while total := sum(_COSTS.get(action.name, 0) for action in self._chosen(model)):
+                solver = _solver(*terms, z3.PbLe(costs, total - 1))
+                if not self._is_satisfiable(solver, deadline):
+                    break
+                model = solver.model()
+        return z3.PbLe(costs, total) if costs else z3.BoolVal(val=True)
+
+    def single_step(self, action: Action, deadline: float) -> FiniteRun | None:
+        """Return any state and instance of an action in which the goal holds, if there is one."""
+        encoding, given = self._encoding, self._given
+        encoded = encoding.encode(self._goal, *given.always, *given.axioms)
+        if self._is_satisfiable(solver := _solver(encoded, *encoding.one_hot), deadline):
+            return encoding.decode(solver.model(), [action], given)
+        return None
 
 
 def _with_dependencies(symbols: set[str], updates: Collection[Mapping[str, Term]]) -> set[str]:

@@ -8,6 +8,7 @@ does not, although that test leaves no trace in the formula.
 
 import inspect
 import io
+import re
 from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import redirect_stdout, suppress
@@ -329,6 +330,12 @@ class _CheckedState(_Opaque):
             raise AttributeError(name)
         if name in PREDICATES and name not in SYMBOLS:
             return _Predicate(name, self)
+        if name not in SYMBOLS and re.search("group|depend|provider|container|crypto|prefer", name):
+            reject(
+                f"unknown symbol {name!r}: a query cannot express groups, dependencies, preferred "
+                "owners or key containers",
+                "name the resources and add --design, or use clusckpt review",
+            )
         if name not in SYMBOLS:
             reject(
                 f"unknown symbol {name!r}",

@@ -1,15 +1,16 @@
-"""A cluster design as a query sees it: all nodes, the selected resources, and the others."""
+"""A cluster design as a query sees it, and the parts of it in which runs are searched."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass
 from functools import cached_property, lru_cache
-from itertools import pairwise, starmap
+from itertools import chain
 from pathlib import Path
 from typing import Final, NoReturn
 
 from clusckpt.design.collisions.hosts import (
     Hosts,
+    Reach,
     dependency_closures,
     hosts_of_groups,
     hosts_of_resources,
@@ -21,16 +22,13 @@ from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt_model.initial import registry_checkpoint
-from clusckpt_model.names import Folded, fold, fold_path, join_path, overlap, parse_path
+from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, join_path, parse_path
 from clusckpt_proofs.queries.bounded import MAX_SIZE
 from clusckpt_proofs.queries.names import Name
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 
 MAX_SELECTED: Final = 1000
 """Limit on the selected resources, and on their keys."""
-
-MAX_KEYS: Final = MAX_SIZE + 2
-"""Limit on the keys of a search, with those of resources that are not selected."""
 
 
 @dataclass(frozen=True)
@@ -63,200 +61,135 @@ class Member:
         """Whether a proof can name it: its roots are known, and it has a place."""
         return self.has_a_place and not (self.doubtful_roots or self.has_unlisted_roots)
 
-    @property
-    def has_nested_roots(self) -> bool:
-        """Whether one of its roots is below another."""
-        return any(starmap(overlap, pairwise(sorted(map(folded_path, self.roots)))))
-
-    def may_overlap(self, roots: Iterable[str]) -> bool:
-        """Return whether one of its roots can overlap one of these."""
-        own = [*self.roots, *self.doubtful_roots]
-        return any(self.has_unlisted_roots or overlapping(own, [root]) for root in roots)
+    def reach(self, *, replicates: bool) -> Reach:
+        """Return where it can run, and where its copies can be written."""
+        return Reach(self.hosts, self.owners if replicates else self.hosts)
 
 
 @dataclass(frozen=True)
-class Design:
-    """A concrete cluster. The position of a node, member or root is its number.
+class Part:
+    """Some nodes and resources, each with some of its roots. The position of each is its number."""
 
-    The `members` and their roots are named in formulas, and the parameters of a query range over
-    the first `selected` of them. The `others` are only summarized, so there can be any number.
-    """
-
-    source: str
     nodes: tuple[str, ...]
     members: tuple[Member, ...]
-    selected: int
-    others: tuple[Member, ...]
-    has_unlisted_resources: bool
-    names_other_roots: bool = False
-    """Whether a search needs the roots of the `others` as keys."""
-    shows_others: bool = False
-    """Whether a formula can read the `others`, so that a search must add them unchanged."""
-    needs_all: bool = False
-    """Whether a search must have all the `others`."""
-    is_summary: bool = False
-    """Whether the parameters of a query range over the `others` too."""
-    has_no_collision: bool = False
-    """Whether a summary may state that every resource is alone."""
-    is_fixed: bool = False
-    """Whether a search must use exactly these members and nodes."""
-    cluster: Cluster | None = field(default=None, compare=False)
-
-    @property
-    def everyone(self) -> tuple[Member, ...]:
-        """All resources of the file."""
-        return *self.members, *self.others
-
-    def hosts_of(self, member: Member) -> list[str]:
-        """Return the nodes on which a resource may run."""
-        return [node for node in self.nodes if member.hosts.may_include(fold(node))]
-
-    def collisions(self, *, replicates: bool) -> Iterator[tuple[Member, Member]]:
-        """Yield the edges of the collision graph: one resource may write where the other runs."""
-        users = defaultdict(list)
-        for member in self.everyone:
-            for root in member.roots:
-                users[folded_path(root)].append(member)
-        for member in self.everyone:
-            paths = (
-                path[:end]
-                for path in map(folded_path, member.roots)
-                for end in range(len(path) + 1)
-            )
-            for other in dict.fromkeys(user for path in paths for user in users.get(path, ())):
-                if other is not member and any(
-                    (writer.owners if replicates else writer.hosts).may_include(fold(node))
-                    for runner, writer in ((member, other), (other, member))
-                    for node in self.hosts_of(runner)
-                ):
-                    yield (other, member) if other.name < member.name else (member, other)
-
-    def spellings(self, sort: str) -> dict[Folded, str]:
-        """Return the nodes, resources or keys that a query can name."""
-        known = [member for member in self.everyone if member.is_exact]
-        roots = (root for member in known for root in member.roots)
-        names = {"node": self.nodes, "resource": (member.name for member in known), "key": roots}
-        return {fold(name): name for name in names[sort]}
-
-    def named(self, names: Iterable[Name]) -> list[Member]:
-        """Return the named resources, and one for each named key."""
-        found = (
-            next(
-                member
-                for member in self.everyone
-                if member.is_exact
-                if fold(text) in map(fold, member.roots if sort == "key" else [member.name])
-            )
-            for sort, text in sorted(names)
-            if sort != "node"
-        )
-        return [*dict.fromkeys(found)]
-
-    def with_names(self, names: Iterable[Name]) -> "Design":
-        """Make members of the resources that a query names, without selecting them."""
-        members = tuple(dict.fromkeys((*self.members, *self.named(names))))
-        return replace(
-            self, members=members, others=tuple(o for o in self.others if o not in members)
-        )
-
-    def with_visible_others(self, *, needs_all: bool) -> "Design":
-        """Return the design for a formula with an inner quantifier over resources.
-
-        If the design is small, the others become members, so that a proof can use all their facts.
-        """
-        design = replace(self, shows_others=True, needs_all=needs_all)
-        known = tuple(other for other in self.others if other.is_exact)
-        rest = tuple(other for other in self.others if not other.is_exact)
-        named = replace(design, members=(*self.members, *known), others=rest)
-        return named if len(named.members) <= MAX_SIZE and len(named.keys) <= MAX_KEYS else design
+    spare_keys: int = 0
+    """How many keys it has that are not roots. The solver places them."""
 
     @cached_property
     def roots(self) -> tuple[str, ...]:
         """The roots of the members."""
         return tuple(dict.fromkeys(root for member in self.members for root in member.roots))
 
-    @cached_property
-    def keys(self) -> tuple[str, ...]:
-        """The named keys: the roots, then the roots of others that a search needs."""
-        if not self.names_other_roots:
-            return self.roots
-        rest = dict.fromkeys(root for other in self.others for root in other.roots)
-        near = [root for root in rest if overlapping([root], self.roots)]
-        # One key stands for all those that no member can touch.
-        far = [root for root in rest if root not in near][:1]
-        return tuple(dict.fromkeys((*self.roots, *near, *far)))
+
+@dataclass(frozen=True, eq=False)
+class Design:
+    """A concrete cluster. The parameters of a query range over the first `selected` members."""
+
+    source: str
+    written: Cluster
+    cluster: Cluster
+    """The same, with the symbolic links in its keys resolved."""
+    members: tuple[Member, ...]
+    selected: int
 
     @property
-    def is_partial(self) -> bool:
-        """Whether there are, or may be, resources besides the members."""
-        return bool(self.others) or self.has_unlisted_resources
-
-    @cached_property
-    def parts(self) -> dict[int, "Design"]:
-        """The parts in which runs are searched, by their number of members.
-
-        A run of a part is a run of the design: the resources that it leaves out stay offline, or
-        come online as dependencies without touching its roots.
-        """
-        parts, added = {}, [] if self.is_fixed else self._by_relevance()
-        for count in range(len(added) + 1):
-            names = {member.name for member in added[:count]}
-            others = tuple(other for other in self.others if other.name not in names)
-            part = replace(self, members=(*self.members, *added[:count]), others=others)
-            needed = (other for other in others if fold(other.name) in part.needs)
-            if (
-                len(part.keys) <= MAX_KEYS
-                and not (self.needs_all and others)
-                and not any(overlapping(other.roots, part.roots) for other in needed)
-            ):
-                parts[len(part.members)] = part
-        return parts
-
-    @cached_property
-    def needs(self) -> frozenset[Folded]:
-        """The dependencies of the members."""
-        return frozenset[Folded]().union(*(member.needs for member in self.members))
-
-    def _by_relevance(self) -> list[Member]:
-        """Return the others to add to a search, each with only the roots that matter."""
-        near = [
-            other if self.shows_others else replace(other, roots=roots)
-            for other in self.others
-            if (roots := tuple(root for root in other.roots if overlapping([root], self.roots)))
-        ]
-        nodes = {
-            node
-            for node in map(fold, self.nodes)
-            for m in self.members
-            if m.hosts.may_include(node)
-        }
-        near.sort(
-            key=lambda other: (
-                fold(other.name) not in self.needs,
-                not any(map(other.hosts.may_include, nodes)),
-                not any(map(other.owners.may_include, nodes)),
-                len(other.needs),
-            )
-        )
-        room = max(1, MAX_SIZE - len(self.members))
-        if self.shows_others:
-            return [*dict.fromkeys((*near, *self.others))][:room]
-        # A query can also see a restore of a key that is unrelated to the selected roots.
-        far = [replace(other, roots=other.roots[:1]) for other in self.others if other.roots]
-        return (near or far[:1])[:room]
+    def nodes(self) -> tuple[str, ...]:
+        """All nodes."""
+        return self.cluster.nodes
 
     @property
-    def has_unselected(self) -> bool:
-        """Whether the file has resources that are not selected."""
-        return len(self.members) + len(self.others) > self.selected
+    def has_unlisted_resources(self) -> bool:
+        """Whether the cluster may have resources that are not in the file."""
+        return "resources" in self.cluster.not_known
+
+    @cached_property
+    def by_name(self) -> dict[Folded, Member]:
+        """The members by their folded names."""
+        return {fold(member.name): member for member in self.members}
+
+    @cached_property
+    def whole(self) -> Part:
+        """The part with every resource that is fully known."""
+        return Part(self.nodes, tuple(member for member in self.members if member.is_exact))
+
+    @property
+    def is_large(self) -> bool:
+        """Whether the selected resources or their roots are too many to search them all at once."""
+        selected = Part(self.nodes, self.members[: self.selected])
+        return max(self.selected, len(selected.roots)) > MAX_SIZE
+
+    def hosts_of(self, member: Member) -> list[str]:
+        """Return the nodes on which a resource may run."""
+        return [node for node in self.nodes if member.hosts.may_include(fold(node))]
+
+    @cached_property
+    def _users(self) -> dict[tuple[str, FoldedPath], list[Member]]:
+        """The resources that may have a root "at" a key, "below" it, or "anywhere"."""
+        users = defaultdict(list)
+        for member in self.members:
+            for path in {*map(folded_path, (*member.roots, *member.doubtful_roots))}:
+                users["at", path].append(member)
+                for end in range(len(path)):
+                    users["below", path[:end]].append(member)
+            users["anywhere", ()] += [member] * member.has_unlisted_roots
+        return dict(users)
+
+    def rivals(self, member: Member, *, replicates: bool) -> Iterator[tuple[Member, bool]]:
+        """Yield each resource that may collide with a known one, and whether that is certain."""
+        reach = member.reach(replicates=replicates)
+        for path in map(folded_path, member.roots):
+            places = [("at", path[:end]) for end in range(len(path) + 1)]
+            places += ("below", path), ("anywhere", ())
+            for other in chain.from_iterable(self._users.get(place, ()) for place in places):
+                shared = reach.shared_with(other.reach(replicates=replicates))
+                if other.name != member.name and not shared.nowhere:
+                    yield other, other.is_exact and bool(shared.at_least)
+
+    def is_alone(self, member: Member, *, replicates: bool) -> bool | None:
+        """Return whether a resource has no key collision, or None if the file leaves that open."""
+        if not member.is_exact or (member.roots and self.has_unlisted_resources):
+            return None
+        answer: bool | None = True
+        for _, is_certain in self.rivals(member, replicates=replicates):
+            if is_certain:
+                return False
+            answer = None
+        return answer
+
+    @cached_property
+    def _keys(self) -> dict[Folded, dict[str, None]]:
+        """The roots that each name can mean: as the file writes it, or as the registry has it."""
+        roots = {folded_path(root): root for root in self.whole.roots}
+        meanings = defaultdict(dict, {fold(root): {root: None} for root in roots.values()})
+        for resource in self.written.resources:
+            is_exact = self.by_name[fold(resource.name)].is_exact
+            for entry in resource.registry_checkpoints if is_exact else ():
+                path = registry_checkpoint(entry, self.written.platform).root
+                root = roots.get(fold_path(path)) or roots[fold_path(follow_links(path))]
+                meanings[fold(entry.key)][root] = None
+        return dict(meanings)
+
+    def spellings(self, sort: str) -> Sequence[str]:
+        """Return the nodes, resources or keys that a query can name."""
+        resources = [member.name for member in self.whole.members]
+        return {"node": self.nodes, "resource": resources, "key": self.whole.roots}[sort]
+
+    def meanings(self, name: Name) -> list[str]:
+        """Return what a name can denote. A key that is listed in both views denotes two."""
+        if name.sort == "key":
+            return [*self._keys.get(fold(name.text), ())]
+        return [known for known in self.spellings(name.sort) if fold(known) == fold(name.text)]
+
+    def named(self, names: Iterable[Name], sort: str) -> list[str]:
+        """Return what those of some valid names denote that are of one sort."""
+        return [*dict.fromkeys(self.meanings(n)[0] for n in sorted(names) if n.sort == sort)]
 
     @property
     def assumptions(self) -> tuple[str, ...]:
         """The sentences that a verdict about this design repeats."""
         chosen = [member.name for member in self.members[: self.selected]]
         names = ", ".join(chosen) if len(chosen) <= MAX_SIZE else abbreviated_list(chosen)
-        relevant = (*self.members, *(o for o in self.others if overlapping(o.roots, self.roots)))
-        unknown = abbreviated_list([member.name for member in relevant if not member.hosts.known])
+        unknown = abbreviated_list([m.name for m in self.members if not m.hosts.known])
         sentences = [
             (
                 f"This is about the design {self.source} only: nodes {', '.join(self.nodes)}; "
@@ -268,21 +201,16 @@ class Design:
                 "stay as in the file, even if a resource is deleted."
             ),
         ]
-        if self.has_unselected:
+        if len(self.members) > self.selected:
             sentences.append(
                 "Other resources are assumed to be as in the file: they can act, and inner "
                 "quantifiers range over them, but the parameters of the query do not."
             )
-        if self.has_unlisted_resources or any(other.has_unlisted_roots for other in self.others):
+        if self.has_unlisted_resources or any(m.has_unlisted_roots for m in self.members):
             sentences.append("The file may not list every checkpoint, so a proof allows any more.")
         if unknown:
             sentences.append(f"The possible owners of {unknown} are unknown, so any are allowed.")
         return tuple(sentences)
-
-
-def overlapping(first: Iterable[str], second: Sequence[str]) -> bool:
-    """Return whether a key of one list is at, above or below a key of the other."""
-    return any(overlap(folded_path(one), folded_path(other)) for one in first for other in second)
 
 
 @lru_cache(maxsize=4096)
@@ -298,24 +226,23 @@ def load_design(path: str | Path, resources: str | Iterable[str] = ()) -> Design
         UnusableInput: if the file is invalid, a name is unknown, the nodes or the selected
             checkpoints are not known, or the selection is too large.
     """
-    cluster, source = with_links_resolved(load_cluster(path)), str(path)
+    written, source = load_cluster(path), str(path)
+    cluster = with_links_resolved(written)
     selected = _select(source, cluster, [resources] if isinstance(resources, str) else resources)
     _require_size(source, "resources", len(selected), "select some with --resource NAME")
     _require_known(source, cluster, selected)
-    rest = (resource for resource in cluster.resources if resource not in selected)
-    everyone, count = tuple(_members(cluster, [*selected, *rest])), len(selected)
-    unlisted = "resources" in cluster.not_known
-    design = Design(
-        source, cluster.nodes, everyone[:count], count, everyone[count:], unlisted, cluster=cluster
-    )
-    for member in design.members:
+    names = {resource.name for resource in selected}
+    rest = (resource for resource in cluster.resources if resource.name not in names)
+    members = tuple(_members(cluster, [*selected, *rest]))
+    chosen = Part(cluster.nodes, members[: len(selected)])
+    for member in chosen.members:
         if not member.has_a_place:
             problem = f"no node can host the whole group {quoted(member.group)}"
             _refuse(source, problem, "correct its possible owners, or give it an owner")
-    if design.roots:
+    if chosen.roots:
         advice = "with --resource NAME, select resources that have fewer checkpoints"
-        _require_size(source, "checkpointed keys", len(design.roots), advice)
-    return design
+        _require_size(source, "checkpointed keys", len(chosen.roots), advice)
+    return Design(source, written, cluster, members, len(selected))
 
 
 def _select(source: str, cluster: Cluster, names: Iterable[str]) -> Sequence[Resource]:

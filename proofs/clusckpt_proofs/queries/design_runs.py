@@ -1,100 +1,260 @@
-"""A run in the names of a design: as text, and as a trace of the reference model."""
+"""Turn a run of a part into a run of its design: for the check, as text, and as a trace."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import accumulate, product
+from operator import attrgetter
 
-import msgspec
+from msgspec.structs import replace
 
+from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.oracle.common import Policy
 from clusckpt.oracle.decision import BudgetedLines, decide
-from clusckpt_model.initial import registry_checkpoint
-from clusckpt_model.names import fold, join_path, parse_path
+from clusckpt_model.names import Folded, fold, join_path, parse_path
 from clusckpt_model.rules import rulebook
 from clusckpt_proofs.queries.bounded import FiniteRun
-from clusckpt_proofs.queries.design import Design, overlapping
+from clusckpt_proofs.queries.design import Design, Member, Part, folded_path
 from clusckpt_proofs.queries.design_system import HOSTS
+from clusckpt_proofs.queries.formulas import normalized, opened
+from clusckpt_proofs.queries.names import names_in
+from clusckpt_proofs.queries.query import Query
 from clusckpt_proofs.queries.replay import StartedCluster, violating_trace
-from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
+from clusckpt_proofs.queries.whole_design import Element, WholeDesign
+from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.trace import Header, Trace
 from clusckpt_spec.formats.values import WrittenTree
 from clusckpt_spec.system.actions.restore import replicates
+from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.terms import Term
 
-
-def with_names(lines: Iterable[str], run: FiniteRun, design: Design) -> Iterator[str]:
-    """Replace the generic names `N1`, `R1` and `K1` in the description of a run."""
-    design = design.parts[run.program.scope.resource]
-    resources = [member.name for member in design.members]
-    names = {
-        f"{prefix}{number}": name
-        for prefix, own in (("N", design.nodes), ("R", resources), ("K", _key_paths(run, design)))
-        for number, name in enumerate(own, 1)
-    }
-    # As in the formula, `possible` means that the node can host the resource.
-    only_written = {
-        f"possible(R{resource}, N{node})"
-        for resource, row in enumerate(run.predicates[HOSTS], 1)
-        for node, can_host in enumerate(row, 1)
-        if not can_host and replicates(run.program.reading)
-    }
-    return (
-        re.sub(r"\b[NRK]\d+\b", lambda match: names[match[0]], line)
-        for line in lines
-        if line.strip() not in only_written
-    )
+_SORTS = {action.name: [sort for _, sort in action.parameters] for action in CHECKPOINTS.actions}
 
 
-def design_trace(
-    run: FiniteRun, design: Design, formula: Term, title: str, *, is_step: bool
-) -> Trace | None:
-    """Return the run as a trace of the design, if that violates the formula too."""
-    tables, scope = run.tables(run.start), run.program.scope
-    design = design.parts[scope.resource]
-    pairs = product(range(scope.resource), range(scope.node))
-    cluster = _DesignCluster(
-        title,
-        scope.node,
-        scope.resource,
-        _key_paths(run, design),
-        scope.data - 1,
-        run.program.reading,
-        frozenset((r, n) for r, n in pairs if not tables["possible"][r][n]),
-        owners=tables["owner"],
-        registry=tables["registry"],
-        design=design,
-    )
-    trace = violating_trace(cluster, run, formula, title, is_step=is_step)
-    if trace and design.is_fixed and design.cluster:
-        return _on_whole_design(trace, design.cluster, design, run)
-    return trace
+class DesignRun:
+    """A run of a part. In the design, it needs further steps, such as the start of a dependency."""
+
+    def __init__(
+        self, design: Design, part: Part, run: FiniteRun, excluded: Collection[str]
+    ) -> None:
+        """Prepare the start of the run on the whole design."""
+        self._design, self._part, self._run = design, part, run
+        self._tables, self._keys = run.tables(run.start), _key_paths(run, part.roots)
+        self._elements: dict[str, Sequence[Element]] = {
+            "node": [*map(fold, part.nodes)],
+            "resource": [fold(member.name) for member in part.members],
+            "key": [*map(folded_path, self._keys)],
+            "data": range(run.program.scope.data),
+            "status": range(run.program.size("status")),
+        }
+        data = {
+            (node, key): number
+            for node, tree in zip(self._elements["node"], self._tables["registry"], strict=True)
+            for key, number in zip(self._elements["key"], tree, strict=True)
+        }
+        self._whole = WholeDesign(self._cluster, run.program.reading, excluded, data)
+        self._further: list[list[str]] = []
+
+    @cached_property
+    def _cluster(self) -> Cluster:
+        """The file, with the run's choice for each owner that the file leaves open."""
+        design, part, tables = self._design, self._part, self._tables
+        rows = zip(part.members, tables["owner"], tables["possible"], strict=True)
+        owners, chosen = {}, dict[str, list[str]]()
+        for member, owner, possible in rows:
+            owners[member.group] = part.nodes[owner]
+            chosen.setdefault(member.group, []).extend(
+                node for node, is_possible in zip(part.nodes, possible, strict=True) if is_possible
+            )
+        for member in design.members:
+            targets = (node for node in design.nodes if member.targets.may_include(fold(node)))
+            owners.setdefault(member.group, next(targets, design.nodes[0]))
+
+        def completed(resource: Resource) -> Resource:
+            member = design.by_name[fold(resource.name)]
+            more = () if member.owners.known else chosen.get(member.group, design.nodes)
+            nodes = [n for n in design.nodes if n in more or fold(n) in member.owners.at_least]
+            return replace(resource, possible_owners=tuple(nodes), not_known=())
+
+        return replace(
+            design.cluster,
+            groups=tuple(
+                replace(g, owner=g.owner or owners.get(g.name)) for g in design.cluster.groups
+            ),
+            resources=tuple(map(completed, design.cluster.resources)),
+            not_known=(),
+        )
+
+    def refutes(self, query: Query, written: Term) -> bool:
+        """Replay the run on the whole design, and return whether it violates the formula."""
+        for action, numbers in self._run.steps:
+            arguments = [self._elements[s][n] for s, n in zip(_SORTS[action], numbers, strict=True)]
+            self._further.append([])
+            if _SORTS[action][:1] == ["resource"]:
+                self._prepare(action, *arguments)
+            if not self._whole.take(action, *arguments):
+                return False
+        self._further.append([])
+        if self._violates(query, written):
+            return True
+        self._vacate(self._design.named(names_in(written), "node"))
+        return bool(self._further[-1]) and self._violates(query, written)
+
+    def _vacate(self, nodes: Collection[str]) -> None:
+        """Move all other groups off some nodes, for a question such as "can all leave N4?"."""
+        owners = {group.name: fold(group.owner or "") for group in self._cluster.groups}
+        inside, left = {member.group for member in self._part.members}, {*map(fold, nodes)}
+        targets = [node for node in self._design.nodes if node not in nodes]
+        for member in sorted(self._design.members, key=attrgetter("group")):
+            if member.group not in inside and owners[member.group] in left:
+                any(self._try(move, member, n) for n in targets for move in ("move", "failover"))
+
+    def _violates(self, query: Query, written: Term) -> bool:
+        design, elements = self._design, self._elements
+        names = {
+            name.term.decl().name(): (folded_path if name.sort == "key" else fold)(
+                design.meanings(name)[0]
+            )
+            for name in names_in(written)
+        }
+        selected = {fold(member.name) for member in design.members[: design.selected]}
+        choices = elements | {"resource": [r for r in elements["resource"] if r in selected]}
+        constants, body = opened(written) if query.variables else ([], written)
+        parameters = {c.decl().name(): choices[c.sort().name().lower()] for c in constants}
+        likely = {sort.capitalize(): chosen for sort, chosen in elements.items()}
+        return self._whole.violates(
+            normalized(body), names, parameters, likely, is_step=query.is_step
+        )
+
+    def _prepare(self, action: str, name: Folded, *rest: Element) -> None:
+        """Take the steps that an action needs of the resources and roots outside the part."""
+        design, inside = self._design, self._elements["resource"]
+        member = design.by_name[name]
+        mates = [
+            m for m in design.members if m.group == member.group and fold(m.name) not in inside
+        ]
+        mates.sort(key=lambda mate: len(mate.needs))
+        dependents = [mate for mate in reversed(mates) if name in mate.needs]
+        if action in {"begin_online", "complete_online"}:
+            for provider in (mate for mate in mates if fold(mate.name) in member.needs):
+                self._try("begin_online", provider)
+                self._try_for_roots("restore", provider)
+                self._try("complete_online", provider)
+        if action in {"move", "failover", "begin_offline", "delete"}:
+            for mate in reversed(mates) if rest else dependents:
+                self._try("begin_offline", mate)
+                self._try_for_roots("save", mate)
+                self._try("complete_offline", mate)
+        for mate in mates if action in {"move", "failover"} else dependents * (action == "delete"):
+            self._try(action, mate, *(n for n in design.nodes if fold(n) in rest))
+        if action in {"complete_online", "complete_offline"}:
+            self._try_for_roots("restore" if action == "complete_online" else "save", member)
+
+    def _try_for_roots(self, action: str, member: Member) -> None:
+        is_inside = fold(member.name) in self._elements["resource"]
+        for root in member.roots:
+            if not (is_inside and root in self._part.roots):
+                self._try(action, member, root)
+
+    def _try(self, action: str, member: Member, *rest: str) -> bool:
+        convert = folded_path if "key" in _SORTS[action] else fold
+        if is_taken := self._whole.take(action, fold(member.name), *map(convert, rest)):
+            self._further[-1].append(f"{action}({', '.join((member.name, *rest))})")
+        return is_taken
+
+    def with_names(self, lines: Iterable[str]) -> Iterator[str]:
+        """Replace the names `N1`, `R1` and `K1` in a description, and add the further steps."""
+        resources = [member.name for member in self._part.members]
+        names = {
+            f"{prefix}{number}": name
+            for prefix, known in (("N", self._part.nodes), ("R", resources), ("K", self._keys))
+            for number, name in enumerate(known, 1)
+        }
+        # As in the formula, `possible` means that the node can host the resource.
+        only_written = {
+            f"possible(R{resource}, N{node})"
+            for resource, row in enumerate(self._run.predicates[HOSTS], 1)
+            for node, can_host in enumerate(row, 1)
+            if not can_host and replicates(self._run.program.reading)
+        }
+        further, taken = iter(self._further), 0
+        for line in (line for line in lines if line.strip() not in only_written):
+            text = re.sub(r"\b[NRK]\d+\b", lambda match: names[match[0]], line)
+            if line[0].isdigit():
+                yield from _numbered(steps := next(further, []), taken)
+                taken += len(steps) + 1
+                text = f"{taken}.{text.partition('.')[2]}"
+            yield text
+        yield from _numbered(next(further, []), taken)
+
+    @property
+    def actions(self) -> tuple[str, ...]:
+        """The names of all steps on the whole design."""
+        return tuple(action for action, _ in self._whole.steps)
+
+    def trace(self, formula: Term, title: str, *, is_step: bool) -> Trace | None:
+        """Return the run as a trace of the whole design, if the reference model accepts it."""
+        run, tables, scope = self._run, self._tables, self._run.program.scope
+        pairs = product(range(scope.resource), range(scope.node))
+        small = _PartCluster(
+            title,
+            scope.node,
+            scope.resource,
+            self._keys,
+            scope.data - 1,
+            run.program.reading,
+            frozenset((r, n) for r, n in pairs if not tables["possible"][r][n]),
+            owners=tables["owner"],
+            registry=tables["registry"],
+            part=self._part,
+        )
+        if not (trace := violating_trace(small, run, formula, title, is_step=is_step)):
+            return None
+        header = self._whole_header(trace.header)
+        policy = Policy((rulebook(run.program.reading),), budget=1)
+        has_passed = decide(header, BudgetedLines(trace.lines), policy).has_passed
+        return Trace(header, trace.lines) if has_passed else None
+
+    def _whole_header(self, small: Header) -> Header:
+        """The lines spell each root as the registry has it, so the header has to do the same."""
+        members, paths = self._design.by_name, self._elements["key"]
+        resources = tuple(
+            replace(
+                resource,
+                # A file cannot say that a resource runs nowhere. The run never starts it.
+                possible_owners=resource.possible_owners or None,
+                registry_checkpoints=tuple(
+                    map(RegistryCheckpoint, members[fold(resource.name)].roots)
+                ),
+            )
+            for resource in self._cluster.resources
+        )
+        roots = dict.fromkeys(root for member in members.values() for root in member.roots)
+        registry: dict[str, WrittenTree] = {}
+        for node in self._design.nodes:
+            tree = small.registry.get(node)
+            absent = [
+                p for key, p in zip(self._keys, paths, strict=True) if tree and key not in tree
+            ]
+            present = (r for r in roots if not any(folded_path(r)[: len(p)] == p for p in absent))
+            registry[node] = {root: {} for root in present} | (tree or {})
+        return replace(
+            small, cluster=replace(self._cluster, resources=resources), registry=registry
+        )
 
 
-def _on_whole_design(trace: Trace, whole: Cluster, part: Design, run: FiniteRun) -> Trace | None:
-    """Return the trace of a part with the header of the whole design, if the model accepts that."""
-    owners = {fold(group.name): group.owner for group in trace.header.cluster.groups}
-    groups = tuple(
-        msgspec.structs.replace(group, owner=owners.get(fold(group.name), group.owner))
-        for group in whole.groups
-    )
-    entries = (entry for resource in whole.resources for entry in resource.registry_checkpoints)
-    roots = (join_path(registry_checkpoint(entry, whole.platform).root) for entry in entries)
-    others = {fold(root): root for root in roots if not overlapping([root], part.keys)}
-    empty: WrittenTree = {root: {} for root in others.values()}
-    registry = {node: empty | trace.header.registry.get(node, {}) for node in whole.nodes}
-    cluster = msgspec.structs.replace(whole, groups=groups)
-    header = msgspec.structs.replace(trace.header, cluster=cluster, registry=registry)
-    policy = Policy((rulebook(run.program.reading),), budget=1)
-    has_passed = decide(header, BudgetedLines(trace.lines), policy).has_passed
-    return Trace(header, trace.lines) if has_passed else None
+def _numbered(steps: Sequence[str], taken: int) -> Iterator[str]:
+    """Yield one line for some further steps, such as `3-4. move(Disk, N2), move(IP, N2)`."""
+    if steps:
+        last = f"-{taken + len(steps)}" if steps[1:] else ""
+        yield f"{taken + 1}{last}. {abbreviated_list(steps)}"
 
 
-def _key_paths(run: FiniteRun, design: Design) -> tuple[str, ...]:
+def _key_paths(run: FiniteRun, roots: Sequence[str]) -> tuple[str, ...]:
     """Return the roots, then a path for each other key that fits its place in the forest."""
-    under, paths = run.program.rigid["under"], dict(enumerate(design.keys))
-    taken = {fold(part) for root in design.keys for part in parse_path(root)}
+    under, paths = run.program.rigid["under"], dict(enumerate(roots))
+    taken = {fold(part) for root in roots for part in parse_path(root)}
     outermost_first = sorted(range(len(under)), key=lambda key: -sum(under[key]))
     for key in outermost_first:
         if key not in paths:
@@ -109,36 +269,35 @@ def _key_paths(run: FiniteRun, design: Design) -> tuple[str, ...]:
 
 
 @dataclass(frozen=True, kw_only=True)
-class _DesignCluster(StartedCluster):
-    """A small cluster with the names, groups and checkpoints of a design."""
+class _PartCluster(StartedCluster):
+    """A small cluster with the names, groups and checkpoints of a part."""
 
-    design: Design
+    part: Part
 
     @property
     def node_names(self) -> list[str]:
-        return [*self.design.nodes]
+        return [*self.part.nodes]
 
     @property
     def resource_names(self) -> list[str]:
-        return [member.name for member in self.design.members]
+        return [member.name for member in self.part.members]
 
     @cached_property
     def groups(self) -> list[str]:
-        return [member.group for member in self.design.members]
+        return [member.group for member in self.part.members]
 
     @cached_property
     def header(self) -> Header:
         header = super().header
         resources = tuple(
-            msgspec.structs.replace(
+            replace(
                 resource,
-                # A file cannot say that a resource runs nowhere. The run never starts it.
                 possible_owners=resource.possible_owners or None,
                 registry_checkpoints=tuple(map(RegistryCheckpoint, member.roots)),
             )
-            for resource, member in zip(header.cluster.resources, self.design.members, strict=True)
+            for resource, member in zip(header.cluster.resources, self.part.members, strict=True)
         )
-        cluster = msgspec.structs.replace(
+        cluster = replace(
             header.cluster, groups=tuple(dict.fromkeys(header.cluster.groups)), resources=resources
         )
         # Keys such as `Software` are outside the scope, so no step may have to create them.
@@ -149,4 +308,4 @@ class _DesignCluster(StartedCluster):
             if not any(fold(f"{ancestor}\\").startswith(fold(f"{own}\\")) for own in self.keys)
         }
         registry = {node: {**outer, **tree} for node, tree in header.registry.items()}
-        return msgspec.structs.replace(header, cluster=cluster, registry=registry)
+        return replace(header, cluster=cluster, registry=registry)

@@ -1,67 +1,67 @@
-"""A design as axioms and initial states of the transition system.
+"""A design as axioms and initial states of the transition system: for a proof, and for a search.
 
-A proof has exactly the nodes of the design, and names the selected resources. Any number of other
-resources can act too, restricted only by where the file lets their keys be written. Keys and data
-stay unbounded, so a proof covers every registry. The system moves resources one at a time and has
-no dependencies, which allows more than a cluster does: a proof is still valid, and
-`search_constraints` keeps such runs out of counterexamples.
+A proof has exactly the nodes of the design. Resources, keys and data stay unbounded, and tables say
+what is true of each. The system moves resources one at a time and has no dependencies, which allows
+more than a cluster does. A proof is still valid, and `SearchFacts` keeps such runs out of
+counterexamples.
 
 If the reading replicates copies, `possible` is a resource's own list of possible owners, because
 its copies reach them all. A separate predicate then says where it can run.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
-from functools import reduce
+from functools import cached_property
 from itertools import combinations, permutations, product
-from typing import Final
+from typing import Final, TypeVar
 
 import z3
 from z3 import And, ForAll, If, Implies, Not, Or
 
-from clusckpt.design.collisions.hosts import (
-    ANYWHERE,
-    NO_NODES,
-    Hosts,
-    Reach,
-    combined_reach,
-    common_hosts,
-)
+from clusckpt.design.collisions.hosts import NO_NODES, Hosts
 from clusckpt_model.names import Folded, fold, lies_under
 from clusckpt_proofs.queries.bounded import Constraints
-from clusckpt_proofs.queries.design import Design, Member, folded_path, overlapping
+from clusckpt_proofs.queries.design import Design, Member, Part, folded_path
 from clusckpt_proofs.queries.formulas import opened
-from clusckpt_proofs.queries.names import Name, names_in
+from clusckpt_proofs.queries.names import names_in
+from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.restore import replicates
 from clusckpt_spec.system.checkpoints import axioms, initial
-from clusckpt_spec.system.clause import Action, Claim, Transition
+from clusckpt_spec.system.clause import Action, Claim, Transition, invariant
 from clusckpt_spec.system.invariants.instances import alone_means_apart
 from clusckpt_spec.system.invariants.well_formedness import hosted_by_active_possible_owner
 from clusckpt_spec.system.state import State, exists, online, pending, running, stopping
-from clusckpt_spec.system.symbols import DELETED, bound
+from clusckpt_spec.system.symbols import DELETED, bound, unbounded
 from clusckpt_spec.system.system import Specification
 from clusckpt_spec.system.terms import Term
 
 HOSTS: Final = "design_hosts"
-_SELECTED: Final = "design_selected"
+_SELECTED: Final = z3.Function("design_selected", unbounded().resource, z3.BoolSort())
+FIRST_OWNER: Final = z3.Function("design_first_owner", unbounded().resource, unbounded().node)
+
+NUMBER: Final = z3.Function("design_number", unbounded().resource, z3.IntSort())
+"""The position of a resource among the members. One that the file does not list has any other."""
+
+NEAREST_ROOT: Final = z3.Function("design_nearest_root", unbounded().key, z3.IntSort())
+"""The position of the deepest root at or above a key, or -1."""
+
+IS_ROOT: Final = z3.Function("design_is_root", unbounded().key, z3.BoolSort())
+
+_Value = TypeVar("_Value", bound=Hashable)
 
 
-def with_design(specification: Specification, design: Design) -> Specification:
-    """Return the specification of one design.
-
-    Its initial states are reachable by `add_checkpoint`, so the invariants still hold.
-    """
-    return replace(
-        with_hosts(specification),
-        axioms=lambda s: {**_axioms(s), "design": And(*_Terms(s, design).structure())},
-        initial=lambda s: {**_initial(s), "placement": And(*_Terms(s, design).placement())},
-    )
+@invariant(RuleID.MOVE_GROUP, r="resource")
+def stays_on_its_hosts(s: State, r: Term) -> Claim:
+    """A resource is on a node that can host it, unless it has never moved."""
+    return Claim({}, Or(_hosts(s, r, s.owner(r)), s.owner(r) == FIRST_OWNER(r)))
 
 
-def with_hosts(specification: Specification) -> Specification:
-    """Return the specification in which a possible owner may be unable to host a resource.
+def for_designs(specification: Specification) -> Specification:
+    """Return the specification in which checkpoints exist at the start, and groups limit moves.
 
-    `test_query_design.py` proves that the invariants stay inductive.
+    `test_query_design.py` proves that the invariants hold initially, and stay inductive.
     """
 
     def apart(s: State, r: Term, q: Term, i: Term, j: Term, n: Term) -> Claim:
@@ -79,231 +79,279 @@ def with_hosts(specification: Specification) -> Specification:
     return replace(
         specification,
         axioms=_axioms,
+        initial=_initial,
         actions=tuple(map(_only_on_hosts, specification.actions)),
         invariants=tuple(
             replace(entry, clause=clauses.get(entry.name, entry.clause))
-            for entry in specification.invariants
+            for entry in (*specification.invariants, stays_on_its_hosts)
         ),
     )
 
 
-def for_design(formula: Term, s: State, design: Design, *, has_parameters: bool) -> Term:
-    """Return a formula in which `possible` means hosts, and the parameters are selected resources.
+class DesignTerms:
+    """The constants for a part of a design, and what the file says about them."""
 
-    If a query has parameters, the outermost quantifier of its formula binds them.
+    def __init__(self, s: State, design: Design, part: Part) -> None:
+        """Declare the constants. Each has its number in its name."""
+        self.s, self.design, self.part = s, design, part
+        self._replicates = replicates(s.reading)
+        self._numbers: dict[str, dict[Folded, int]] = defaultdict(dict)
+        self.nodes = {fold(node): self._constant("node", node) for node in part.nodes}
+        self.resources = {m: self._constant("resource", m.name) for m in part.members}
+        self.keys = {key: self._constant("key", key) for key in part.roots}
+
+    def _constant(self, sort: str, name: str) -> Term:
+        numbers = self._numbers[sort]
+        number = numbers.setdefault(fold(name), len(numbers))
+        return z3.Const(f"design_{sort}_{number}", self.s.sorts.named(sort))
+
+    def translated(self, formula: Term, *, has_parameters: bool) -> Term:
+        """Return a formula in which `possible` means hosts, and parameters are selected resources.
+
+        If a query has parameters, the outermost quantifier of its formula binds them. A name that
+        is not in the part gets a number that no element of the part has.
+        """
+        s, design = self.s, self.design
+        for name in sorted(names_in(formula)):
+            constant = self._constant(name.sort, design.meanings(name)[0])
+            formula = z3.substitute(formula, (name.term, constant))
+        if self._replicates:
+            r, n = z3.Var(0, s.sorts.resource), z3.Var(1, s.sorts.node)
+            formula = z3.substitute_funs(formula, (s.possible, _hosts(s, r, n)))
+        has_others = len(design.members) > design.selected or design.has_unlisted_resources
+        if not (has_parameters and has_others):
+            return formula
+        parameters, body = opened(formula)
+        selected = [_SELECTED(r) for r in parameters if r.sort() == s.sorts.resource]
+        return ForAll(parameters, Implies(And(selected), body))
+
+    def _where(self, hosts: Hosts, owners: Hosts, r: Term, n: Term) -> Term:
+        """Return the bounds on whether a node can host a resource, and is a possible owner."""
+        s, can_host = self.s, _hosts(self.s, r, n)
+        facts = [Implies(can_host, self._among(n, hosts.at_most))]
+        if self._replicates:
+            facts.append(Implies(s.possible(r, n), self._among(n, owners.at_most)))
+            facts.append(Implies(self._among(n, owners.at_least), s.possible(r, n)))
+        return And(*facts, Implies(self._among(n, hosts.at_least), can_host))
+
+    def _same_hosts(self, r: Term, q: Term, n: Term) -> Term:
+        """The members of a group can run on the same nodes, except where the group starts."""
+        return Or(n == FIRST_OWNER(r), _hosts(self.s, r, n) == _hosts(self.s, q, n))
+
+    def _among(self, n: Term, names: Iterable[Folded] | None) -> Term:
+        """Node `n` has one of some names. None means any."""
+        return _one_of(n, (t for name, t in self.nodes.items() if names is None or name in names))
+
+
+def _first_owners(member: Member) -> frozenset[Folded] | None:
+    if member.owner:
+        return NO_NODES | {fold(member.owner)}
+    return None if member.targets.nowhere else member.targets.at_most
+
+
+class ProofFacts(DesignTerms):
+    """A whole design as tables, which say what is true of any resource or key that a proof meets.
+
+    For example, `alone(r)` holds exactly if `NUMBER(r)` is 0, 1 or 4. A constant for each resource
+    would say the same, but Z3 would then instantiate every invariant for all their combinations.
+    The tables do not say that any resource or key exists. Only those of the part are known to.
+
+    The roots are numbered in sorted order, so those at or below one root are an interval.
     """
-    if names := sorted(names_in(formula)):
-        terms = _Terms(s, design)
-        formula = z3.substitute(formula, *((name.term, terms.named(name)) for name in names))
-    has_parameters &= not design.is_summary
-    if replicates(s.reading):
-        r, n = z3.Var(0, s.sorts.resource), z3.Var(1, s.sorts.node)
-        formula = z3.substitute_funs(formula, (s.possible, _hosts(s, r, n)))
-    if not (has_parameters and (design.has_unselected or design.has_unlisted_resources)):
-        return formula
-    parameters, body = opened(formula)
-    selected = [_selected(s, r) for r in parameters if r.sort() == s.sorts.resource]
-    return ForAll(parameters, Implies(And(selected), body))
+
+    def _hosts_of(self, member: Member) -> Hosts:
+        """A resource that the file does not list can keep a group off any node."""
+        is_open = self.design.has_unlisted_resources
+        return replace(member.hosts, at_least=NO_NODES) if is_open else member.hosts
+
+    @cached_property
+    def roots(self) -> list[str]:
+        """Every key that is or may be a root, in the order of `NEAREST_ROOT`."""
+        every = (root for m in self.design.members for root in (*m.roots, *m.doubtful_roots))
+        spellings = {folded_path(root): root for root in reversed([*every])}
+        return [spellings[path] for path in sorted(spellings)]
+
+    def _position(self, root: str) -> int:
+        return bisect_left(self.roots, folded_path(root), key=folded_path)
+
+    def _last_below(self, root: str) -> int:
+        *parent, name = folded_path(root)
+        return bisect_left(self.roots, (*parent, f"{name}\0"), key=folded_path) - 1
+
+    def classes(self, r: Term, of: Callable[[Member], _Value]) -> Iterator[tuple[Term, _Value]]:
+        """Yield each value that a function has, with the condition that resource `r` has it."""
+        numbers = defaultdict(list)
+        for number, member in enumerate(self.design.members):
+            numbers[of(member)].append(number)
+        return ((_one_of(NUMBER(r), chosen), value) for value, chosen in numbers.items())
+
+    @cached_property
+    def axioms(self) -> list[Term]:
+        """The tables, and the places of the part's constants in them."""
+        (n,) = bound(self.s, "node", "n")
+        numbers = {member.name: number for number, member in enumerate(self.design.members)}
+        return [
+            ForAll([n], _one_of(n, self.nodes.values())),
+            *(first != second for first, second in combinations(self.nodes.values(), 2)),
+            *(NUMBER(r) == numbers[member.name] for member, r in self.resources.items()),
+            *(And(IS_ROOT(k), NEAREST_ROOT(k) == self._position(p)) for p, k in self.keys.items()),
+            *self._of_resources(),
+            *self._of_keys(),
+        ]
+
+    @cached_property
+    def groups_are_together(self) -> Term:
+        """True of every state of a cluster, but not between the single moves of the system."""
+        s, (r, q) = self.s, bound(self.s, "resource", "r q")
+        return ForAll([r, q], Implies(self._are_mates(r, q), s.owner(r) == s.owner(q)))
+
+    def has_first_root(self, r: Term) -> Term:
+        """Return that the first root of a resource exists, if it has any."""
+        k = z3.FreshConst(self.s.sorts.key)
+        return And(
+            [
+                Implies(has, And(IS_ROOT(k), NEAREST_ROOT(k) == self._position(roots[0])))
+                for has, roots in self.classes(r, lambda member: member.roots[:1])
+                if roots
+            ]
+        )
+
+    def _are_mates(self, r: Term, q: Term) -> Term:
+        pairs = zip(*(self.classes(x, lambda member: member.group) for x in (r, q)), strict=True)
+        return _any(And(has_r, has_q) for (has_r, _), (has_q, _) in pairs)
+
+    def _of_resources(self) -> Iterator[Term]:
+        s, design = self.s, self.design
+        (n,), (r, q) = bound(s, "node", "n"), bound(s, "resource", "r q")
+        is_listed = And(NUMBER(r) >= 0, NUMBER(r) < len(design.members))
+        yield ForAll([r], Or(is_listed, design.has_unlisted_resources))
+        yield ForAll([r, q], Implies(And(is_listed, NUMBER(r) == NUMBER(q)), r == q))
+        yield ForAll([r], _SELECTED(r) == And(NUMBER(r) >= 0, NUMBER(r) < design.selected))
+        places = self.classes(r, lambda member: (self._hosts_of(member), member.owners))
+        yield ForAll([r, n], And([Implies(has, self._where(*own, r, n)) for has, own in places]))
+        for has, nodes in self.classes(r, _first_owners):
+            yield ForAll([r], Implies(has, self._among(FIRST_OWNER(r), nodes)))
+        for has, is_alone in self.classes(
+            r, lambda m: design.is_alone(m, replicates=self._replicates)
+        ):
+            yield from (
+                [] if is_alone is None else [ForAll([r], Implies(has, s.alone(r) == is_alone))]
+            )
+        if not all(self._hosts_of(member).known for member in design.members):
+            yield ForAll([r, q, n], Implies(self._are_mates(r, q), self._same_hosts(r, q, n)))
+
+    def _of_keys(self) -> Iterator[Term]:
+        s, (r,), (p, k) = self.s, bound(self.s, "resource", "r"), bound(self.s, "key", "p k")
+        above, below = NEAREST_ROOT(p), NEAREST_ROOT(k)
+        yield ForAll([k], And(below >= If(IS_ROOT(k), 0, -1), below < len(self.roots)))
+        yield ForAll([p, k], Implies(And(IS_ROOT(p), IS_ROOT(k), above == below), p == k))
+        ends = (
+            (n, last) for n, root in enumerate(self.roots) if (last := self._last_below(root)) > n
+        )
+        is_inside = Or(
+            above == below, *(And(above == n, n < below, below <= last) for n, last in ends)
+        )
+        yield ForAll([p, k], Implies(And(s.under(p, k), above >= 0), is_inside))
+        yield ForAll([p, k], Implies(And(IS_ROOT(p), is_inside), s.under(p, k)))
+        yield ForAll([p, k], Implies(And(s.under(p, k), IS_ROOT(k), above == below), p == k))
+        facts = []
+        lists = self.classes(r, lambda m: (m.roots, m.doubtful_roots, m.has_unlisted_roots))
+        for has, (known, doubtful, is_open) in lists:
+            roots = doubtful or known
+            listed = And(IS_ROOT(k), _one_of(below, map(self._position, roots)))
+            covered = _any(
+                And(self._position(root) <= below, below <= self._last_below(root))
+                for root in roots
+            )
+            for term, table in ((s.claims(r, k), listed), (s.covers(r, k), covered)):
+                facts += [] if is_open else [Implies(And(has, term), table)]
+                facts += [] if doubtful else [Implies(And(has, table), term)]
+        yield ForAll([r, k], And(facts))
 
 
-def search_constraints(s: State, t: State, part: Design) -> Constraints:
-    """Return the conditions under which a run of a part is a run of its design."""
-    # A counterexample must not rest on checkpoints that the file does not list.
-    others = (replace(o, doubtful_roots=(), has_unlisted_roots=False) for o in part.others)
-    terms = _Terms(s, replace(part, others=tuple(others), has_unlisted_resources=False))
-    (k,) = bound(s, "key", "k")
-    mates = list(terms.mates())
-    at_rest = (
-        Or(s.owner(r) == s.owner(q), Not(Or(running(s, r), running(s, q)))) for r, q in mates
-    )
-    # An unnamed key above a root would have no path to print.
-    named_above = (
-        ForAll([k], Implies(s.under(k, key), _one_of(k, terms.keys.values())))
-        for key in terms.keys.values()
-    )
-    return Constraints(
-        {
-            str(term): number
-            for named in (terms.nodes.values(), terms.resources.values(), terms.keys.values())
-            for number, term in enumerate(named)
-        },
-        always=(*at_rest, *named_above),
-        at_start=tuple(terms.placement()),
-        at_end=tuple(s.owner(r) == s.owner(q) for r, q in mates),
-        each_step=tuple(terms.group_steps(t)),
-        axioms=tuple(terms.structure()),
-        predicates={HOSTS: ("resource", "node"), _SELECTED: ("resource",)},
-    )
+class SearchFacts(DesignTerms):
+    """A part of a design as a finite cluster of its own."""
 
+    def constraints(self, t: State) -> Constraints:
+        """Return what makes a run of the part likely to be a run of the design."""
+        s, mates = self.s, [*self._mates()]
+        return Constraints(
+            {
+                f"design_{sort}_{number}": number
+                for sort, numbers in self._numbers.items()
+                for number in numbers.values()
+            },
+            always=tuple(
+                Or(s.owner(r) == s.owner(q), Not(Or(running(s, r), running(s, q))))
+                for r, q in mates
+            ),
+            at_start=tuple(self._start()),
+            at_end=tuple(s.owner(r) == s.owner(q) for r, q in mates),
+            each_step=tuple(self._group_steps(t)),
+            axioms=tuple(self._structure()),
+            predicates={HOSTS: ("resource", "node"), _SELECTED.name(): ("resource",)},
+        )
 
-class _Terms:
-    """The constants of a design, and what the file says about them."""
-
-    def __init__(self, s: State, design: Design) -> None:
-        def constant(sort: str, number: int) -> Term:
-            return z3.Const(f"design_{sort}_{number}", s.sorts.named(sort))
-
-        self.s, self.design = s, design
-        self.nodes = {fold(node): constant("node", i) for i, node in enumerate(design.nodes)}
-        self.resources = {m: constant("resource", i) for i, m in enumerate(design.members)}
-        self.keys = {key: constant("key", i) for i, key in enumerate(design.keys)}
-
-    def named(self, name: Name) -> Term:
-        constants = {
-            "node": self.nodes,
-            "resource": {fold(member.name): term for member, term in self.resources.items()},
-            "key": {fold(key): term for key, term in self.keys.items()},
-        }
-        return constants[name.sort][fold(name.text)]
-
-    def structure(self) -> Iterator[Term]:
-        s, design, keys = self.s, self.design, self.keys
-        (n,), (r,), (k,) = bound(s, "node", "n"), bound(s, "resource", "r"), bound(s, "key", "k")
-        named = [*self.resources.values()]
-        yield ForAll([n], _one_of(n, self.nodes.values()))
-        yield ForAll([r], _selected(s, r) == _one_of(r, named[: design.selected]))
-        yield from self._others() if design.is_partial else [ForAll([r], _one_of(r, named))]
-        for terms in (self.nodes.values(), named, keys.values()):
-            yield from (first != second for first, second in combinations(terms, 2))
+    def _structure(self) -> Iterator[Term]:
+        s, keys, design = self.s, self.keys, self.design
+        (n,), (k,) = bound(s, "node", "n"), bound(s, "key", "k")
         for above, below in product(keys, repeat=2):
             is_under = lies_under(folded_path(above), folded_path(below))
             yield s.under(keys[above], keys[below]) == is_under
-        for member, resource in self.resources.items():
-            own = [keys[root] for root in member.roots]
-            yield ForAll([k], s.claims(resource, k) == _one_of(k, own))
-            yield ForAll([k], s.covers(resource, k) == _any(s.under(root, k) for root in own))
-            yield ForAll([n], And(*self._where(member, n)))
-        for member in design.members:
-            yield from self._alone(member)
-        yield from self._of_every_resource() if design.has_no_collision else ()
-
-    def _of_every_resource(self) -> Iterator[Term]:
-        s = self.s
-        (r,), (p, q) = bound(s, "resource", "r"), bound(s, "key", "p q")
-        yield ForAll([r], s.alone(r))
-        if not any(member.has_nested_roots for member in self.design.everyone):
-            yield ForAll(
-                [r, p, q], Implies(And(s.claims(r, p), s.claims(r, q), s.under(p, q)), p == q)
+        # An unnamed key above a root would have no path to print.
+        for key in keys.values():
+            yield ForAll([k], Implies(s.under(k, key), _one_of(k, keys.values())))
+        selected = {member.name for member in design.members[: design.selected]}
+        for member, r in self.resources.items():
+            roots = [keys[root] for root in member.roots]
+            yield _SELECTED(r) == (member.name in selected)
+            yield ForAll([k], s.claims(r, k) == _one_of(k, roots))
+            yield ForAll([k], s.covers(r, k) == _any(s.under(root, k) for root in roots))
+            yield ForAll([n], self._where(member.hosts, member.owners, r, n))
+            is_alone = design.is_alone(
+                design.by_name[fold(member.name)], replicates=self._replicates
             )
+            yield from [] if is_alone is None else [s.alone(r) == is_alone]
+        yield from (ForAll([n], self._same_hosts(r, q, n)) for r, q in self._mates())
 
-    def placement(self) -> Iterator[Term]:
+    def _start(self) -> Iterator[Term]:
         s = self.s
         for member, r in self.resources.items():
-            if member.owner:
-                yield s.owner(r) == self.nodes[fold(member.owner)]
-            elif not member.targets.nowhere:
-                yield self._among(s.owner(r), member.targets.at_most)
-        yield from (s.owner(first) == s.owner(second) for first, second in self.mates())
+            yield self._among(s.owner(r), _first_owners(member))
+        yield from (s.owner(r) == s.owner(q) for r, q in self._mates())
+        # The roots that the part leaves out exist on their owners too, and so do their ancestors.
+        for (key, k), (node, n) in product(self.keys.items(), self.nodes.items()):
+            if any(
+                lies_under(folded_path(key), folded_path(root))
+                for member in self.design.members
+                if fold(member.owner or node) == node
+                for root in member.roots
+            ):
+                yield exists(s, n, k)
 
-    def mates(self) -> Iterator[tuple[Term, Term]]:
+    def _mates(self) -> Iterator[tuple[Term, Term]]:
         for first, second in combinations(self.resources, 2):
             if first.group == second.group:
                 yield self.resources[first], self.resources[second]
 
-    def group_steps(self, t: State) -> Iterator[Term]:
+    def _group_steps(self, t: State) -> Iterator[Term]:
         """Yield what groups and dependencies require of a step to the state `t`."""
         s = self.s
-        for r, q in self.mates():
+        for member, r in self.resources.items():
+            # A group cannot return to a first owner that only some of its members can run on.
+            yield Implies(t.owner(r) != s.owner(r), self._among(t.owner(r), member.targets.at_most))
+        for r, q in self._mates():
             # Members move in order and each follows the last, so none can leave and return alone.
             yield Implies(t.owner(r) != s.owner(r), s.owner(r) == s.owner(q))
             yield Implies(t.owner(q) != s.owner(q), t.owner(q) == t.owner(r))
-        for member, r in self.resources.items():
-            # A group cannot return to a first owner that only some of its members can run on.
-            can_move = Or(self._among(t.owner(r), member.targets.at_most), s.status(r) == DELETED)
-            yield Implies(t.owner(r) != s.owner(r), can_move)
+            moves = (t.owner(x) != s.owner(x) for x in self.resources.values())
+            yield Or(s.owner(r) == s.owner(q), *moves)
         for (member, r), (provider, q) in permutations(self.resources.items(), 2):
             if fold(provider.name) in member.needs:
                 yield Implies(And(pending(t, r), Not(pending(s, r))), running(s, q))
                 yield Implies(And(online(t, r), Not(online(s, r))), online(s, q))
                 yield Implies(And(stopping(t, q), online(s, q)), Not(online(s, r)))
                 yield Implies(t.status(q) == DELETED, t.status(r) == DELETED)
-
-    def _where(self, member: Member, n: Term) -> Iterator[Term]:
-        """Yield the bounds on whether a node can host a member, and is a possible owner of it."""
-        s, r = self.s, self.resources[member]
-        hosts, reach = _hosts(s, r, n), self._reach(member)
-        for term, nodes in ((hosts, reach.hosts), (s.possible(r, n), reach.written)):
-            yield Implies(term, self._among(n, nodes.at_most))
-        # A resource that the file does not list can keep a group off any node.
-        can_move = []
-        if not self.design.has_unlisted_resources:
-            yield Implies(self._among(n, reach.hosts.at_least), hosts)
-            others = (other.owners for other in self.design.others if other.group == member.group)
-            everywhere = Hosts(frozenset(self.nodes), None)
-            can_move = [self._among(n, reduce(common_hosts, others, everywhere).at_least)]
-        mates = [q for mate, q in self.resources.items() if mate.group == member.group]
-        if replicates(s.reading):
-            yield Implies(self._among(n, member.owners.at_least), s.possible(r, n))
-            yield from (
-                Implies(And(allowed, *(s.possible(q, n) for q in mates)), hosts)
-                for allowed in can_move
-            )
-        is_first_owner = self._among(n, NO_NODES | {fold(member.owner or "")})
-        yield Or(is_first_owner, And([hosts == _hosts(s, q, n) for q in mates]))
-
-    def _alone(self, member: Member) -> Iterator[Term]:
-        """Yield that a member is alone if it has no conflict, and not if it certainly has one."""
-        s, r = self.s, self.resources[member]
-        named = [
-            _meet(s, r, q, n)
-            for other, q in self.resources.items()
-            if other != member and overlapping(member.roots, other.roots)
-            for n in self.nodes.values()
-        ]
-        certain = combined_reach(
-            self._reach(other)
-            for other in self.design.others
-            if not other.doubtful_roots and overlapping(member.roots, other.roots)
-        )
-        possible = self._reach_of_others(member.roots)
-
-        def meets(hosts: Iterable[Folded] | None, written: Iterable[Folded] | None) -> Term:
-            return _any(
-                (
-                    *named,
-                    *(_hosts(s, r, n) for n in self._constants(written)),
-                    *(s.possible(r, n) for n in self._constants(hosts)),
-                )
-            )
-
-        if not self.design.has_unlisted_resources:
-            yield Implies(s.alone(r), Not(meets(certain.hosts.at_least, certain.written.at_least)))
-        yield Or(s.alone(r), meets(possible.hosts.at_most, possible.written.at_most))
-
-    def _others(self) -> Iterator[Term]:
-        """Yield the nodes on which other resources can write each named root, and any key."""
-        s, design = self.s, self.design
-        if design.has_unlisted_resources:
-            return
-        (n,), (r,), (k,) = bound(s, "node", "n"), bound(s, "resource", "r"), bound(s, "key", "k")
-        writes = And(Not(_one_of(r, self.resources.values())), s.covers(r, k))
-        with_roots = (other for other in design.others if other.roots or other.has_unlisted_roots)
-        for premise, reach in (
-            (writes, combined_reach(map(self._reach, with_roots))),
-            *(
-                (And(writes, s.under(self.keys[root], k)), self._reach_of_others([root]))
-                for root in design.roots
-            ),
-        ):
-            hosts = Implies(_hosts(s, r, n), self._among(n, reach.hosts.at_most))
-            written = Implies(s.possible(r, n), self._among(n, reach.written.at_most))
-            yield ForAll([r, k, n], Implies(premise, And(hosts, written)))
-
-    def _reach_of_others(self, roots: Iterable[str]) -> Reach:
-        if roots and self.design.has_unlisted_resources:
-            return ANYWHERE
-        others = self.design.others
-        return combined_reach(self._reach(other) for other in others if other.may_overlap(roots))
-
-    def _reach(self, member: Member) -> Reach:
-        return Reach(member.hosts, member.owners if replicates(self.s.reading) else member.hosts)
-
-    def _constants(self, names: Iterable[Folded] | None) -> list[Term]:
-        """Return the constants of some nodes. None means all."""
-        return [term for name, term in self.nodes.items() if names is None or name in names]
-
-    def _among(self, n: Term, names: Iterable[Folded] | None) -> Term:
-        return _one_of(n, self._constants(names))
 
 
 def _hosts(s: State, r: Term, n: Term) -> Term:
@@ -312,10 +360,6 @@ def _hosts(s: State, r: Term, n: Term) -> Term:
         return s.possible(r, n)
     can_host = z3.Function(HOSTS, s.sorts.resource, s.sorts.node, z3.BoolSort())
     return And(s.possible(r, n), can_host(r, n))
-
-
-def _selected(s: State, r: Term) -> Term:
-    return z3.Function(_SELECTED, s.sorts.resource, z3.BoolSort())(r)
 
 
 def _meet(s: State, r: Term, q: Term, n: Term) -> Term:
@@ -333,14 +377,15 @@ def _axioms(s: State) -> Mapping[str, Term]:
 
 
 def _only_on_hosts(action: Action) -> Action:
-    """Keep an action from starting a resource on a node that cannot host it, or moving it there."""
+    """Keep an action from starting a resource on a node that cannot host it, or moving it there.
+
+    That includes a deleted resource, because its possible owners are assumed to stay.
+    """
 
     def clause(s: State, resource: Term, *target: Term) -> Transition:
         step = action.clause(s, resource, *target)
-        if not replicates(s.reading):
-            return step
         allowed = _hosts(s, resource, target[0] if target else s.owner(resource))
-        return replace(step, guard=And(step.guard, Or(allowed, s.status(resource) == DELETED)))
+        return replace(step, guard=And(step.guard, allowed))
 
     places = action.name in {"begin_online", "move", "failover"}
     return replace(action, clause=clause) if places else action
@@ -359,12 +404,13 @@ def _initial(s: State) -> Mapping[str, Term]:
     first_copy = And(s.copy(r, p, k) == tree, s.seen(r, p, k) == tree, s.mine(r, p, k) == tree)
     return {
         **initial(without_checkpoints),
+        "first owners": ForAll([r], s.owner(r) == FIRST_OWNER(r)),
         "roots exist": ForAll([r, p], Implies(listed, exists(s, s.owner(r), p))),
         "first copies": ForAll([r, p, k], Implies(copied, first_copy)),
     }
 
 
-def _one_of(term: Term, choices: Iterable[Term]) -> Term:
+def _one_of(term: Term, choices: Iterable[Term | int]) -> Term:
     return _any(term == choice for choice in choices)
 
 

@@ -83,7 +83,17 @@ def quantified_sorts(formula: Term) -> frozenset[str]:
     return own.union(*map(quantified_sorts, formula.children()))
 
 
-def universal_sorts(formula: Term) -> frozenset[str]:
-    """Return the sorts of which a counterexample to a formula must consider every element."""
-    # In this normal form of the negation, only the quantifiers over all elements are left.
-    return quantified_sorts(z3.Tactic("nnf")(z3.Not(formula)).as_expr())
+def negation_with_witnesses(formula: Term) -> tuple[Term, list[Term]]:
+    """Return the negation of a formula, and a constant for each element that it needs to exist."""
+    negation, old = z3.Tactic("nnf")(z3.Not(formula)).as_expr(), _constants(formula)
+    # Z3 leaves the constants that it has made itself out of its models.
+    made = [term for number, term in _constants(negation).items() if number not in old]
+    witnesses = [z3.Const(f"witness {number}", term.sort()) for number, term in enumerate(made)]
+    return z3.substitute(negation, *zip(made, witnesses, strict=True)), witnesses
+
+
+@memoized
+def _constants(formula: Term) -> dict[int, Term]:
+    if z3.is_const(formula) and z3.is_app_of(formula, z3.Z3_OP_UNINTERPRETED):
+        return {formula.get_id(): formula}
+    return dict(pair for part in formula.children() for pair in _constants(part).items())

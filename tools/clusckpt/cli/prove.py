@@ -163,12 +163,13 @@ Resources = Annotated[
     ),
 ]
 Timeout = Annotated[
-    float,
+    float | None,
     typer.Option(
         "--timeout",
         metavar="SECONDS",
         min=0,
-        help="Time limit for each query.",
+        help="Time limit for each query. Default: a fixed amount of solver work, which gives the "
+        "same verdict on a busy machine.",
         rich_help_panel=_QUERIES,
     ),
 ]
@@ -187,7 +188,7 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
     invariant: InvariantFile = None,
     scope: SearchScope = None,
     steps: Steps = None,
-    timeout: Timeout = 60,
+    timeout: Timeout = None,
     without: Without = None,
     design: DesignFile = None,
     resource: Resources = None,
@@ -391,7 +392,7 @@ class QueryOptions:
 
     scope: tuple[int, int, int] | None
     steps: int | None
-    timeout: float
+    timeout: float | None
     without: Sequence[str]
     design: Path | None
     resources: Sequence[str]

@@ -1,0 +1,205 @@
+"""Check one query about one design: a quick proof, a search in a few parts, then a slow proof."""
+
+import math
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import Final, cast
+
+import z3
+
+from clusckpt_proofs.queries.attempt import ROUNDS, Attempt, Place, Task
+from clusckpt_proofs.queries.bounded import MAX_SIZE, FiniteRun
+from clusckpt_proofs.queries.building import SYMBOLS
+from clusckpt_proofs.queries.design import Design, Part
+from clusckpt_proofs.queries.design_parts import MAX_KEYS, MAX_NAMED, PartChooser, named_part
+from clusckpt_proofs.queries.design_runs import DesignRun
+from clusckpt_proofs.queries.design_system import ProofFacts, SearchFacts
+from clusckpt_proofs.queries.formulas import normalized, state_symbols
+from clusckpt_proofs.queries.induction import FIRST_TRY
+from clusckpt_proofs.queries.names import Name
+from clusckpt_proofs.queries.query import Query
+from clusckpt_proofs.queries.replay import describe
+from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
+from clusckpt_proofs.queries.search import bounds_of
+from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.system.clause import Action
+from clusckpt_spec.system.state import State
+from clusckpt_spec.system.terms import Term
+
+_MAX_REJECTIONS: Final = 3
+_SHARE_FOR_SEARCH: Final = 0.7
+
+_STEPS_PER_MEMBER: Final = 3
+"""A group adds about so many steps for each further member: to start it, stop it, or move it."""
+
+
+class _PartPlace(Place):
+    """A part of a design. Its runs count only if they violate the formula on the whole design."""
+
+    def __init__(
+        self, attempt: "DesignAttempt", part: Part, written: Term, *, is_first: bool
+    ) -> None:
+        task, self.part, self._attempt, self._written = attempt.task, part, attempt, written
+        facts = SearchFacts(cast("State", task.system.before), attempt.design, part)
+        formula = facts.translated(written, has_parameters=bool(task.query.variables))
+        given = facts.constraints(cast("State", task.system.after))
+        super().__init__(task, bounds_of(part, task.steps, is_first=is_first), formula, given)
+        self._checked: dict[int, tuple[FiniteRun, DesignRun]] = {}
+        self._had_runs = self._breaks_a_group = False
+        alone = replace(given, always=(), at_end=(), each_step=())
+        goal = z3.Not(self.formula)
+        self._without_groups = task.search(self.bounds.scope, goal, alone) if given.at_end else None
+
+    @property
+    def needs_groups(self) -> bool:
+        """Whether it has a run, but only one that splits a group or disregards a dependency."""
+        return self._breaks_a_group and not self._had_runs
+
+    def settles(self, other: Part) -> bool:
+        """Return whether a larger part would only have such runs too. That is a guess."""
+        names = {member.name for member in self.part.members}
+        reads_keys = any("key" in SYMBOLS[name].domain for name in state_symbols(self._written))
+        return self.needs_groups and not reads_keys and names <= {m.name for m in other.members}
+
+    @property
+    def heading(self) -> str:
+        names = ", ".join(member.name for member in self.part.members)
+        return f"A run of this design, with the fewest steps for {names}:"
+
+    def runs(self, depth: int, deadline: float) -> Iterator[FiniteRun]:
+        # A run that only breaks a group rules out a proof. A real one is hardly much longer.
+        if search := self._without_groups:
+            self._breaks_a_group = bool(search.shortest(min(depth, self.bounds.steps), deadline))
+            self.search.searched = max(self.search.searched, search.searched)
+            if self._breaks_a_group:
+                most = search.searched + 1 + _STEPS_PER_MEMBER * (len(self.part.members) - 1)
+                self.bounds = replace(self.bounds, steps=min(self.bounds.steps, most))
+                self._without_groups = None
+        rejections = 0
+        for run in () if self._had_runs else super().runs(depth, deadline):
+            self._had_runs = True
+            whole = self._attempt.on_design(self.part, run)
+            if whole.refutes(self.task.query, self._written):
+                self._checked[id(run)] = run, whole
+                yield run
+            elif (rejections := rejections + 1) == _MAX_REJECTIONS:
+                return
+
+    def trace(self, run: FiniteRun, title: str) -> Trace | None:
+        return self._checked[id(run)][1].trace(self.formula, title, is_step=self.task.query.is_step)
+
+    def actions(self, run: FiniteRun) -> tuple[str, ...]:
+        return self._checked[id(run)][1].actions
+
+    def describe(self, run: FiniteRun) -> tuple[str, ...]:
+        # The paths show which key is under which, and the steps show each change.
+        read = state_symbols(self._written)
+        has_data = any(SYMBOLS[name].range == "data" for name in read)
+        shown = (read | {"owner", *["registry"] * has_data}) - {"under"}
+        _, *lines = describe(run, shown)
+        heading = "state of the resources that matter (false and absent entries are omitted):"
+        return heading, *self._checked[id(run)][1].with_names(lines)
+
+
+class DesignAttempt(Attempt):
+    """The checking of one query for one design."""
+
+    subject = "No run of this design"
+    extent = "It holds in every run of this design, with any registry contents."
+
+    def __init__(
+        self, task: Task, design: Design, names: Collection[Name], excluded: Collection[str]
+    ) -> None:
+        """`names` are those of the query and its lemmas, and `excluded` the removed actions."""
+        super().__init__(task)
+        self.task, self.design, self._excluded = task, design, excluded
+        self._use(named_part(design, names), FIRST_TRY)
+
+    def _use(self, named: Part, patience: float) -> None:
+        self._facts = ProofFacts(cast("State", self._system.before), self.design, named)
+        self._induction = replace(
+            self._induction,
+            facts=self._facts.axioms,
+            at_rest=[self._facts.groups_are_together],
+            patience=patience,
+        )
+
+    def on_design(self, part: Part, run: FiniteRun) -> DesignRun:
+        """Return a run of a part as one of the design."""
+        return DesignRun(self.design, part, run, self._excluded)
+
+    def result(self) -> QueryResult:
+        """Return a proof, a run, or else why there is neither."""
+        if self._failure() is None:
+            return self._proved()
+        if (violation := self._violation(_SHARE_FOR_SEARCH)) is not None:
+            return violation
+        whole, places = self.design.whole, self._part_places
+        can_name = max(len(whole.members), len(whole.roots)) <= MAX_NAMED
+        needs_groups = any(place.needs_groups for place in places)
+        self._use(whole if can_name else self._facts.part, FIRST_TRY if needs_groups else math.inf)
+        if (failure := self._failure()) is None:
+            return self._proved()
+        if failure.example and not self.design.is_large:
+            return self._undecided(failure)
+        reason = (
+            "The question depends on groups or dependencies, which a proof ignores: the only runs "
+            "that were found split a group or disregard a dependency."
+            if needs_groups
+            else "Neither proved nor refuted. Add a lemma, allow more time with --timeout, or "
+            "select a few resources with --resource."
+        )
+        parts = dict.fromkeys(", ".join(m.name for m in place.part.members) for place in places)
+        is_refuted = failure.refuted and not self.design.is_large
+        return self._result(
+            QueryVerdict.NOT_INDUCTIVE if is_refuted else QueryVerdict.UNKNOWN,
+            f"{reason} Runs were searched only for: {'; '.join(parts) or 'none'}.",
+            warnings=(*self._warnings(),),
+        )
+
+    @property
+    def _part_places(self) -> list[_PartPlace]:
+        return cast("list[_PartPlace]", self._places)
+
+    def _for_proof(self, formula: Term, query: Query, /) -> Term:
+        return normalized(self._facts.translated(formula, has_parameters=bool(query.variables)))
+
+    def _schedule(self, formula: Term) -> Iterator[tuple[Place, int]]:
+        """The first part is nearly always the right one, so it is searched before others exist."""
+        chooser = PartChooser(
+            self._system, self._facts, formula, self._for_proof(formula, self._query)
+        )
+        parts: set[Part] = set()
+        for part in chooser.parts(self.task.effort):
+            if part not in parts and not any(place.settles(part) for place in self._part_places):
+                self._places.append(_PartPlace(self, part, formula, is_first=not parts))
+                yield self._places[-1], ROUNDS[not parts]
+                parts.add(part)
+        yield from ((place, depth) for depth in ROUNDS[1:] for place in self._places)
+
+    def _example(self, terms: Sequence[Term], action: Action) -> FiniteRun | None:
+        """A step is an example only if the proof has the same constants as the search."""
+        part = replace(self._facts.part, spare_keys=1)
+        is_small = len(part.members) <= MAX_SIZE and len(part.roots) <= MAX_KEYS
+        if (
+            self._induction.patience > FIRST_TRY
+            and is_small
+            and part.members == self.design.members
+        ):
+            facts = SearchFacts(cast("State", self._system.before), self.design, part)
+            given = facts.constraints(cast("State", self._system.after))
+            search = self.task.search(
+                bounds_of(part, 1, is_first=False).scope, z3.And(terms), given
+            )
+            with suppress(TimeoutError):
+                return search.single_step(action, self.task.effort.deadline)
+        return None
+
+    def _describe_example(self, example: FiniteRun, symbols: frozenset[str]) -> tuple[str, ...]:
+        lines = super()._describe_example(example, symbols)
+        return tuple(self.on_design(self._facts.part, example).with_names(lines))
+
+    def _vacuity(self) -> Iterable[str]:
+        self._induction.patience = FIRST_TRY
+        return super()._vacuity()

@@ -1,0 +1,238 @@
+"""Let a query choose the small parts of a design in which a run is searched.
+
+The solver first looks for one *state* that violates the formula, among all resources and keys of
+the design. For "no resource runs on N4", that state has a resource which N4 can host. The part is
+then that resource, its first owner and N4. The state may be unreachable, so a few are tried, and
+each part is also tried with a resource that shares a key with it.
+
+These are guesses. A wrong one costs an answer, but `whole_design` keeps it from giving a wrong one.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from itertools import combinations, islice, pairwise
+from operator import attrgetter
+from typing import Final
+
+import z3
+
+from clusckpt_model.names import fold, lies_under
+from clusckpt_proofs.queries.bounded import MAX_SIZE
+from clusckpt_proofs.queries.design import Design, Member, Part, folded_path
+from clusckpt_proofs.queries.design_system import (
+    FIRST_OWNER,
+    IS_ROOT,
+    NEAREST_ROOT,
+    NUMBER,
+    ProofFacts,
+)
+from clusckpt_proofs.queries.effort import Effort
+from clusckpt_proofs.queries.formulas import (
+    negation_with_witnesses,
+    quantified_sorts,
+    state_symbols,
+)
+from clusckpt_proofs.queries.names import Name, names_in
+from clusckpt_spec.system.actions.restore import replicates
+from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term, memoized
+
+MAX_NAMED: Final = 64
+"""A proof knows that every resource or root exists only if there are at most so many."""
+
+MAX_KEYS: Final = MAX_SIZE + 2
+_MAX_STATES: Final = 3
+_SECONDS_PER_STATE: Final = 5
+_IS_EXACT: Final = attrgetter("is_exact")
+
+_OF_PLACEMENT: Final = {
+    "status",
+    "owner",
+    "up",
+    "checkpoint",
+    "possible",
+    "claims",
+    "covers",
+    "under",
+}
+"""The invariants that read only these symbols and those of the formula narrow the choice."""
+
+
+def named_part(design: Design, names: Iterable[Name]) -> Part:
+    """Return the resources that a query names, and one for each key that it names."""
+    keys = design.named(names, "key")
+    members = [design.by_name[fold(name)] for name in design.named(names, "resource")]
+    members += (next(m for m in design.whole.members if key in m.roots) for key in keys)
+    part = Part(design.nodes, tuple(dict.fromkeys(members)))
+    return part if len(part.roots) <= MAX_NAMED else _with_roots(part, keys)
+
+
+def _with_roots(part: Part, keys: Sequence[str]) -> Part:
+    """Keep only the roots at or above some keys."""
+    paths = [*map(folded_path, keys)]
+    members = (
+        replace(
+            m, roots=tuple(r for r in m.roots if any(lies_under(folded_path(r), p) for p in paths))
+        )
+        for m in part.members
+    )
+    return replace(part, members=tuple(members))
+
+
+@dataclass(frozen=True)
+class _Choice:
+    """The elements that matter in one violating state."""
+
+    nodes: list[str]
+    members: list[Member]
+    keys: list[str]
+    spare_keys: int = 0
+
+
+class PartChooser:
+    """The parts for one formula."""
+
+    def __init__(
+        self, system: TransitionSystem, facts: ProofFacts, written: Term, formula: Term
+    ) -> None:
+        """`written` has the names of the design, and `formula` the constants of `facts`."""
+        self._system, self._facts, self._design = system, facts, facts.design
+        self._written = written
+        self._negation, self._witnesses = negation_with_witnesses(formula)
+        # In the negation, a quantifier that is left needs every element of its sort.
+        self._universal, self._symbols = quantified_sorts(self._negation), state_symbols(formula)
+
+    def parts(self, effort: Effort) -> Iterator[Part]:
+        """Yield the most likely part first. A small design is also tried as a whole."""
+        choices = []
+        for choice in islice(self._choices(effort), _MAX_STATES):
+            choices.append(choice)
+            yield self._part(choice)
+        larger = (self._part(self._extended(choice)) for choice in choices[:2])
+        whole = replace(self._design.whole, spare_keys=1)
+        for part in (*larger, whole):
+            if len(part.members) <= MAX_SIZE + 1 and len(part.roots) <= MAX_KEYS:
+                yield part
+
+    def _choices(self, effort: Effort) -> Iterator[_Choice]:
+        """All invariants together would make the solver too slow to find a state."""
+        system, facts, s = self._system, self._facts, self._facts.s
+        invariants = (
+            entry.formula(s) for entry in system.specification.invariants_under(s.reading)
+        )
+        terms = [*system.axioms.values(), *facts.axioms, facts.groups_are_together, self._negation]
+        terms += (t for t in invariants if state_symbols(t) <= self._symbols | _OF_PLACEMENT)
+        resources, keys = (
+            [term for term in self._witnesses if term.sort() == sort]
+            for sort in (s.sorts.resource, s.sorts.key)
+        )
+        for r in resources:
+            terms += (z3.Not(has) for has, known in facts.classes(r, _IS_EXACT) if not known)
+            terms += NUMBER(r) >= 0, NUMBER(r) < len(self._design.members)
+        for r in resources if "Key" in self._universal else ():
+            terms.append(facts.has_first_root(r))
+        stay = [s.owner(r) == FIRST_OWNER(r) for r in (*resources, *facts.resources.values())]
+        preferred = [z3.And([*map(IS_ROOT, keys)]), z3.Or(not stay, *stay), z3.And(stay)]
+        model = _preferred_model(terms, preferred, effort)
+        yield self._choice(model, self._witnesses if model else [])
+        while model and resources:
+            terms.append(z3.Or([NUMBER(r) != model.eval(NUMBER(r)) for r in resources]))
+            if model := _preferred_model(terms, preferred, effort):
+                yield self._choice(model, self._witnesses)
+
+    def _choice(self, model: z3.ModelRef, witnesses: Sequence[Term]) -> _Choice:
+        design, facts, s = self._design, self._facts, self._facts.s
+
+        def value(term: Term) -> Term:
+            return model.eval(term, model_completion=True)
+
+        def node(term: Term) -> str:
+            return next(n for n in design.nodes if value(facts.nodes[fold(n)]).eq(value(term)))
+
+        # A resource or key that is only compared, as in `r != "Pay"`, need not be in the part.
+        used, names = _arguments_in(self._written), names_in(self._written)
+        nodes, keys = design.named(names, "node"), design.named(used, "key")
+        members, spare = [design.by_name[fold(n)] for n in design.named(used, "resource")], set()
+        nodes += (node(s.owner(r)) for m, r in facts.resources.items() if model and m in members)
+        for term in witnesses:
+            if term.sort() == s.sorts.node:
+                nodes.append(node(term))
+            elif term.sort() == s.sorts.resource:
+                members.append(design.members[value(NUMBER(term)).as_long()])
+                nodes.append(node(s.owner(term)))
+            elif term.sort() == s.sorts.key:
+                number = value(NEAREST_ROOT(term)).as_long()
+                keys += facts.roots[number : number + 1] if number >= 0 else ()
+                spare |= set() if z3.is_true(value(IS_ROOT(term))) else {str(value(term))}
+        return _Choice(nodes, members, keys, len(spare))
+
+    def _extended(self, choice: _Choice) -> _Choice:
+        """Add what can act on the chosen resources: another one, their roots, and one more key."""
+        design, members = self._design, [*self._part(choice).members]
+        members = [design.by_name[fold(member.name)] for member in members]
+        spreads = replicates(self._system.reading)
+        pairs = ((m, other) for m in members for other, _ in design.rivals(m, replicates=spreads))
+        shared = next(((m, other) for m, other in pairs if other.is_exact), None)
+        others = (m for m in design.whole.members if m.roots and m not in members)
+        members += [shared[1]] if shared else islice(others, 1)
+        keys = [*choice.keys, *islice(_nested_roots(shared or members), 1)]
+        for member in members:
+            has_root = _with_roots(Part((), (member,)), keys).roots
+            keys += member.roots if "Key" in self._universal else member.roots[: not has_root]
+        return _Choice(choice.nodes, members, keys, max(choice.spare_keys, 1))
+
+    def _part(self, choice: _Choice) -> Part:
+        design, members = self._design, [*choice.members]
+        for key in choice.keys:
+            if not any(key in member.roots for member in members):
+                members += islice((m for m in design.whole.members if key in m.roots), 1)
+        members = members or [max(design.members[: design.selected], key=lambda m: bool(m.roots))]
+        part = _with_roots(Part(design.nodes, tuple(dict.fromkeys(members))), choice.keys)
+        part = replace(part, spare_keys=max(choice.spare_keys, not part.roots))
+        is_known = all(member.hosts.known and member.owner for member in members)
+        if "Node" in self._universal or "possible" in self._symbols or not is_known:
+            return part
+        return replace(part, nodes=_few_nodes(design, part, choice.nodes))
+
+
+def _preferred_model(terms: list[Term], preferred: list[Term], effort: Effort) -> z3.ModelRef:
+    """Return a model, or None. Preferences are given up from the last one on."""
+    deadline = min(effort.now() + _SECONDS_PER_STATE, effort.after(0.25))
+    with suppress(TimeoutError):
+        for count in reversed(range(len(preferred) + 1)):
+            solver = z3.Solver()
+            solver.add(*terms, *preferred[:count])
+            if effort.is_satisfiable(solver, deadline):
+                return solver.model()
+    return None
+
+
+def _nested_roots(members: Sequence[Member]) -> Iterator[str]:
+    """Yield each root of some resources that is at or below another of their roots."""
+    roots = sorted((root for member in {*members} for root in member.roots), key=folded_path)
+    pairs = pairwise(roots)
+    return (below for above, below in pairs if lies_under(folded_path(above), folded_path(below)))
+
+
+@memoized
+def _arguments_in(formula: Term) -> frozenset[Name]:
+    """Return the names that a formula does more with than compare them with a variable."""
+    parts = formula.children()
+    if (z3.is_eq(formula) or z3.is_distinct(formula)) and not any(p.children() for p in parts):
+        return frozenset()
+    return frozenset[Name]().union(*map(_arguments_in, parts)) if parts else names_in(formula)
+
+
+def _few_nodes(design: Design, part: Part, chosen: Iterable[str]) -> tuple[str, ...]:
+    """Return the chosen nodes, the owners, a node where the members meet, and one to move to."""
+    kept = {*chosen, *(member.owner for member in part.members)}
+    hosts = [design.hosts_of(member) for member in part.members]
+    common = (
+        [node for node in first if node in second] for first, second in combinations(hosts, 2)
+    )
+    for nodes in (*common, *hosts):
+        kept.update(nodes[:1] if kept.isdisjoint(nodes) else ())
+    if all(len(kept.intersection(nodes)) <= 1 for nodes in hosts):
+        kept.update([node for nodes in hosts for node in nodes if node not in kept][:1])
+    return tuple(node for node in part.nodes if node in kept)

@@ -1,0 +1,116 @@
+"""Prove a formula by induction, with the shipped invariants and the user's lemmas."""
+
+import math
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import Final, NamedTuple
+
+import z3
+
+from clusckpt_proofs.queries.bounded import FiniteRun
+from clusckpt_proofs.queries.effort import Effort
+from clusckpt_proofs.queries.formulas import in_next_state, is_finite
+from clusckpt_proofs.unbounded import after_action
+from clusckpt_spec.system.clause import Action
+from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
+
+FIRST_TRY: Final = 0.5
+"""Seconds for an unbounded query before a finite scope is tried. Z3 is slow to find models."""
+
+_AT_ONCE: Final = 5
+"""Seconds for a proof about a design that needs no induction."""
+
+
+class Failure(NamedTuple):
+    """A failed induction. No action means the initial states; `refuted` is false on a timeout."""
+
+    action: Action | None
+    refuted: bool
+    example: FiniteRun | None = None
+
+
+@dataclass
+class Induction:
+    """The means of a proof.
+
+    Attributes:
+        facts: further axioms, which describe a design.
+        at_rest: what is true of the states that a formula is about, but not after every action.
+        example: looks for a small step that satisfies some terms.
+        patience: the most seconds for one step of the proof.
+        unproved: the names of the lemmas that had to be dropped.
+    """
+
+    system: TransitionSystem
+    effort: Effort
+    facts: Sequence[Term] = ()
+    at_rest: Sequence[Term] = ()
+    example: Callable[[Sequence[Term], Action], FiniteRun | None] = lambda *_: None
+    patience: float = math.inf
+    unproved: list[str] = field(default_factory=list)
+
+    def failure(
+        self, formula: Term, lemmas: Sequence[tuple[str, Term]], *, is_step: bool
+    ) -> Failure | None:
+        """Drop lemmas until the rest are inductive together with the formula (Houdini)."""
+        if not (failure := self.assuming(formula, [], is_step=is_step)) or not lemmas:
+            return failure
+        # An invariant may be assumed before a step. Assuming a step property would be circular.
+        kept, hypothesis = [*lemmas], [] if is_step else [formula]
+        while True:
+            assumed = [*hypothesis, *(lemma for _, lemma in kept)]
+            if failure := self.assuming(formula, assumed, is_step=is_step):
+                return failure
+            # A lemma is assumed in every state of the system, so `at_rest` must not prove it.
+            failing = (n for n, (_, lemma) in enumerate(kept) if self._steps(lemma, assumed))
+            if (failed := next(failing, None)) is None:
+                return None
+            self.unproved.append(kept.pop(failed)[0])
+
+    def assuming(self, formula: Term, assumed: Sequence[Term], *, is_step: bool) -> Failure | None:
+        """Return why a formula is not proved, if some others hold before each step."""
+        at_rest = () if is_step or assumed else self.at_rest
+        return self._steps(formula, assumed, at_rest, is_step=is_step)
+
+    def _steps(
+        self,
+        formula: Term,
+        assumed: Sequence[Term],
+        at_rest: Sequence[Term] = (),
+        *,
+        is_step: bool = False,
+    ) -> Failure | None:
+        system, negation = self.system, z3.Not(formula)
+        axioms = [*system.axioms.values()]
+        # The first test needs no induction; what it cannot show at once is left to the others.
+        at_once = [*axioms, system.invariant, *at_rest, negation]
+        if self._solve(at_once, min(self.patience, _AT_ONCE) if self.facts else FIRST_TRY) is False:
+            return None
+        initially = [*axioms, system.initial, negation]
+        if not is_step and (satisfiable := self._solve(initially, self.patience)) is not False:
+            return Failure(None, bool(satisfiable))
+        claim, hypothesis = (
+            (formula, []) if is_step else (in_next_state(system, formula), [formula])
+        )
+        for action in system.specification.actions_under(system.reading):
+            terms = [*after_action(system, action, claim), *hypothesis, *assumed]
+            if (satisfiable := self._solve(terms, FIRST_TRY)) is False:
+                continue
+            example = (
+                self.example(terms, action) if all(map(is_finite, (formula, *assumed))) else None
+            )
+            if not (satisfiable or example) and self.patience > FIRST_TRY:
+                satisfiable = self._solve(terms, self.patience)
+            if example or satisfiable is not False:
+                return Failure(action, bool(satisfiable or example), example)
+        return None
+
+    def _solve(self, terms: Sequence[Term], seconds: float) -> bool | None:
+        """Return whether terms are satisfiable, or None. Half the remaining time is kept back."""
+        solver, effort = z3.Solver(), self.effort
+        solver.add(*self.facts, *terms)
+        with suppress(TimeoutError):
+            return effort.is_satisfiable(solver, min(effort.now() + seconds, effort.after(0.5)))
+        return None
