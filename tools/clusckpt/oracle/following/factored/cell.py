@@ -35,7 +35,7 @@ from clusckpt_model.registry import (
     value_name_fits,
     value_of,
 )
-from clusckpt_model.state import ClusterState
+from clusckpt_model.state import ClusterState, NoTree
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.events import AnyEvent, KeyEvent
@@ -349,9 +349,8 @@ class CellStates:
         """Whether a shape has the observed containers, and the copies seen without keys."""
         for resource, roots in seen.stored.items():
             for root, tree in roots.items():
-                if not tree and (tree is None) != (
-                    copy_of(shape.state, fold(resource), root) is None
-                ):
+                copy = copy_of(shape.state, fold(resource), root)
+                if not (tree or isinstance(copy, NoTree)) and (tree is None) != (copy is None):
                     return False
         return not seen.containers or not any(container_mismatches(shape.state, seen))
 
@@ -363,9 +362,9 @@ class CellStates:
         for shape, trees in rows:
             spot = self.model.locate(shape, place)
             if spot is None:
-                # An absent tree (A6) counts as a copy whose keys are not compared.
+                # The copy of an absent tree (A6) has no key.
                 has_copy = copy_of(shape.state, place.owner, place.root or "") is not None
-                results.append({} if has_copy else None)
+                results.append({} if has_copy and key is None else None)
                 continue
             number, depth = spot
             tree = EMPTY_KEY if number is None else trees[number]

@@ -171,6 +171,9 @@ class ProductFollower(BaseFollower[FactoredStates]):
         ):
             line = structs.replace(line, event=UNREAD_BACKUP)
         self._follow(line)
+        if line.event is UNREAD_BACKUP and not self.has_ended:
+            # Only one component has made it, so it would not fit a component that is merged later.
+            self._forget_backup(fold(UNREAD_BACKUP.path), line, only=[0])
         if later and line is not self._now.deferred and not self.has_ended:
             for path in backups_read_by(line):
                 if not later.reads_backup(path, self._now.explained):
@@ -192,13 +195,13 @@ class ProductFollower(BaseFollower[FactoredStates]):
             )
             self._now.states = after or self._now.states
 
-    def _forget_backup(self, path: Folded, line: TraceLine) -> None:
-        forget = partial(Component.without_backup, path=path)
+    def _forget_backup(self, path: Folded, line: TraceLine, only: Collection[int] = ()) -> None:
+        def forget(states: FactoredStates) -> FactoredStates:
+            numbers = only or states.components
+            return self._flush_all(numbers).mapped(numbers, lambda part: part.without_backup(path))
+
         try:
-            self._now.states = self._attempt(
-                lambda states: self._flush_all(states.components).mapped(states.components, forget),
-                (),
-            )
+            self._now.states = self._attempt(forget, ())
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
 
