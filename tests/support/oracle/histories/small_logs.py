@@ -398,3 +398,13 @@ class _Sharing(_Simulation):
         self.trees["N1"][key]["X"] = 99
         self.capture(name, self.roots[name])
         self.die(name)
+
+
+def with_added_checkpoint(text):
+    """Return a log of the same meaning, in which its first line adds the first resource's root."""
+    header, *lines = map(json.loads, text.splitlines())
+    resource = header["cluster"]["resources"][0]
+    add = {"call": "ClusterResourceControl", "resource": resource["name"]}
+    add |= {"code": "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", "returned": 0}
+    added = [add | {"input": entry["key"]} for entry in resource.pop("registry_checkpoints", ())]
+    return "\n".join(map(json.dumps, [header, *added, *lines]))
