@@ -87,7 +87,7 @@ def test_near_copies_differ():
 
 
 def test_a_changed_quick_suite_needs_a_new_version():
-    """Its cases are built from parts of the generators. A pass names the suite that it ran."""
+    """A pass names the suite that it ran."""
     cases = [(case.name, case.resources, case.registry, case.events) for case in CASES]
 
     assert (SUITE, sha256(msgspec.json.encode(cases)).hexdigest()[:12]) == (

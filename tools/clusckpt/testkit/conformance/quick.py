@@ -122,7 +122,7 @@ def start_of(
 
 
 def _own_start(case: Case) -> ResetParams:
-    return ResetParams(Cluster(CLUSTER_FORMAT, (), (), tuple(case.resources)), {**case.registry})
+    return ResetParams(Cluster(CLUSTER_FORMAT, (), (), case.resources), {**case.registry})
 
 
 def run_quick(
