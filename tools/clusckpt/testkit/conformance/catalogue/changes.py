@@ -6,15 +6,9 @@ from clusckpt.testkit.conformance.scenarios import (
     CAPTURE_RULES,
     RESTORE_RULES,
     Scenario,
-    ScenarioParams,
-    control,
-    restart,
-    scenario,
-    write,
+    ScenarioBuilder,
 )
 from clusckpt_spec.formats.events import (
-    AnyEvent,
-    CaptureDelayPasses,
     ClusterResourceControl,
     FailClusterResource,
     MoveClusterGroup,
@@ -29,215 +23,152 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.register import RuleID
 
-
-@scenario({OnlineClusterResource, RegSetValueEx, NodeCrash}, {*CAPTURE_RULES, RuleID.FAILOVER})
-def _change_then_crash(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(params.resource),
-        write(params),
-        NodeCrash(params.node),
-        NodeJoin(params.node),
-    ]
-
-
-@scenario(
-    {OnlineClusterResource, ClusterResourceControl}, {RuleID.INSTANCES, RuleID.KB_CAPTURE_AT_ADD}
-)
-def _shared_key(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        control(params, "ADD_REGISTRY_CHECKPOINT", params.root),
-        ClusterResourceControl(
-            params.other, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", params.root
+CHANGES: Final = (
+    Scenario(
+        "change then crash",
+        {OnlineClusterResource, RegSetValueEx, NodeCrash},
+        {*CAPTURE_RULES, RuleID.FAILOVER},
+        lambda s: s.online().write().then(NodeCrash(s.node), NodeJoin(s.node)),
+    ),
+    Scenario(
+        "shared key",
+        {OnlineClusterResource, ClusterResourceControl},
+        {RuleID.INSTANCES, RuleID.KB_CAPTURE_AT_ADD},
+        lambda s: (
+            s.add_checkpoint()
+            .add_checkpoint(resource=s.other)
+            .online()
+            .write()
+            .online(s.other)
+            .restart()
         ),
-        OnlineClusterResource(params.resource),
-        write(params),
-        OnlineClusterResource(params.other),
-        *restart(params),
-    ]
-
-
-@scenario({OnlineClusterResource, RegSetValueEx, MoveClusterGroup}, CAPTURE_RULES)
-def _moved_before_the_capture(params: ScenarioParams) -> list[AnyEvent]:
-    """Move a group twice in a row, each time with a capture still pending."""
-    return [
-        OnlineClusterResource(params.resource),
-        write(params),
-        MoveClusterGroup(params.group, params.second),
-        write(params, params.second, "on the way"),
-        MoveClusterGroup(params.group, params.node),
-    ]
-
-
-@scenario({OnlineClusterResource, RegDeleteValue, RegDeleteTree, MoveClusterGroup}, CAPTURE_RULES)
-def _deletions_follow_a_move(params: ScenarioParams) -> list[AnyEvent]:
-    """Delete a value and a key, which must not reappear on the next node."""
-    return [
-        OnlineClusterResource(params.resource),
-        MoveClusterGroup(params.group, params.second),
-        RegDeleteValue(params.second, params.root, params.name),
-        RegDeleteTree(params.second, f"{params.root}\\Sub"),
-        CaptureDelayPasses(),
-        MoveClusterGroup(params.group, params.node),
-    ]
-
-
-@scenario({OnlineClusterResource, RegDeleteTree, RegSetValueEx}, CAPTURE_RULES)
-def _subkey_recreated(params: ScenarioParams) -> list[AnyEvent]:
-    """Delete and recreate a subkey of the root. Its new contents must be captured."""
-    below = f"{params.root}\\Sub"
-    return [
-        OnlineClusterResource(params.resource),
-        RegDeleteTree(params.node, below),
-        RegSetValueEx(params.node, below, params.name, params.value),
-        CaptureDelayPasses(),
-        RegSetValueEx(params.node, below, params.name, "anew"),
-        CaptureDelayPasses(),
-        NodeCrash(params.node),
-    ]
-
-
-@scenario({OnlineClusterResource, RegDeleteTree, RegSetValueEx}, {RuleID.ROOT_DELETED})
-def _root_recreated(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(params.resource),
-        RegDeleteTree(params.node, params.root),
-        RegSetValueEx(params.node, params.root, params.name, params.value),
-        CaptureDelayPasses(),
-        *restart(params),
-        RegSetValueEx(params.node, params.root, params.name, "followed again"),
-        CaptureDelayPasses(),
-    ]
-
-
-@scenario({OnlineClusterResource, RegDeleteTree}, {RuleID.ROOT_DELETED, *CAPTURE_RULES})
-def _parent_deleted(params: ScenarioParams) -> list[AnyEvent]:
-    """Delete a root together with its parent, which is also a test key."""
-    parent, nested, *_ = params.roots
-    return [
-        control(params, "ADD_REGISTRY_CHECKPOINT", nested),
-        OnlineClusterResource(params.resource),
-        RegDeleteTree(params.node, parent),
-        OnlineClusterResource(params.other),
-        CaptureDelayPasses(),
-    ]
-
-
-@scenario({OnlineClusterResource, RegSetValueEx}, {RuleID.KB_CAPTURE_AT_ADD, *CAPTURE_RULES})
-def _no_copy_at_first(params: ScenarioParams) -> list[AnyEvent]:
-    """Create the key of a listed root later. It has no stored copy until something changes."""
-    later = params.roots[-1]
-    return [
-        RegSetValueEx(params.node, later, params.name, params.value),
-        OnlineClusterResource(params.resource),
-        RegSetValueEx(params.node, later, params.name, params.value),
-        RegCreateKeyEx(params.node, later),
-        CaptureDelayPasses(),
-        RegSetValueEx(params.node, later, params.name, "changed"),
-        CaptureDelayPasses(),
-    ]
-
-
-CHANGES: Final[tuple[Scenario, ...]] = (
-    _change_then_crash,
-    _shared_key,
-    _moved_before_the_capture,
-    _deletions_follow_a_move,
-    _subkey_recreated,
-    _root_recreated,
-    _parent_deleted,
-    _no_copy_at_first,
+    ),
+    # At each move, a capture is still pending.
+    Scenario(
+        "moved before the capture",
+        {OnlineClusterResource, RegSetValueEx, MoveClusterGroup},
+        CAPTURE_RULES,
+        lambda s: s.online().write().move(s.second).write("on the way", node=s.second).move(s.node),
+    ),
+    # The value and the key must not reappear on the next node.
+    Scenario(
+        "deletions follow a move",
+        {OnlineClusterResource, RegDeleteValue, RegDeleteTree, MoveClusterGroup},
+        CAPTURE_RULES,
+        lambda s: (
+            s.online()
+            .move(s.second)
+            .then(RegDeleteValue(s.second, s.root, s.name))
+            .delete_key(f"{s.root}\\Sub", node=s.second)
+            .wait()
+            .move(s.node)
+        ),
+    ),
+    # The new contents of the subkey must be captured.
+    Scenario(
+        "subkey recreated",
+        {OnlineClusterResource, RegDeleteTree, RegSetValueEx},
+        CAPTURE_RULES,
+        lambda s: (
+            s.online()
+            .delete_key(f"{s.root}\\Sub")
+            .write(key=f"{s.root}\\Sub")
+            .wait()
+            .write("anew", key=f"{s.root}\\Sub")
+            .wait()
+            .then(NodeCrash(s.node))
+        ),
+    ),
+    Scenario(
+        "root recreated",
+        {OnlineClusterResource, RegDeleteTree, RegSetValueEx},
+        {RuleID.ROOT_DELETED},
+        lambda s: (
+            s.online()
+            .delete_key(s.root)
+            .write(key=s.root)
+            .wait()
+            .restart()
+            .write("followed again", key=s.root)
+            .wait()
+        ),
+    ),
+    # The second root is a subkey of the first, so it is deleted together with its parent.
+    Scenario(
+        "parent deleted",
+        {OnlineClusterResource, RegDeleteTree},
+        {RuleID.ROOT_DELETED, *CAPTURE_RULES},
+        lambda s: (
+            s.add_checkpoint(s.roots[1]).online().delete_key(s.roots[0]).online(s.other).wait()
+        ),
+    ),
+    # The last root is in no initial state, so it has no stored copy until something changes.
+    Scenario(
+        "no copy at first",
+        {OnlineClusterResource, RegSetValueEx},
+        {RuleID.KB_CAPTURE_AT_ADD, *CAPTURE_RULES},
+        lambda s: (
+            s.write(key=s.roots[-1])
+            .online()
+            .write(key=s.roots[-1])
+            .then(RegCreateKeyEx(s.node, s.roots[-1]))
+            .wait()
+            .write("changed", key=s.roots[-1])
+            .wait()
+        ),
+    ),
 )
 
 
-@scenario(
-    {OnlineClusterResource, OfflineClusterResource, RegSetValueEx},
-    {*RESTORE_RULES, RuleID.OFFLINE_OVERWRITTEN, RuleID.KB_SAVE_AT_OFFLINE},
-)
-def _offline_edit(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(params.resource),
-        OfflineClusterResource(params.resource),
-        write(params),
-        OnlineClusterResource(params.resource),
-    ]
-
-
-@scenario(
-    {OnlineClusterResource, RegSetValueEx},
-    {*RESTORE_RULES, RuleID.OFFLINE_OVERWRITTEN},
-)
-def _edit_before_online(params: ScenarioParams) -> list[AnyEvent]:
-    return [write(params), OnlineClusterResource(params.resource)]
-
-
-@scenario(
-    {OnlineClusterResource, RegSetValueEx, MoveClusterGroup},
-    {*RESTORE_RULES, RuleID.MOVE_GROUP, RuleID.INSTANCES},
-)
-def _move_and_move_back(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(params.resource),
-        write(params),
-        MoveClusterGroup(params.group, params.second),
-        write(params, params.second, "there"),
-        MoveClusterGroup(params.group, params.node),
-    ]
-
-
-@scenario({OnlineClusterResource, RegDeleteTree}, {*RESTORE_RULES, RuleID.ROOT_DELETED})
-def _root_deleted(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(params.resource),
-        RegDeleteTree(params.node, params.key),
-        *restart(params),
-        RegCreateKeyEx(params.node, params.key),
-    ]
-
-
-@scenario(
-    {OnlineClusterResource, RegDeleteTree, FailClusterResource},
-    {*RESTORE_RULES, RuleID.ROOT_DELETED},
-)
-def _failed_without_its_root(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(params.resource),
-        write(params),
-        CaptureDelayPasses(),
-        RegDeleteTree(params.node, params.key),
-        FailClusterResource(params.resource),
-    ]
-
-
-@scenario(
-    {OnlineClusterResource, RegDeleteTree, RegSetValueEx, MoveClusterGroup},
-    {*RESTORE_RULES, RuleID.ROOT_DELETED},
-)
-def _nested_copies_differ(params: ScenarioParams) -> list[AnyEvent]:
+def _nested_copies_differ(s: ScenarioBuilder) -> ScenarioBuilder:
     """Move after deleting a nested root, whose copy stays, so that the order of restores matters.
 
     If the resource is online too early, the inner restore causes a capture of the stale outer tree.
     That needs one particular order, so there are several moves.
     """
-    outer, nested, *_ = params.roots
-    calls = [
-        *(control(params, "ADD_REGISTRY_CHECKPOINT", root) for root in (outer, nested)),
-        OnlineClusterResource(params.resource),
-    ]
-    there_and_back = [(params.node, params.second), (params.second, params.node)]
-    for number, (source, target) in enumerate(there_and_back * 2):
-        calls += [
-            RegDeleteTree(source, nested),
-            RegSetValueEx(source, outer, params.name, f"before move {number + 1}"),
-            MoveClusterGroup(params.group, target),
-        ]
-    return calls
+    outer, nested, *_ = s.roots
+    s.add_checkpoint(outer).add_checkpoint(nested).online()
+    for number, (source, target) in enumerate([(s.node, s.second), (s.second, s.node)] * 2, 1):
+        s.delete_key(nested, node=source)
+        s.write(f"before move {number}", key=outer, node=source).move(target)
+    return s
 
 
-RESTORES: Final[tuple[Scenario, ...]] = (
-    _offline_edit,
-    _edit_before_online,
-    _move_and_move_back,
-    _root_deleted,
-    _failed_without_its_root,
-    _nested_copies_differ,
+RESTORES: Final = (
+    Scenario(
+        "offline edit",
+        {OnlineClusterResource, OfflineClusterResource, RegSetValueEx},
+        {*RESTORE_RULES, RuleID.OFFLINE_OVERWRITTEN, RuleID.KB_SAVE_AT_OFFLINE},
+        lambda s: s.online().offline().write().online(),
+    ),
+    Scenario(
+        "edit before online",
+        {OnlineClusterResource, RegSetValueEx},
+        {*RESTORE_RULES, RuleID.OFFLINE_OVERWRITTEN},
+        lambda s: s.write().online(),
+    ),
+    Scenario(
+        "move and move back",
+        {OnlineClusterResource, RegSetValueEx, MoveClusterGroup},
+        {*RESTORE_RULES, RuleID.MOVE_GROUP, RuleID.INSTANCES},
+        lambda s: s.online().write().move(s.second).write("there", node=s.second).move(s.node),
+    ),
+    Scenario(
+        "root deleted",
+        {OnlineClusterResource, RegDeleteTree},
+        {*RESTORE_RULES, RuleID.ROOT_DELETED},
+        lambda s: s.online().delete_key(s.key).restart().then(RegCreateKeyEx(s.node, s.key)),
+    ),
+    Scenario(
+        "failed without its root",
+        {OnlineClusterResource, RegDeleteTree, FailClusterResource},
+        {*RESTORE_RULES, RuleID.ROOT_DELETED},
+        lambda s: s.online().write().wait().delete_key(s.key).fail(),
+    ),
+    Scenario(
+        "nested copies differ",
+        {OnlineClusterResource, RegDeleteTree, RegSetValueEx, MoveClusterGroup},
+        {*RESTORE_RULES, RuleID.ROOT_DELETED},
+        _nested_copies_differ,
+    ),
 )

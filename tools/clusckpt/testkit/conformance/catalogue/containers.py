@@ -3,15 +3,8 @@ r"""Scenarios for crypto checkpoints: container names (`Type\Name\Key`), keys an
 from typing import Final
 
 from clusckpt.testkit.conformance.sandbox import BACKUP
-from clusckpt.testkit.conformance.scenarios import (
-    Scenario,
-    ScenarioParams,
-    control,
-    restart,
-    scenario,
-)
+from clusckpt.testkit.conformance.scenarios import Scenario
 from clusckpt_spec.formats.events import (
-    AnyEvent,
     BackupClusterDatabase,
     ClusterResourceControl,
     CryptGenKey,
@@ -28,115 +21,94 @@ _DEEP: Final = "1\\\\Box\\Inner"
 """A container name whose key part contains a backslash."""
 
 
-@scenario(
-    {CryptGenKey, ClusterResourceControl},
-    {
-        RuleID.CRYPTO_CONTAINERS,
-        RuleID.ADD_CRYPTO,
-        RuleID.GET_CRYPTO,
-        RuleID.DELETE_CRYPTO,
-        RuleID.TYPE_GET_CRYPTO,
-    },
-)
-def _container(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        CryptGenKey(params.node, params.container, "kept"),
-        control(params, "ADD_CRYPTO_CHECKPOINT", params.container),
-        control(params, "GET_CRYPTO_CHECKPOINTS", None),
-        control(params, "TYPE_GET_CRYPTO_CHECKPOINTS", None),
-        CryptGenKey(params.node, params.container, "other"),
-        *restart(params),
-        control(params, "DELETE_CRYPTO_CHECKPOINT", params.container),
-        control(params, "GET_CRYPTO_CHECKPOINTS", None),
-    ]
-
-
-@scenario({CryptGenKey, ClusterResourceControl}, {RuleID.ADD_CRYPTO_EX})
-def _container_added_extended(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        CryptGenKey(params.node, params.container, "kept"),
-        control(params, "ADD_CRYPTO_CHECKPOINT_EX", params.container),
-        control(params, "GET_CRYPTO_CHECKPOINTS", None),
-    ]
-
-
-@scenario(
-    {CryptGenKey, ClusterResourceControl},
-    {RuleID.ADD_CRYPTO, RuleID.ADD_CRYPTO_EX, RuleID.GET_CRYPTO},
-)
-def _container_not_exportable(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        CryptGenKey(params.node, params.container, "fixed", exportable=False),
-        control(params, "ADD_CRYPTO_CHECKPOINT", params.container),
-        control(params, "ADD_CRYPTO_CHECKPOINT_EX", params.container),
-        control(params, "GET_CRYPTO_CHECKPOINTS", None),
-    ]
-
-
-@scenario({CryptGenKey, ClusterResourceControl}, {RuleID.ADD_CRYPTO, RuleID.GET_CRYPTO})
-def _container_by_both_names(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        CryptGenKey(params.node, _SHORT, "kept"),
-        control(params, "ADD_CRYPTO_CHECKPOINT", _SHORT),
-        control(params, "ADD_CRYPTO_CHECKPOINT", _LONG),
-        control(params, "GET_CRYPTO_CHECKPOINTS", None),
-    ]
-
-
-@scenario({CryptGenKey, ClusterResourceControl}, {RuleID.ADD_CRYPTO})
-def _container_with_a_backslash(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        CryptGenKey(params.node, _DEEP, "kept"),
-        control(params, "ADD_CRYPTO_CHECKPOINT", _DEEP),
-    ]
-
-
-@scenario({CryptGenKey, ClusterResourceControl, OnlineClusterResource}, {RuleID.CRYPTO_CONTAINERS})
-def _container_changed_online(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        CryptGenKey(params.node, params.container, "kept"),
-        control(params, "ADD_CRYPTO_CHECKPOINT", params.container),
-        OnlineClusterResource(params.resource),
-        CryptGenKey(params.node, params.container, "other"),
-        *restart(params),
-    ]
-
-
-@scenario(
-    {CryptGenKey, ClusterResourceControl, BackupClusterDatabase, RestoreClusterDatabase},
-    {RuleID.IN_BACKUP},
-)
-def _container_backed_up(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        CryptGenKey(params.node, params.container, "kept"),
-        control(params, "ADD_CRYPTO_CHECKPOINT", params.container),
-        BackupClusterDatabase(BACKUP),
-        CryptGenKey(params.node, params.container, "other"),
-        RestoreClusterDatabase(BACKUP, params.node, force=True),
-        OnlineClusterResource(params.resource),
-    ]
-
-
-@scenario(
-    {CryptGenKey, ClusterResourceControl, BackupClusterDatabase},
-    {RuleID.DELETE_CRYPTO, RuleID.IN_BACKUP},
-)
-def _container_deleted_before_backup(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        CryptGenKey(params.node, params.container, "kept"),
-        control(params, "ADD_CRYPTO_CHECKPOINT", params.container),
-        control(params, "DELETE_CRYPTO_CHECKPOINT", params.container),
-        BackupClusterDatabase(BACKUP),
-    ]
-
-
-CONTAINERS: Final[tuple[Scenario, ...]] = (
-    _container,
-    _container_added_extended,
-    _container_not_exportable,
-    _container_by_both_names,
-    _container_with_a_backslash,
-    _container_changed_online,
-    _container_backed_up,
-    _container_deleted_before_backup,
+CONTAINERS: Final = (
+    Scenario(
+        "container",
+        {CryptGenKey, ClusterResourceControl},
+        {
+            RuleID.CRYPTO_CONTAINERS,
+            RuleID.ADD_CRYPTO,
+            RuleID.GET_CRYPTO,
+            RuleID.DELETE_CRYPTO,
+            RuleID.TYPE_GET_CRYPTO,
+        },
+        lambda s: (
+            s.generate_keys("kept")
+            .add_container()
+            .list_containers()
+            .control("TYPE_GET_CRYPTO_CHECKPOINTS")
+            .generate_keys("other")
+            .restart()
+            .control("DELETE_CRYPTO_CHECKPOINT", s.container)
+            .list_containers()
+        ),
+    ),
+    Scenario(
+        "container added extended",
+        {CryptGenKey, ClusterResourceControl},
+        {RuleID.ADD_CRYPTO_EX},
+        lambda s: (
+            s.generate_keys("kept")
+            .control("ADD_CRYPTO_CHECKPOINT_EX", s.container)
+            .list_containers()
+        ),
+    ),
+    Scenario(
+        "container not exportable",
+        {CryptGenKey, ClusterResourceControl},
+        {RuleID.ADD_CRYPTO, RuleID.ADD_CRYPTO_EX, RuleID.GET_CRYPTO},
+        lambda s: (
+            s.generate_keys("fixed", exportable=False)
+            .add_container()
+            .control("ADD_CRYPTO_CHECKPOINT_EX", s.container)
+            .list_containers()
+        ),
+    ),
+    Scenario(
+        "container by both names",
+        {CryptGenKey, ClusterResourceControl},
+        {RuleID.ADD_CRYPTO, RuleID.GET_CRYPTO},
+        lambda s: (
+            s.generate_keys("kept", _SHORT)
+            .add_container(_SHORT)
+            .add_container(_LONG)
+            .list_containers()
+        ),
+    ),
+    Scenario(
+        "container with a backslash",
+        {CryptGenKey, ClusterResourceControl},
+        {RuleID.ADD_CRYPTO},
+        lambda s: s.generate_keys("kept", _DEEP).add_container(_DEEP),
+    ),
+    Scenario(
+        "container changed online",
+        {CryptGenKey, ClusterResourceControl, OnlineClusterResource},
+        {RuleID.CRYPTO_CONTAINERS},
+        lambda s: s.generate_keys("kept").add_container().online().generate_keys("other").restart(),
+    ),
+    Scenario(
+        "container backed up",
+        {CryptGenKey, ClusterResourceControl, BackupClusterDatabase, RestoreClusterDatabase},
+        {RuleID.IN_BACKUP},
+        lambda s: (
+            s.generate_keys("kept")
+            .add_container()
+            .then(BackupClusterDatabase(BACKUP))
+            .generate_keys("other")
+            .then(RestoreClusterDatabase(BACKUP, s.node, force=True))
+            .online()
+        ),
+    ),
+    Scenario(
+        "container deleted before backup",
+        {CryptGenKey, ClusterResourceControl, BackupClusterDatabase},
+        {RuleID.DELETE_CRYPTO, RuleID.IN_BACKUP},
+        lambda s: (
+            s.generate_keys("kept")
+            .add_container()
+            .control("DELETE_CRYPTO_CHECKPOINT", s.container)
+            .then(BackupClusterDatabase(BACKUP))
+        ),
+    ),
 )

@@ -7,16 +7,10 @@ from clusckpt.testkit.conformance.scenarios import (
     CAPTURE_RULES,
     RESTORE_RULES,
     Scenario,
-    ScenarioParams,
-    control,
-    restart,
-    scenario,
-    write,
+    ScenarioBuilder,
 )
 from clusckpt_spec.formats.events import (
-    AnyEvent,
     BackupClusterDatabase,
-    CaptureDelayPasses,
     ClusterResourceControl,
     CreateClusterResource,
     DeleteClusterResource,
@@ -36,222 +30,176 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.register import RuleID
 
-
-@scenario(
-    {DeleteClusterResource},
-    {RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES},
-)
-def _resource_deleted(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        control(params, "ADD_REGISTRY_CHECKPOINT", params.root),
-        OfflineClusterResource(params.resource),
-        DeleteClusterResource(params.resource),
-        CreateClusterResource(params.resource, params.group),
-        control(params, "GET_REGISTRY_CHECKPOINTS", None),
-        OnlineClusterResource(params.resource),
-    ]
-
-
-@scenario({CreateClusterResource, ClusterResourceControl}, {RuleID.KB_CAPTURE_AT_ADD})
-def _resource_created(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        CreateClusterResource(params.spare, params.group),
-        ClusterResourceControl(
-            params.spare, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", params.root
+LIFECYCLE: Final = (
+    # The restore has no `force`, and other nodes are up. Paths that end in a file name are not
+    # tested, because a path alone does not show whether it names a file or a folder.
+    Scenario(
+        "restore refused",
+        {BackupClusterDatabase, RestoreClusterDatabase},
+        {RuleID.RESTORE_DATABASE},
+        lambda s: s.then(BackupClusterDatabase(BACKUP), RestoreClusterDatabase(BACKUP, s.node)),
+    ),
+    # This is the usual workaround for an edit that keeps being overwritten.
+    Scenario(
+        "removed edited added again",
+        {OnlineClusterResource, ClusterResourceControl, RegSetValueEx},
+        {RuleID.KB_CAPTURE_AT_ADD, RuleID.DELETE_REGISTRY, RuleID.OFFLINE_OVERWRITTEN},
+        lambda s: (
+            s.write("wrong", key=s.root)
+            .add_checkpoint()
+            .offline()
+            .delete_checkpoint()
+            .write(key=s.root)
+            .add_checkpoint()
+            .online()
         ),
-        OnlineClusterResource(params.spare),
-    ]
-
-
-@scenario(
-    {BackupClusterDatabase, RestoreClusterDatabase}, {RuleID.IN_BACKUP, RuleID.RESTORE_DATABASE}
-)
-def _backed_up(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(params.resource),
-        write(params),
-        BackupClusterDatabase(BACKUP),
-        write(params, value="after"),
-        RestoreClusterDatabase(BACKUP, params.node, force=True),
-        OnlineClusterResource(params.resource),
-    ]
-
-
-@scenario(
-    {DeleteClusterResource, BackupClusterDatabase},
-    {RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES},
-)
-def _deleted_after_backup(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        write(params),
-        control(params, "ADD_REGISTRY_CHECKPOINT", params.key),
-        BackupClusterDatabase(BACKUP),
-        OfflineClusterResource(params.resource),
-        DeleteClusterResource(params.resource),
-        CreateClusterResource(params.resource, params.group),
-        control(params, "GET_REGISTRY_CHECKPOINTS", None),
-    ]
-
-
-@scenario(
-    {OnlineClusterResource, OfflineClusterResource, DeleteClusterResource},
-    {
-        RuleID.ONLINE_STATES,
-        RuleID.OFFLINE_STATES,
-        RuleID.DELETE_STATES,
-        RuleID.NOT_PASSED_TO_DLL,
-    },
-)
-def _requests_in_wrong_state(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(params.resource),
-        OnlineClusterResource(params.resource),
-        DeleteClusterResource(params.resource),
-        FailClusterResource(params.resource),
-        OfflineClusterResource(params.resource),
-        OfflineClusterResource(params.resource),
-    ]
-
-
-@scenario(
-    {OnlineClusterResource, OfflineClusterResource, FailClusterResource},
-    {RuleID.ONLINE_STATES, RuleID.OFFLINE_STATES},
-)
-def _left_by_its_dependent(params: ScenarioParams) -> list[AnyEvent]:
-    """Fail a resource that came online only as a dependency, so it is not restarted."""
-    return [
-        OnlineClusterResource(params.other),
-        OfflineClusterResource(params.other),
-        FailClusterResource(params.resource),
-        OfflineClusterResource(params.resource),
-    ]
-
-
-@scenario({OnlineClusterResource, NodeCrash}, {RuleID.FAILOVER, RuleID.RESTORE_BEFORE_ONLINE})
-def _owner_lost(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(params.resource),
-        NodeCrash(params.node),
-        NodeCrash(params.second),
-        NodeJoin(params.second),
-        NodeJoin(params.node),
-    ]
-
-
-@scenario(
-    {OnlineClusterResource, ClusterResourceControl, RegSetValueEx},
-    {RuleID.KB_CAPTURE_AT_ADD, RuleID.DELETE_REGISTRY, RuleID.OFFLINE_OVERWRITTEN},
-)
-def _removed_edited_added_again(params: ScenarioParams) -> list[AnyEvent]:
-    """Apply the usual workaround for an edit that keeps being overwritten."""
-    return [
-        RegSetValueEx(params.node, params.root, params.name, "wrong"),
-        control(params, "ADD_REGISTRY_CHECKPOINT", params.root),
-        OfflineClusterResource(params.resource),
-        control(params, "DELETE_REGISTRY_CHECKPOINT", params.root),
-        RegSetValueEx(params.node, params.root, params.name, params.value),
-        control(params, "ADD_REGISTRY_CHECKPOINT", params.root),
-        OnlineClusterResource(params.resource),
-    ]
-
-
-@scenario({BackupClusterDatabase, RestoreClusterDatabase}, {RuleID.RESTORE_DATABASE})
-def _restore_refused(params: ScenarioParams) -> list[AnyEvent]:
-    """Restore the database without `force` while other nodes are up.
-
-    Paths that end in a file name are not tested, because a path alone does not show whether it
-    names a file or a folder.
-    """
-    return [
-        BackupClusterDatabase(BACKUP),
-        RestoreClusterDatabase(BACKUP, params.node),
-    ]
-
-
-LIFECYCLE: Final[tuple[Scenario, ...]] = (
-    _restore_refused,
-    _removed_edited_added_again,
-    _resource_deleted,
-    _resource_created,
-    _backed_up,
-    _deleted_after_backup,
-    _requests_in_wrong_state,
-    _left_by_its_dependent,
-    _owner_lost,
+    ),
+    Scenario(
+        "resource deleted",
+        {DeleteClusterResource},
+        {RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES},
+        lambda s: (
+            s.add_checkpoint()
+            .offline()
+            .then(DeleteClusterResource(s.resource), CreateClusterResource(s.resource, s.group))
+            .list_checkpoints()
+            .online()
+        ),
+    ),
+    Scenario(
+        "resource created",
+        {CreateClusterResource, ClusterResourceControl},
+        {RuleID.KB_CAPTURE_AT_ADD},
+        lambda s: (
+            s.then(CreateClusterResource(s.spare, s.group))
+            .add_checkpoint(resource=s.spare)
+            .online(s.spare)
+        ),
+    ),
+    Scenario(
+        "backed up",
+        {BackupClusterDatabase, RestoreClusterDatabase},
+        {RuleID.IN_BACKUP, RuleID.RESTORE_DATABASE},
+        lambda s: (
+            s.online()
+            .write()
+            .then(BackupClusterDatabase(BACKUP))
+            .write("after")
+            .then(RestoreClusterDatabase(BACKUP, s.node, force=True))
+            .online()
+        ),
+    ),
+    Scenario(
+        "deleted after backup",
+        {DeleteClusterResource, BackupClusterDatabase},
+        {RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES},
+        lambda s: (
+            s.write()
+            .add_checkpoint(s.key)
+            .then(BackupClusterDatabase(BACKUP))
+            .offline()
+            .then(DeleteClusterResource(s.resource), CreateClusterResource(s.resource, s.group))
+            .list_checkpoints()
+        ),
+    ),
+    Scenario(
+        "requests in wrong state",
+        {OnlineClusterResource, OfflineClusterResource, DeleteClusterResource},
+        {
+            RuleID.ONLINE_STATES,
+            RuleID.OFFLINE_STATES,
+            RuleID.DELETE_STATES,
+            RuleID.NOT_PASSED_TO_DLL,
+        },
+        lambda s: (
+            s.online().online().then(DeleteClusterResource(s.resource)).fail().offline().offline()
+        ),
+    ),
+    # The failed resource came online only as a dependency, so it is not restarted.
+    Scenario(
+        "left by its dependent",
+        {OnlineClusterResource, OfflineClusterResource, FailClusterResource},
+        {RuleID.ONLINE_STATES, RuleID.OFFLINE_STATES},
+        lambda s: s.online(s.other).offline(s.other).fail().offline(),
+    ),
+    Scenario(
+        "owner lost",
+        {OnlineClusterResource, NodeCrash},
+        {RuleID.FAILOVER, RuleID.RESTORE_BEFORE_ONLINE},
+        lambda s: (
+            s.online()
+            .then(NodeCrash(s.node), NodeCrash(s.second))
+            .then(NodeJoin(s.second), NodeJoin(s.node))
+        ),
+    ),
 )
 
 
-@scenario({OnlineClusterResource, ClusterResourceControl, RegSetKeySecurity}, RESTORE_RULES)
-def _one_of_two_blocked(params: ScenarioParams) -> list[AnyEvent]:
-    first, _, _, second, _ = params.roots
-    return [
-        RegSetValueEx(params.node, first, params.name, "one"),
-        RegSetValueEx(params.node, second, params.name, "two"),
-        control(params, "ADD_REGISTRY_CHECKPOINT", first),
-        control(params, "ADD_REGISTRY_CHECKPOINT", second),
-        RegSetValueEx(params.node, first, params.name, params.value),
-        RegSetValueEx(params.node, second, params.name, params.value),
-        # With a subkey, a partial restore differs from a complete one.
-        RegSetValueEx(params.node, f"{first}\\Sub", params.name, params.value),
-        RegSetKeySecurity(params.node, first, writable=False),
-        OnlineClusterResource(params.resource),
-        RegSetKeySecurity(params.node, first, writable=True),
-    ]
+def _one_of_two_blocked(s: ScenarioBuilder) -> ScenarioBuilder:
+    first, _, _, second, _ = s.roots
+    return (
+        s.write("one", key=first)
+        .write("two", key=second)
+        .add_checkpoint(first)
+        .add_checkpoint(second)
+        .write(key=first)
+        .write(key=second)
+        .write(key=f"{first}\\Sub")  # With a subkey, a partial restore differs from a complete one.
+        .then(RegSetKeySecurity(s.node, first, writable=False))
+        .online()
+        .then(RegSetKeySecurity(s.node, first, writable=True))
+    )
 
 
-@scenario({OnlineClusterResource, RegOpenKeyEx}, RESTORE_RULES)
-def _key_in_use(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(params.resource),
-        FailClusterResource(params.resource),
-        RegOpenKeyEx(params.node, params.key),
-        write(params),
-        OnlineClusterResource(params.resource),
-        RegCloseKey(params.node, params.key),
-        *restart(params),
-    ]
-
-
-@scenario({OnlineClusterResource, RegOpenKeyEx, RegSetValueEx}, CAPTURE_RULES)
-def _changed_after_a_failed_restore(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        RegOpenKeyEx(params.node, params.key),
-        OnlineClusterResource(params.resource),
-        write(params),
-        CaptureDelayPasses(),
-    ]
-
-
-@scenario({OnlineClusterResource, QuorumChange}, {*CAPTURE_RULES, RuleID.FAILOVER})
-def _quorum_full_then_lost(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(params.resource),
-        QuorumChange("full"),
-        write(params),
-        CaptureDelayPasses(),
-        QuorumChange("lost"),
-        QuorumChange("online"),
-        NodeJoin(params.node),
-    ]
-
-
-@scenario(
-    {OnlineClusterResource, ClusterResourceControl, LoseStoredCopy}, {RuleID.RESTORE_BEFORE_ONLINE}
-)
-def _copy_lost(params: ScenarioParams) -> list[AnyEvent]:
-    return [
-        control(params, "ADD_REGISTRY_CHECKPOINT", params.root),
-        LoseStoredCopy(params.resource, params.root),
-        OnlineClusterResource(params.resource),
-        RecreateCheckpoints(params.resource),
-        *restart(params),
-    ]
-
-
-FAILURES: Final[tuple[Scenario, ...]] = (
-    _one_of_two_blocked,
-    _key_in_use,
-    _changed_after_a_failed_restore,
-    _quorum_full_then_lost,
-    _copy_lost,
+FAILURES: Final = (
+    Scenario(
+        "one of two blocked",
+        {OnlineClusterResource, ClusterResourceControl, RegSetKeySecurity},
+        RESTORE_RULES,
+        _one_of_two_blocked,
+    ),
+    Scenario(
+        "key in use",
+        {OnlineClusterResource, RegOpenKeyEx},
+        RESTORE_RULES,
+        lambda s: (
+            s.online()
+            .fail()
+            .then(RegOpenKeyEx(s.node, s.key))
+            .write()
+            .online()
+            .then(RegCloseKey(s.node, s.key))
+            .restart()
+        ),
+    ),
+    Scenario(
+        "changed after a failed restore",
+        {OnlineClusterResource, RegOpenKeyEx, RegSetValueEx},
+        CAPTURE_RULES,
+        lambda s: s.then(RegOpenKeyEx(s.node, s.key)).online().write().wait(),
+    ),
+    Scenario(
+        "quorum full then lost",
+        {OnlineClusterResource, QuorumChange},
+        {*CAPTURE_RULES, RuleID.FAILOVER},
+        lambda s: (
+            s.online()
+            .then(QuorumChange("full"))
+            .write()
+            .wait()
+            .then(QuorumChange("lost"), QuorumChange("online"), NodeJoin(s.node))
+        ),
+    ),
+    Scenario(
+        "copy lost",
+        {OnlineClusterResource, ClusterResourceControl, LoseStoredCopy},
+        {RuleID.RESTORE_BEFORE_ONLINE},
+        lambda s: (
+            s.add_checkpoint()
+            .then(LoseStoredCopy(s.resource, s.root))
+            .online()
+            .then(RecreateCheckpoints(s.resource))
+            .restart()
+        ),
+    ),
 )
