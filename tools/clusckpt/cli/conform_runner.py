@@ -5,7 +5,7 @@ import tempfile
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from signal import SIGTERM
@@ -15,6 +15,7 @@ import typer
 from hypothesis.configuration import set_hypothesis_home_dir
 from rich.console import Console
 
+from clusckpt.cli.conform_options import ConformOptions, Suite
 from clusckpt.cli.errors import INTERRUPTED
 from clusckpt.cli.options import ReportFormat, resolve_reading
 from clusckpt.cli.output import (
@@ -29,8 +30,8 @@ from clusckpt.files.atomic_write import make_folder
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.interrupts import interruptible
 from clusckpt.files.trace_line import CALLS
-from clusckpt.oracle import PRODUCT_READINGS, VerdictKind
-from clusckpt.testkit import MAX_SHRINKS
+from clusckpt.oracle import VerdictKind
+from clusckpt.testkit.api import plan_for
 from clusckpt.testkit.conformance.artifacts import write_artifacts, write_slices
 from clusckpt.testkit.conformance.junit import junit
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
@@ -44,17 +45,15 @@ from clusckpt.testkit.conformance.report import (
 )
 from clusckpt.testkit.conformance.result import Plan, Result
 from clusckpt.testkit.conformance.run import run
-from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS, Sandbox
+from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
 from clusckpt.testkit.conformance.text import text
-from clusckpt.testkit.exclusions import input_kinds
 from clusckpt.testkit.systems.console import ConsoleSystem
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.prompts import Dialogue
 from clusckpt.testkit.systems.system import SystemFault, SystemUnderTest
 from clusckpt_spec.formats.adapter import Capabilities
-from clusckpt_spec.register import rule
 
 EXIT_STATUS: Final = {VerdictKind.CONFORMS: 0, VerdictKind.VIOLATES: 1, VerdictKind.UNDECIDED: 3}
 REGRESSION_STATUS: Final = 1
@@ -69,46 +68,8 @@ MANUAL_BUDGET: Final = Budget(programs=12)
 _DISRUPTIVE: Final = {name: call.traits.risk for name, call in CALLS.items() if call.traits.risk}
 
 
-@dataclass(frozen=True, slots=True)
-class RunOptions:
-    """The options of a conformance run. One of the first three fields names the implementation."""
-
-    command: tuple[str, ...]
-    model: str | None
-    console: Path | None
-    readings: tuple[str, ...]
-    rules: tuple[str, ...]
-    budgets: tuple[str, ...]
-    seed: int
-    timeout: float
-    database: Path | None
-    artifacts: Path | None
-    form: ReportFormat
-    output: Path | None
-    keep_going: bool
-    quick: bool
-    allow: frozenset[str]
-    shrink: bool | None
-    key_prefix: str | None
-    dry_run: bool
-    required: tuple[str, ...]
-    coverage: bool = False
-    max_shrinks: int | None = None
-    cases: frozenset[str] = frozenset()
-    skip: frozenset[str] = frozenset()
-    exclude: tuple[str, ...] = ()
-
-    @property
-    def quick_options(self) -> QuickOptions:
-        """The options of the quick suite."""
-        command = self.command or (f"--model={self.model}",)
-        return QuickOptions(
-            self.allow, self.artifacts, bool(self.shrink), self.cases, self.skip, command
-        )
-
-
 @interruptible(SIGTERM)
-def run_conformance(options: RunOptions) -> int:
+def run_conformance(options: ConformOptions) -> int:
     """Test an implementation, write the report and return the exit status.
 
     Raises:
@@ -118,9 +79,10 @@ def run_conformance(options: RunOptions) -> int:
     """
     plan = _plan(options)
     _reject_ignored_options(options)
-    if options.quick and options.artifacts is None:
-        options = replace(options, artifacts=QUICK_FOLDER)
-    quick = options.quick_options if options.quick else None
+    quick = None
+    if options.suite is Suite.QUICK:
+        options = replace(options, artifacts=options.artifacts or QUICK_FOLDER)
+        quick = _quick_options(options)
     if options.dry_run:
         with open_output(options.output) as console:
             console.out("\n".join(_dry_run(plan, quick)), highlight=False)
@@ -174,14 +136,14 @@ def _require_one_system(*systems: object) -> None:
         raise typer.BadParameter(message, param_hint="COMMAND")
 
 
-def _reject_ignored_options(options: RunOptions) -> None:
+def _reject_ignored_options(options: ConformOptions) -> None:
     """Reject options that the chosen suite would ignore."""
     ignored: dict[str, object] = {
         "--allow": options.allow,
-        "--case": options.cases,
+        "--case": options.case,
         "--skip": options.skip,
     }
-    if options.quick:
+    if options.suite is Suite.QUICK:
         ignored = {
             "--budget": options.budgets,
             "--rules": options.rules,
@@ -189,7 +151,7 @@ def _reject_ignored_options(options: RunOptions) -> None:
         }
     for option, value in ignored.items():
         if value:
-            message = f"cannot be used with --suite {'quick' if options.quick else 'random'}"
+            message = f"cannot be used with --suite {options.suite}"
             raise typer.BadParameter(message, param_hint=option)
 
 
@@ -220,31 +182,42 @@ def _dry_run(plan: Plan, quick: QuickOptions | None) -> Iterator[str]:
         yield from ("", f"{title}:", *(f"  {item}" for item in items))
 
 
-def _plan(options: RunOptions) -> Plan:
-    return Plan(
-        readings=tuple(map(resolve_reading, options.readings)) or PRODUCT_READINGS,
-        budget=_budget(options.budgets)
-        if options.budgets or options.console is None
-        else MANUAL_BUDGET,
+def _plan(options: ConformOptions) -> Plan:
+    by_hand = options.console is not None
+    return plan_for(
+        tuple(map(resolve_reading, options.reading or ())),
+        MANUAL_BUDGET if by_hand and not options.budgets else _budget(options.budgets or ()),
         seed=options.seed,
-        rules=frozenset(rule(name).id for name in options.rules),
+        key_prefix=options.key_prefix,
+        require=options.require or (),
+        shrink=options.shrink,
+        max_shrinks=options.max_shrinks,
+        exclude=options.exclude or (),
+        exclude_place="--exclude",
+        rules=options.rules or (),
         database=options.database,
         keep_going=options.keep_going,
-        by_hand=options.console is not None,
-        sandbox=Sandbox.under(options.key_prefix),
-        required=frozenset(rule(name).id for name in options.required),
-        shrink=options.shrink is not False,
-        max_shrinks=MAX_SHRINKS if options.max_shrinks is None else options.max_shrinks,
-        excluded_inputs=input_kinds(options.exclude, "--exclude"),
+        by_hand=by_hand,
     )
 
 
-def _system(options: RunOptions) -> SystemUnderTest:
+def _quick_options(options: ConformOptions) -> QuickOptions:
+    return QuickOptions(
+        allow=frozenset(options.allow or ()),
+        folder=options.artifacts,
+        shrink=bool(options.shrink),
+        cases=frozenset(options.case or ()),
+        skip=frozenset(options.skip or ()),
+        command=tuple(options.command or [f"--model={options.model}"]),
+    )
+
+
+def _system(options: ConformOptions) -> SystemUnderTest:
     if options.model is not None:
         return ModelSystem(resolve_reading(options.model), seed=options.seed)
     if options.console is not None:
         return ConsoleSystem(Dialogue(sys.stdin, sys.stderr, options.console))
-    return ProcessSystem(options.command, timeout_s=options.timeout)
+    return ProcessSystem(tuple(options.command or ()), timeout_s=options.timeout)
 
 
 def _budget(texts: Sequence[str]) -> Budget:
@@ -302,9 +275,9 @@ def temporary_hypothesis_home() -> Iterator[None]:
             set_hypothesis_home_dir(None)
 
 
-def _write_report(result: Result, options: RunOptions, saved: Sequence[Path]) -> None:
+def _write_report(result: Result, options: ConformOptions, saved: Sequence[Path]) -> None:
     names = (reading.name for reading in result.plan.readings)
-    document = report(result, saved, dict(zip(names, options.readings, strict=False)))
+    document = report(result, saved, dict(zip(names, options.reading or (), strict=False)))
 
     def as_text(console: Console) -> None:
         for line in text(document, coverage=options.coverage, width=console.width):

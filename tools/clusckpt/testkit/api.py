@@ -1,9 +1,10 @@
-"""`clusckpt.conform`: the conformance run as a function."""
+"""`clusckpt.conform`: the conformance run as a function, and the plan for its settings."""
 
 import sys
 import warnings
 from collections.abc import Iterable, Sequence
 from contextlib import closing
+from pathlib import Path
 from signal import SIGTERM
 from typing import Annotated, Literal, cast
 
@@ -17,7 +18,7 @@ from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.api import named_reading, require_iterable
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
-from clusckpt.testkit.conformance import Plan, run, search
+from clusckpt.testkit.conformance import Budget, Plan, run, search
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.report import report
 from clusckpt.testkit.conformance.sandbox import Sandbox
@@ -90,16 +91,16 @@ def conform(  # noqa: PLR0913 - the options of the command
     options = QuickOptions(
         frozenset(allowed), None, bool(shrink), frozenset(cases), frozenset(skip)
     )
-    exclude = as_list(exclude)
-    plan = Plan(
-        tuple(named_reading("conform", reading) for reading in readings) or PRODUCT_READINGS,
+    plan = plan_for(
+        tuple(named_reading("conform", reading) for reading in readings),
         search.budget(str(budget)),
-        seed,
-        sandbox=Sandbox.under(key_prefix),
-        required=frozenset(rule(name).id for name in require),
-        shrink=shrink is not False,
+        seed=seed,
+        key_prefix=key_prefix,
+        require=require,
+        shrink=shrink,
         max_shrinks=max_shrinks,
-        excluded_inputs=(*input_kinds(exclude, "conform"), *predicates_in(exclude)),
+        exclude=as_list(exclude),
+        exclude_place="conform",
     )
     with interruptible(SIGTERM), failed_outputs(), closing(_open_system(system, timeout)) as opened:
         if suite == "quick":
@@ -114,6 +115,47 @@ def conform(  # noqa: PLR0913 - the options of the command
             if fault.kind is FaultKind.RAISES:
                 _warn_of_exception(fault)
         return report(result)
+
+
+def plan_for(  # noqa: PLR0913 - the options of the command
+    readings: tuple[Reading, ...],
+    budget: Budget,
+    *,
+    seed: int,
+    key_prefix: str | None,
+    require: Iterable[str],
+    shrink: bool | None,
+    max_shrinks: int | None,
+    exclude: Sequence[Exclusion],
+    exclude_place: str,
+    rules: Iterable[str] = (),
+    database: Path | None = None,
+    keep_going: bool = False,
+    by_hand: bool = False,
+) -> Plan:
+    """Validate the settings of the function or the command, and fill in the defaults.
+
+    The caller parses `readings` and `budget`, because the command has its own forms and errors for
+    them. An error in `exclude` is reported at `exclude_place`.
+
+    Raises:
+        UnusableInput: if the key prefix or an exclusion cannot be used.
+        UnknownRule: if a rule ID does not exist.
+    """
+    return Plan(
+        readings or PRODUCT_READINGS,
+        budget,
+        seed,
+        rules=frozenset(rule(name).id for name in rules),
+        database=database,
+        keep_going=keep_going,
+        by_hand=by_hand,
+        sandbox=Sandbox.under(key_prefix),
+        required=frozenset(rule(name).id for name in require),
+        shrink=shrink is not False,
+        max_shrinks=MAX_SHRINKS if max_shrinks is None else max_shrinks,
+        excluded_inputs=(*input_kinds(exclude, exclude_place), *predicates_in(exclude)),
+    )
 
 
 def _warn_of_exception(fault: Fault) -> None:
