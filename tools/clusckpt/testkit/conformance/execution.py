@@ -211,10 +211,12 @@ def _make_calls(
         number, beside = len(run.lines) + 2, _observation_after(last, asked)
         if sparing:
             beside = decisive_parts(run, TraceLine(number, last, answer.returned), beside)
-        seen = observe_trees(system, capabilities, run.program, beside)
+        seen, fault = observe_trees(system, capabilities, run.program, beside)
         yield _with_valid_keys(
             partial(_validated_line, number, last, answer, names=names), seen, run
         )
+        if fault:
+            raise fault
 
 
 def call_name(event: AnyEvent) -> str:
