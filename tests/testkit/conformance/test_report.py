@@ -106,7 +106,10 @@ def test_counterexample_is_printed_as_numbered_steps() -> None:
     lines = finding.story
 
     assert "\n".join(lines[:6]) == STORY
-    assert lines[6].startswith("   because  CKPT-CAPTURE-ONLINE Capture on change while online: “")
+    assert lines[6:] == (
+        "   because  CKPT-CAPTURE-ONLINE Capture on change while online",
+        "   sources  clusckpt rules CKPT-CAPTURE-ONLINE",
+    )
     title = "violates CKPT-CAPTURE-ONLINE: no reading allows the result of this program (2 calls)"
     assert title in text(report(broken()))
 
