@@ -36,6 +36,7 @@ class Execution:
     reached, and `unsupported` counts by name those that the system refused as unsupported.
     `refusals` has the system's first message for each of those names. `sent` has the calls that
     were made, with any that caused the fault. `errors` is the standard error of a violation.
+    `is_shrunk` is true if shrinking ended with this program, and was not cut short.
     """
 
     program: Program
@@ -49,6 +50,7 @@ class Execution:
     refusals: Mapping[str, str] = field(default_factory=dict)
     sent: tuple[AnyEvent, ...] = ()
     errors: tuple[str, ...] = ()
+    is_shrunk: bool = False
 
     @property
     def violation(self) -> Report | None:

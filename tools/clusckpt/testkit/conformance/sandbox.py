@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.messages import quoted
-from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.conformance.program import TEST_KEYS, Program
 from clusckpt_model.buffers import read_string
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import SEPARATOR, fold, fold_path
@@ -27,18 +27,6 @@ from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
 
 _SOFTWARE: Final = "Software"
 _WOW64: Final = "Software\\Wow6432Node"
-_NAMES: Final = (
-    "App",
-    "App2",
-    "App later",
-    "Acme Ltd.",
-    "Größe",
-    "GRÖSSE",
-    "a.b-c_d",
-    "Other",
-    "Viewed",
-    "Nowhere",
-)
 
 TEST_CONTAINERS: Final[tuple[str, ...]] = (
     "1\\\\Box",
@@ -88,7 +76,7 @@ class Sandbox:
     def keys(self) -> tuple[str, ...]:
         """The keys that a run may write and delete, with their subkeys."""
         below = self.prefix[len(_SOFTWARE) :]
-        return tuple(f"{view}{below}\\{name}" for view in (_SOFTWARE, _WOW64) for name in _NAMES)
+        return tuple(f"{view}{below}\\{name}" for view in (_SOFTWARE, _WOW64) for name in TEST_KEYS)
 
     @cached_property
     def _folded(self) -> tuple[str, ...]:

@@ -67,6 +67,7 @@ class RecordedFault:
     program: Program
     times: int = 1
     sent: tuple[AnyEvent, ...] | None = None
+    is_shrunk: bool = False
 
 
 class SystemLost(Exception):

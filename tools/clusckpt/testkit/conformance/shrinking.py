@@ -69,6 +69,7 @@ class Shrinker:
                     guesses = islice(_related_programs(best), MAX_GUESSES)
                     start = next(filter(still_fails, guesses), best.execution.program)
                     steady = reproduces(shrink_program(start, still_fails))
+                    best = replace(best, execution=replace(best.execution, is_shrunk=steady))
             is_cut_short = False
         except _LimitReached:
             pass
@@ -104,6 +105,7 @@ class Shrinker:
                 and still_fails(found.program)
             ):
                 shrink_program(best.program, still_fails)
+                best = replace(best, is_shrunk=True)
         except (_LimitReached, SystemLost):
             pass
         except KeyboardInterrupt:
