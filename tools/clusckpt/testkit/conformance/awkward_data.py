@@ -40,6 +40,9 @@ _SYNTAX: Final = (
     # Text that JSON, YAML or PowerShell may read as a time or a GUID, and write in another form
     *("2001-02-03T04:05:06.700+01:00", "2001-02-03T04:05:06Z", "/Date(0)/", "2/3/2001"),
     "{0A1B2C3D-4e5f-6a7b-8c9d-0e1f2a3b4c5d}",
+    # Text that a database, a spreadsheet or a parser may store as a number, a date or a Boolean
+    *("7", "007", "+7", "-0", "7.0", "7.50", ".5", "1e3", "0x10", "1,000", "1_000", "9" * 20),
+    *("NaN", "inf", "true", "False", "yes", "off", "null", "None", "2001-02-03", "04:05"),
 )
 _NOT_NORMALIZED: Final = ('"a b"', "'a'", "a\\", "a\\\\b/c\\.\\d", "01")
 """What unquoting or normalizing would change. Tools often have separate code for each text type."""

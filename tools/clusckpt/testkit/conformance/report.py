@@ -170,12 +170,14 @@ def report(
         refutations=tuple(
             record(finding) for finding in result.refuted.values() if finding not in against
         ),
-        faults=tuple(map(_fault_record, result.faults)),
+        faults=tuple(_fault_record(fault, result) for fault in result.faults),
         excluded_inputs=(
             *result.capabilities.excluded_inputs,
             *[BY_PREDICATE] * result.has_predicates,
         ),
         additions=_additions(result),
+        small_histories=result.small_histories[0],
+        possible_histories=result.small_histories[1],
         without_subkeys=LIST_SUBKEYS not in result.capabilities.calls,
         undecided=result.undecided,
         calls=dict(sorted(result.calls.items())),
@@ -242,17 +244,18 @@ def _additions(result: Result) -> tuple[str, ...]:
     )
 
 
-def _fault_record(recorded: RecordedFault) -> FaultRecord:
+def _fault_record(recorded: RecordedFault, result: Result) -> FaultRecord:
     fault, calls = recorded.fault, recorded.sent
     steps = [] if calls is None else program_lines(recorded.program.start, calls)
     output = output_lines("raised" if fault.kind is FaultKind.RAISES else "stderr", fault.output)
+    advice = exclusion_advice(recorded.program.start, calls or (), [result.plan.sandbox.prefix])
     return FaultRecord(
         str(fault.kind),
         fault.method,
         fault.detail,
         fault.advice,
         recorded.times,
-        (*steps, *output, *exclusion_advice(recorded.program.start, calls or ())),
+        (*steps, *output, *advice * recorded.is_shrunk),
     )
 
 
@@ -328,16 +331,21 @@ def _finding_record(finding: Finding, result: Result, check: str) -> FindingReco
     instead_of = {rule for rule in result.plan.rules if reported_as.get(rule) is finding.rule}
     trace, violation = finding.counterexample
     note = finding.execution.judgement.reports[finding.shown_reading].decisive
+    calls, other = (line.event for line in trace.lines), violation.or_else
+    advice = exclusion_advice(trace.header, calls, [result.plan.sandbox.prefix])
+    # Only an adapter can observe more, and only the stored copies.
+    can_record = other and '"stored"' in other.decisive and not _class_name(result)
+    can_record = can_record and "stored" not in result.capabilities.observes
     return FindingRecord(
         rule=finding.rule,
         readings=finding.readings,
         got=violation.got,
         allowed=violation.allowed,
         story=(
-            *counterexample_lines(trace, violation),
+            *counterexample_lines(trace, violation, can_record=bool(can_record)),
             *output_lines("note", note.splitlines()),
             *output_lines("stderr", finding.execution.errors),
-            *exclusion_advice(trace.header, (line.event for line in trace.lines)),
+            *advice * finding.execution.is_shrunk,
         ),
         regression_test=(*regression_test(trace, name),)
         if (name := _class_name(result)) and finding in result.violations

@@ -121,7 +121,8 @@ class Result:
     `refusals` has the first message for each refused call. `has_statuses` is true if the Cluster
     service returned any status. `omits_cases` is true if a case that the user named, to run it or
     to skip it, did not run. `with_untried_choices` are the readings that rejected a program,
-    for which the search for open choices was cut short.
+    for which the search for open choices was cut short. `small_histories` says how many of those
+    ran, and how many there are for this system.
     """
 
     plan: Plan
@@ -153,6 +154,7 @@ class Result:
     traces: tuple[Path, ...] = ()
     omits_cases: bool = False
     has_predicates: bool = False
+    small_histories: tuple[int, int] = (0, 0)
     with_untried_choices: frozenset[str] = frozenset()
 
     @property

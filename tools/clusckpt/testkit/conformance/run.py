@@ -17,6 +17,7 @@ from clusckpt.testkit.conformance.awkward_data import catalogue_programs, unwrit
 from clusckpt.testkit.conformance.checked_run import Execution, is_undecided
 from clusckpt.testkit.conformance.clusters import node_names, walk_cluster, walk_start
 from clusckpt.testkit.conformance.execution import MoreCalls
+from clusckpt.testkit.conformance.histories import HistoryProgram, history_programs
 from clusckpt.testkit.conformance.manual_programs import select_manual_programs
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.programs import callable_events, scenarios_for
@@ -51,6 +52,9 @@ MIN_BUDGET_FOR_CATALOGUE: Final = 10
 
 _BATCHES_BEFORE_CATALOGUE: Final = 3
 """A bug that affects all data should show first, because a short program shrinks faster."""
+
+_PROGRAMS_BEFORE_HISTORIES: Final = 100
+"""From here on, the small histories take the place of random walks until all have run."""
 
 Progress = Callable[[int], None]
 """A callback that receives the number of programs run so far."""
@@ -88,6 +92,7 @@ def run(
         result,
         interrupted=loop.shrinker.interrupted,
         programs_not_run=loop.not_run,
+        small_histories=(loop.histories_run, loop.histories),
         pairs=frozenset(loop.swarm.covered),
     )
 
@@ -113,7 +118,9 @@ class _SearchLoop:
         self._can_walk = {"set_value", "online"} <= {*self._operations} and (
             not plan.rules or not WALK_RULES.isdisjoint(plan.rules)
         )
-        self._walks = 0
+        self._walks = self.histories_run = 0
+        self._history_programs = self._histories(session.capabilities.nodes or 3)
+        self.histories = sum(entry.histories for entry in self._history_programs)
         self._random = Random(plan.seed)  # noqa: S311 - not used for security
         seconds = plan.budget.seconds
         self.deadline = None if seconds is None else time.monotonic() + seconds
@@ -164,10 +171,7 @@ class _SearchLoop:
         if (limit and limit < MIN_BUDGET_FOR_CATALOGUE) or not self.programs or self._must_stop:
             return
         own = session.capabilities
-        nodes = node_names(own.nodes or 2)
-        layout = (("R1", "G1", (DEFAULT_ROOT,)),)
-        cluster = walk_cluster(layout, nodes, nodes[0], own.platform or "x64")
-        start = ResetParams(cluster, {nodes[0]: {DEFAULT_ROOT: {"v": 1}}})
+        start = self._plain_start(own.nodes or 2)
         excluded = (*own.excluded_inputs, *session.predicates)
         programs = [*map(plan.sandbox.confine, catalogue_programs(start, excluded))]
         session.capabilities = excluding(own, [*unwritable_kinds(session.system, own, programs)])
@@ -177,12 +181,34 @@ class _SearchLoop:
             self.findings += self._findings_of(Program(program.start, calls))
             self.programs, self.not_run = counts
 
+    def _plain_start(self, count: int) -> ResetParams:
+        nodes, layout = node_names(count), (("R1", "G1", (DEFAULT_ROOT,)),)
+        cluster = walk_cluster(layout, nodes, nodes[0], self.session.capabilities.platform or "x64")
+        return ResetParams(cluster, {nodes[0]: {DEFAULT_ROOT: {"v": 1}}})
+
+    def _histories(self, nodes: int) -> list[HistoryProgram]:
+        start, excluded = self._plain_start(nodes), self.session.capabilities.excluded_inputs
+        is_wanted = self._can_walk and not self.plan.by_hand
+        return history_programs(start, self._operations, excluded) if is_wanted else []
+
+    def _search_histories(self) -> None:
+        """Run the next program. Its histories count only if the system has made every call."""
+        (program, histories), self._latest = self._history_programs.pop(0), None
+        self.findings += self._findings_of(program)
+        made = len(self._latest.trace.lines) if self._latest else 0
+        self.histories_run += histories * (made == len(program.events))
+        if not (made or self.histories_run) and program.start.cluster.nodes[2:]:
+            self._history_programs = self._histories(2)  # It may refuse a third node.
+
     @property
     def _must_stop(self) -> bool:
         return self._is_over() or bool(self.findings and not self.plan.keep_going)
 
     def _search_walk(self) -> None:
         self._walks += 1
+        if self._history_programs and self.programs - self.not_run >= _PROGRAMS_BEFORE_HISTORIES:
+            self._search_histories()
+            return
         capabilities = self.session.capabilities
         start = walk_start(self._random, capabilities.nodes, capabilities.platform)
         walk = partial(random_walk, operations=self._operations, random=self._random)

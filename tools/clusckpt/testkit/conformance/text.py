@@ -1,5 +1,6 @@
 """Format a conformance report as text."""
 
+import re
 import textwrap
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import groupby, islice
@@ -11,8 +12,9 @@ from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.pages.console import PLAIN_WIDTH, wrapped
 from clusckpt.pages.counterexample import fitted
 from clusckpt.pages.descriptions import describe_mismatch
+from clusckpt.testkit.conformance.histories import histories_text
 from clusckpt.testkit.conformance.subkeys import NOT_CHECKED
-from clusckpt.testkit.next_steps import MAX_SHOWN_TEST
+from clusckpt.testkit.next_steps import MAX_SHOWN_TEST, PASTE_TITLE
 from clusckpt_spec.formats.conformance import (
     NOT_SELECTED,
     ConformanceReport,
@@ -31,7 +33,30 @@ _ESSENTIAL_RULES = {"capture": RuleID.CAPTURE_ONLINE, "restore": RuleID.RESTORE_
 
 def as_text(document: ConformanceReport) -> str:
     """Return the report as `str` shows it."""
-    return "\n".join(text(document))
+    return "\n".join(python_text(document))
+
+
+_IN_PYTHON = {
+    "--coverage lists": "lines(coverage=True) lists",
+    "--artifacts FOLDER saves the full trace; .*": "the report has it, in findings[...].trace",
+    "raise --max-shrinks, or use --database .*": "raise max_shrinks.",
+    r"--case (\S+) --shrink with a higher --max-shrinks": r'cases=["\1"] with a higher max_shrinks',
+    "alone with --case NAME": "alone with cases=[NAME]",
+    "; use --keep-going to continue| or select it with --rules": "",
+    "increase --(budget|timeout)": r"increase \1",
+    r"needs --allow (\S+)": r'needs allow=["\1"]',
+    "left out by --skip": "left out by skip",
+    "see --format json": "see pairs_not_covered",
+}
+"""The advice that names an option of the command, and what a caller of `conform` can do instead."""
+
+
+def python_text(document: ConformanceReport, *, coverage: bool = False) -> tuple[str, ...]:
+    """Return the lines of the report, with advice for `clusckpt.conform`."""
+    lines = text(document, coverage=coverage)
+    for advice, instead in _IN_PYTHON.items():
+        lines = tuple(re.sub(advice, instead, line) for line in lines)
+    return lines
 
 
 def text(
@@ -59,6 +84,11 @@ def text(
         f'"clusckpt rules" lists all {len(document.rules)} rules'
         + ("" if coverage else "; --coverage lists what was tested"),
         *_warning_lines(document),
+        *(
+            f"{finding.or_else} may be violated instead of {finding.rule}"
+            for finding in document.findings[:1]
+            if finding.or_else
+        ),
         _summary(document),
     )
     return tuple(map(escaped, lines))  # Names and messages come from the implementation.
@@ -94,7 +124,7 @@ _SEVEN_RULES = (
 
 def seven_rules_tested(tested: Collection[str]) -> list[str]:
     """Return a line with those of Microsoft's seven rules that were tested, and one of the rest."""
-    names = {rule.id: f"{n + 1} {_SEVEN_RULES[n]}" for n, rule in enumerate(PAGE_RULES)}
+    names = {rule.id: f"{_SEVEN_RULES[n]} (rule {n + 1})" for n, rule in enumerate(PAGE_RULES)}
     done, rest = (
         ", ".join(names[r] for r in names if (r in tested) is is_in) for is_in in (True, False)
     )
@@ -179,6 +209,8 @@ def _rules_tested(document: ConformanceReport) -> str:
 def _details(document: ConformanceReport) -> Iterator[str]:
     if document.resumed:
         yield f"  {_resumed(document)}"
+    if document.small_histories and document.verdict == "conforms":
+        yield f"  passed {histories_text(document.small_histories, document.possible_histories)}"
     if document.required_not_tested:
         yield f"  required, but not tested: {', '.join(document.required_not_tested)}"
     if document.without_status and not document.findings:
@@ -217,8 +249,11 @@ def _scope(document: ConformanceReport) -> str:
         parts.append(f"{counted(len(document.excluded_inputs), 'kind')} of input excluded")
     if document.without_status:
         parts.append(f"no status checked for {counted(len(document.without_status), 'call')}")
-    if document.always_refused:
-        refused = [name.split()[-1] for name in document.always_refused]
+    # A class refuses nothing: the kit withholds the calls that it has no method for.
+    own = (
+        n for n in document.always_refused if "a Python class" not in document.refusals.get(n, "")
+    )
+    if refused := [name.split()[-1] for name in own]:
         parts.append(
             f"always refused: {counted(len(refused), 'call') if refused[1:] else refused[0]}"
         )
@@ -302,7 +337,9 @@ def _findings(document: ConformanceReport, width: int) -> Iterator[str]:
         else:
             yield "   trace    --artifacts FOLDER saves the full trace; the JSON report has it too"
         if 0 < sum(map(len, finding.regression_test)) <= MAX_SHOWN_TEST:
-            yield from ("", "To keep it as a pytest test:", *finding.regression_test)
+            yield from ("", PASTE_TITLE, *finding.regression_test)
+        elif finding.regression_test:
+            yield "   test     too long to show; see findings[...].regression_test in the report"
     if more := len(findings) - len(shown):
         yield ""
         yield f"{counted(more, 'more case')} failed; to see one, run it alone with --case NAME"
