@@ -15,6 +15,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.testkit.conformance import artifacts, quick, shrinking
 from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
 from clusckpt.testkit.conformance.session import Session
+from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.commands import run
@@ -291,8 +292,9 @@ def test_shrinking_stops_at_its_limit_with_the_best_program_so_far():
 
         assert document.executions <= document.programs + limit + 2
         assert finding.partly_shrunk is (limit == 20)
-        assert ("raise --max-shrinks" in str(document)) is (limit == 20)
-        assert "--artifacts FOLDER saves the full trace" in str(document)
+        assert ("raise max_shrinks" in str(document)) is (limit == 20)
+        assert ("raise --max-shrinks" in "".join(text(document))) is (limit == 20)
+        assert "--artifacts FOLDER saves the full trace" in "".join(text(document))
     assert sizes[0] > sizes[1] >= sizes[2]
 
 
