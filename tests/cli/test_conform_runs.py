@@ -12,10 +12,11 @@ from msgspec.structs import replace
 import clusckpt
 from clusckpt.cli import conform_runner
 from clusckpt.files.errors import UnusableInput
-from clusckpt.testkit.conformance import artifacts, quick, shrinking
-from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
-from clusckpt.testkit.conformance.session import Session
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance.reports import artifacts
+from clusckpt.testkit.conformance.reports.text import text
+from clusckpt.testkit.conformance.suites import quick, shrinking
+from clusckpt.testkit.conformance.suites.quick_cases import CASES, SUITE
+from clusckpt.testkit.conformance.suites.session import Session
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.commands import run

@@ -13,8 +13,9 @@ from clusckpt.pages.descriptions import describe_mismatch
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.stateful.coverage import Coverage, take_reports
-from clusckpt.testkit.conformance.program import Program, shrink_program
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.programs.reduction import shrink_program
+from clusckpt.testkit.conformance.reports.text import text
 from clusckpt.testkit.next_steps import exclusion_advice, literal, regression_test
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.adapter import ResetParams

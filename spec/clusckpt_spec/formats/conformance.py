@@ -15,7 +15,7 @@ NOT_SELECTED: Final = "not selected by --case"
 
 Verdict = Literal["conforms", "violates", "undecided"]
 
-_TEXT_MODULE: Final = "clusckpt.testkit.conformance.text"
+_TEXT_MODULE: Final = "clusckpt.testkit.conformance.reports.text"
 
 
 class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

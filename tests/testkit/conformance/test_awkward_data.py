@@ -13,7 +13,7 @@ from clusckpt.oracle.decision.open_choices import undecided_by_choices
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.stateful.coverage import take_reports
-from clusckpt.testkit.conformance.awkward_data import catalogue
+from clusckpt.testkit.conformance.generators.awkward_data import catalogue
 from clusckpt.testkit.exclusions import kinds_of
 from clusckpt_spec.formats.values import RawValue, RegistryType
 from tests.support.machines import bounded

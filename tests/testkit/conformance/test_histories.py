@@ -12,10 +12,10 @@ from clusckpt import MemoryCopier
 from clusckpt.stateful import CheckpointMachine, clusters
 from clusckpt.stateful.coverage import take_reports
 from clusckpt.testkit.conformance import execute
-from clusckpt.testkit.conformance.awkward_data import catalogue
-from clusckpt.testkit.conformance.clusters import node_names, walk_cluster
-from clusckpt.testkit.conformance.histories import history_programs
-from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
+from clusckpt.testkit.conformance.execution.tolerances import tolerant_rulebook
+from clusckpt.testkit.conformance.generators.awkward_data import catalogue
+from clusckpt.testkit.conformance.generators.clusters import node_names, walk_cluster
+from clusckpt.testkit.conformance.generators.histories import history_programs
 from clusckpt.testkit.systems.objects import OPERATIONS, ObjectSystem, operations_of
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.readings import WINDOWS_OBSERVED

@@ -10,13 +10,14 @@ from msgspec.structs import replace
 
 import clusckpt
 from clusckpt.testkit import progress
-from clusckpt.testkit.conformance import Budget, Plan, quick
+from clusckpt.testkit.conformance import Budget, Plan
 from clusckpt.testkit.conformance import run as run_random
-from clusckpt.testkit.conformance.junit import junit
-from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
-from clusckpt.testkit.conformance.quick_cases import CASES
-from clusckpt.testkit.conformance.report import dump_report, report
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance.reports.junit import junit
+from clusckpt.testkit.conformance.reports.report import dump_report, report
+from clusckpt.testkit.conformance.reports.text import text
+from clusckpt.testkit.conformance.suites import quick
+from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.suites.quick_cases import CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint

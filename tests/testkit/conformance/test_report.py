@@ -24,15 +24,15 @@ from clusckpt.testkit.conformance import (
     report,
     run,
 )
-from clusckpt.testkit.conformance.artifacts import write_artifacts
-from clusckpt.testkit.conformance.junit import junit
-from clusckpt.testkit.conformance.report import (
+from clusckpt.testkit.conformance.reports.artifacts import write_artifacts
+from clusckpt.testkit.conformance.reports.junit import junit
+from clusckpt.testkit.conformance.reports.report import (
     Difference,
     compare_reports,
     difference_lines,
     dump_report,
 )
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance.reports.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.adapter import Implementation
 from clusckpt_spec.formats.conformance import FaultRecord, RuleResult

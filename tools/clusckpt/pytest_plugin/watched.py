@@ -10,9 +10,9 @@ from typing import Any, Final
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin.interception import Method, intercept, is_intercepted, wrap_classes
-from clusckpt.testkit.conformance.observations import observation_request
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.subkeys import NOT_CHECKED, not_listed, observe_trees
+from clusckpt.testkit.conformance.execution.observations import observation_request
+from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED, not_listed, observe_trees
+from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.systems.objects import (
     OPERATIONS,
     Factory,

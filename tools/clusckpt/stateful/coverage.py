@@ -15,9 +15,9 @@ from typing import Final
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.fixed_programs import FixedPrograms
 from clusckpt.stateful.shrinking import Shrinking
-from clusckpt.testkit.conformance.checked_run import CheckedRun
-from clusckpt.testkit.conformance.histories import histories_text
-from clusckpt.testkit.conformance.subkeys import NOT_CHECKED
+from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
+from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
+from clusckpt.testkit.conformance.generators.histories import histories_text
 from clusckpt.testkit.hypothesis_internals import current_draws, current_test
 from clusckpt.testkit.systems.objects import OPERATIONS, method_of
 from clusckpt_model.names import fold, is_under

@@ -6,7 +6,7 @@ from typing import Final
 from hypothesis import settings
 
 from clusckpt.stateful.reduction import Case
-from clusckpt.testkit.conformance.histories import HistoryProgram
+from clusckpt.testkit.conformance.generators.histories import HistoryProgram
 from clusckpt.testkit.hypothesis_internals import is_final_example
 
 BEFORE_CATALOGUE: Final = 4

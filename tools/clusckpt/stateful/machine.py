@@ -37,14 +37,17 @@ from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.stateful.starts import first_registry, has_third_node, simplest
 from clusckpt.stateful.strategies import registry_values, roots_of
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
-from clusckpt.testkit.conformance.awkward_data import catalogue_programs, unwritable_kinds
-from clusckpt.testkit.conformance.checked_run import CheckedRun
-from clusckpt.testkit.conformance.execution import extend_run
-from clusckpt.testkit.conformance.histories import HistoryProgram, history_programs
-from clusckpt.testkit.conformance.program import Program, continues_burst
-from clusckpt.testkit.conformance.sandbox import Sandbox
-from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
-from clusckpt.testkit.conformance.walk import DEFAULT_ROOT, STEP_BYTES, SWARM_BYTES, Walk
+from clusckpt.testkit.conformance.execution.calls import extend_run
+from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
+from clusckpt.testkit.conformance.execution.tolerances import tolerant_rulebook
+from clusckpt.testkit.conformance.generators.awkward_data import (
+    catalogue_programs,
+    unwritable_kinds,
+)
+from clusckpt.testkit.conformance.generators.histories import HistoryProgram, history_programs
+from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT, STEP_BYTES, SWARM_BYTES, Walk
+from clusckpt.testkit.conformance.programs.program import Program, continues_burst
+from clusckpt.testkit.conformance.programs.sandbox import Sandbox
 from clusckpt.testkit.exclusions import (
     BY_PREDICATE,
     Exclusion,
