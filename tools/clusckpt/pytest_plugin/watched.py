@@ -3,7 +3,7 @@
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Future
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from inspect import isawaitable, iscoroutine, isgenerator, signature
 from itertools import product
 from typing import Any, Final
@@ -168,13 +168,14 @@ class Watch:
         roots = [root.key for resource in resources for root in resource.registry_checkpoints]
         for (node, tree), root in product(seen.registry.items(), roots):
             parent, _, name = root.rpartition(SEPARATOR)
-            if (
-                parent
-                and tree.get(root) is not None
-                and self.target.read_key(node, parent) is not None
-                and fold(name) not in map(fold, self._adapter.list_subkeys(node, parent))
-            ):
-                yield not_listed(node, parent, root)
+            with suppress(Exception):  # A class need not know the keys above its roots.
+                if (
+                    parent
+                    and tree.get(root) is not None
+                    and self.target.read_key(node, parent) is not None
+                    and fold(name) not in map(fold, self._adapter.list_subkeys(node, parent))
+                ):
+                    yield not_listed(node, parent, root)
 
     def _report(self, event: AnyEvent) -> None:
         __tracebackhide__ = True
