@@ -12,7 +12,7 @@ from clusckpt.oracle import Report, Violation
 from clusckpt.oracle.common import Step
 from clusckpt.oracle.decision import LOG_MISSING_EVENTS
 from clusckpt.oracle.explanation import describe_observation
-from clusckpt.oracle.following.key_differences import EXCERPT
+from clusckpt.oracle.following import EXCERPT
 from clusckpt.oracle.verdict import OtherRule, Slice, status_name
 from clusckpt.pages.abbreviation import around_difference, without_middle
 from clusckpt_model.logs.moments import Part
