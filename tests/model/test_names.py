@@ -4,7 +4,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt_model.names import InvalidPath, fold, join_path, lies_under, overlap, parse_path
+from clusckpt_model.names import (
+    InvalidPath,
+    fold,
+    is_under,
+    join_path,
+    lies_under,
+    overlap,
+    parse_path,
+)
 
 
 def test_case_does_not_matter() -> None:
@@ -41,3 +49,10 @@ def test_trees_that_share_a_key_overlap() -> None:
     assert lies_under(tree, branch)
     assert overlap(branch, tree)
     assert not overlap(tree, sibling)
+
+
+@pytest.mark.parametrize(
+    ("key", "expected"), [("SOFTWARE\\a", True), ("Software\\A\\B", True), ("Software\\AB", False)]
+)
+def test_paths_as_text_are_compared_by_whole_names(key, expected):
+    assert is_under("Software\\A", key) is expected

@@ -253,3 +253,10 @@ def test_log_finds_every_root_and_provider_once():
     assert [own.given for own in log.checkpoints] == [KEY, BOX]
     assert [own.name for own in log.resources["D"].providers] == ["A", "B"]
     assert log.resources["D"].state.value(log.initial_state()) == "Offline"
+
+
+def test_written_data_has_the_first_and_the_written_values():
+    definition = Definition.of(tiny_log("1 Started A N1", "2 set N1 5", "3 set N1 5"))
+    values = [data for (_, name), data in definition.accesses.written_data if name == "X"]
+
+    assert sorted(content[0] for _, content in values) == [1, 2, 5]
