@@ -1,1 +1,0 @@
-"""Make the calls of one program, observe the system, and check each result."""

@@ -1,1 +1,0 @@
-"""Where programs come from: random walks, scenarios, pairs of features, and fixed programs."""

@@ -1,1 +1,0 @@
-"""Test programs: what they consist of, which keys they may touch, and how they shrink."""

@@ -1,1 +1,0 @@
-"""Run many programs: the random suite in `run`, and the fixed one in `quick`."""
