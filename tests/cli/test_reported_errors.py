@@ -3,6 +3,7 @@
 import json
 import shutil
 from functools import partial
+from importlib import import_module
 from pathlib import Path
 from unittest.mock import Mock
 from xml.etree import ElementTree as ET
@@ -159,6 +160,8 @@ def test_prove_reports_failed_certificates(monkeypatch, form):
 )
 def test_the_plugin_reports_the_error(monkeypatch, pytester, target):
     """It appears in the report of the failed test and in JUnit XML, even without capture."""
+    # An earlier `inline_run` may have unloaded it, and the patch must be on the module in use.
+    import_module("clusckpt.pytest_plugin.oracle")
     _break(monkeypatch, target)
     pytester.makepyfile("""
         def test_violation(checkpoint_cluster, checkpoint_oracle):
