@@ -13,10 +13,10 @@ from clusckpt import load_trace, rulebook
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.testkit.conformance import Plan
-from clusckpt.testkit.conformance.clusters import walk_start
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.result import session_for
-from clusckpt.testkit.conformance.walk import random_walk
+from clusckpt.testkit.conformance.generators.clusters import walk_start
+from clusckpt.testkit.conformance.generators.walk import random_walk
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.suites.result import session_for
 from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.objects import OPERATIONS

@@ -12,9 +12,11 @@ from msgspec.structs import replace
 import clusckpt
 from clusckpt.cli import conform_runner
 from clusckpt.files.errors import UnusableInput
-from clusckpt.testkit.conformance import artifacts, quick, shrinking
-from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
-from clusckpt.testkit.conformance.session import Session
+from clusckpt.testkit.conformance.reports import artifacts
+from clusckpt.testkit.conformance.reports.text import text
+from clusckpt.testkit.conformance.suites import quick, shrinking
+from clusckpt.testkit.conformance.suites.quick_cases import CASES, SUITE
+from clusckpt.testkit.conformance.suites.session import Session
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.commands import run
@@ -291,8 +293,9 @@ def test_shrinking_stops_at_its_limit_with_the_best_program_so_far():
 
         assert document.executions <= document.programs + limit + 2
         assert finding.partly_shrunk is (limit == 20)
-        assert ("raise --max-shrinks" in str(document)) is (limit == 20)
-        assert "--artifacts FOLDER saves the full trace" in str(document)
+        assert ("raise max_shrinks" in str(document)) is (limit == 20)
+        assert ("raise --max-shrinks" in "".join(text(document))) is (limit == 20)
+        assert "--artifacts FOLDER saves the full trace" in "".join(text(document))
     assert sizes[0] > sizes[1] >= sizes[2]
 
 

@@ -50,10 +50,10 @@ CASES = [
     ),
     (EXPLAIN, "explain.answer._repair", 0, "text json"),
     ((*EXPLAIN, *STORED), "cli.explain.stored_copy_as_reg", 2, "text json"),
-    (CONFORM, "testkit.conformance.program._with_fewer_calls", 1, "text json junit"),
+    (CONFORM, "testkit.conformance.programs.reduction._with_fewer_calls", 1, "text json junit"),
     (CONFORM, "pages.counterexample.describe_event", 1, "json"),
-    (ARTIFACTS, "testkit.conformance.artifacts.replay_script", 1, "json"),
-    (QUICK, "testkit.conformance.quick.session_header", 2, "text json junit"),
+    (ARTIFACTS, "testkit.conformance.reports.artifacts.replay_script", 1, "json"),
+    (QUICK, "testkit.conformance.suites.quick.session_header", 2, "text json junit"),
     ((*QUERIES, "--steps", "2"), "cli.prove.dump_trace", 1, "text json"),
 ]
 
@@ -108,7 +108,7 @@ def test_library_results_have_their_own_errors(monkeypatch):
     """The errors of one call do not reach the next."""
     with monkeypatch.context() as patch:
         _break(patch, REPAIRS)
-        _break(patch, "testkit.conformance.program._with_fewer_calls")
+        _break(patch, "testkit.conformance.programs.reduction._with_fewer_calls")
         reviewed = clusckpt.review(DESIGN)
         system = ModelSystem(READINGS["vcs-regrep"], seed=0)
         tested = clusckpt.conform(system, readings=[MSCS_PAGE], budget=30)

@@ -10,10 +10,10 @@ import clusckpt
 from clusckpt.oracle.common.policy import system_header
 from clusckpt.oracle.explanation.basis import verdict_basis
 from clusckpt.oracle.explanation.rule_coverage import rules_tested
-from clusckpt.testkit.conformance import sandbox
-from clusckpt.testkit.conformance.clusters import walk_cluster
-from clusckpt.testkit.conformance.execution import execute
-from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.conformance.execution.calls import execute
+from clusckpt.testkit.conformance.generators.clusters import walk_cluster
+from clusckpt.testkit.conformance.programs import sandbox
+from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.planted import GALLERY
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.objects import ObjectSystem, event_of

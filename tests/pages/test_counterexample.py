@@ -23,13 +23,12 @@ from clusckpt_spec.formats.cluster import (
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
 from clusckpt_spec.register import RuleID
 
-QUOTED_RULE = ("   because  ", " " * 12)
 KEY, OTHER = "Software\\App", "Software\\Other"
 ONLINE, MOVE = events.OnlineClusterResource("R"), events.MoveClusterGroup("G", "N2")
 SIBLINGS = [
-    events.RegSetValueEx("N1", KEY, f"Item {number}", 1000 + number) for number in range(45)
+    events.RegSetValueEx("N1", KEY, f"Item {number}", 1000 + 2 * number) for number in range(45)
 ]
-"""Too many calls for a screen, on the same key as the wrong value."""
+"""Too many irregular calls for a screen, on the same key as the wrong value."""
 
 
 def write(value, name="Port", key=KEY, node="N1"):
@@ -61,7 +60,7 @@ def fitting(lines):
     """Assert that lines fit on a screen and have no control characters, and return them."""
     assert len(lines) <= MAX_LINES
     assert all(line.isprintable() for line in lines)
-    assert all(len(line) <= MAX_WIDTH for line in lines if not line.startswith(QUOTED_RULE))
+    assert all(len(line) <= MAX_WIDTH for line in lines)
     return lines
 
 
@@ -140,7 +139,7 @@ def test_many_wrong_values_are_counted_and_the_first_are_traced():
 
     assert results(lines) == [
         f"{KEY} on N2: Item 0 = 0, Item 1 = 0, Item 2 = 0 and 42 more",
-        f"{KEY} on N2: Item 0 = 1000, Item 1 = 1001, Item 2 = 1002 and 42 more",
+        f"{KEY} on N2: Item 0 = 1000, Item 1 = 1002, Item 2 = 1004 and 42 more",
     ]
     assert steps(lines) == [1, 2, 3, 4, 47]
 

@@ -7,6 +7,7 @@ function or under `TYPE_CHECKING` counts as much as one at the top.
 """
 
 import ast
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -465,3 +466,18 @@ def test_unknown_layer_is_flagged() -> None:
 )
 def test_downward_import_is_not_flagged(module: Module) -> None:
     assert wrong_layers(module) == []
+
+
+def test_packages_of_conformance_import_one_way():
+    order = ["programs", "execution", "generators", "suites", "reports"]
+    folder = REPOSITORY / "tools/clusckpt/testkit/conformance"
+    imported = {
+        (path.relative_to(folder).parts[0], name)
+        for path in folder.glob("*/**/*.py")
+        for name in re.findall(
+            r"from clusckpt\.testkit\.conformance\.(\w+)", path.read_text("utf-8")
+        )
+    }
+
+    assert {package for package, _ in imported} == {*order}
+    assert [pair for pair in imported if order.index(pair[0]) < order.index(pair[1])] == []

@@ -21,7 +21,7 @@ from clusckpt.oracle.following.missing.alphabet import control_events
 from clusckpt.oracle.following.missing.impossible import TraceFacts
 from clusckpt.pages.descriptions import describe_event
 from clusckpt.pages.diagram import is_write
-from clusckpt.testkit.conformance.tolerances import is_unspecified
+from clusckpt.testkit.conformance.execution.tolerances import is_unspecified
 from clusckpt.testkit.systems.command_lines import command_line
 from clusckpt_model.rules import Move, rulebook
 from clusckpt_model.rules.capture import SAVE_FAILED

@@ -10,7 +10,7 @@ pytest_plugins = ["pytester"]
 TEST = """
     def test_violation(checkpoint_cluster, checkpoint_oracle):
         checkpoint_oracle.begin(checkpoint_cluster)
-        for value in range({writes}):
+        for value in range(0, 2 * {writes}, 2):
             checkpoint_oracle.saw("RegSetValueEx", node="N1", key="Other", name="v", value=value)
         checkpoint_oracle.saw("CaptureDelayPasses", states=dict(SQL="Online"))
 """

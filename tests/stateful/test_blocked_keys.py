@@ -9,12 +9,12 @@ from hypothesis.stateful import run_state_machine_as_test
 
 import clusckpt
 from clusckpt.stateful import CheckpointMachine, RuleBroken
-from clusckpt.testkit.conformance.clusters import walk_start
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX
-from clusckpt.testkit.conformance.walk import random_walk
-from clusckpt.testkit.conformance.walk_blocks import Blocker
-from clusckpt.testkit.conformance.walk_state import KnownCluster
+from clusckpt.testkit.conformance.execution.walk_state import KnownCluster
+from clusckpt.testkit.conformance.generators.clusters import walk_start
+from clusckpt.testkit.conformance.generators.walk import random_walk
+from clusckpt.testkit.conformance.generators.walk_blocks import Blocker
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX
 from clusckpt.testkit.systems.objects import OPERATIONS
 from clusckpt_model.names import is_under
 from clusckpt_spec.formats import events

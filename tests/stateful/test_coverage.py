@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from clusckpt.stateful import CheckpointMachine, CoverageWarning
 from clusckpt.stateful.coverage import situations, take_reports
-from clusckpt.testkit.conformance.clusters import walk_cluster
+from clusckpt.testkit.conformance.generators.clusters import walk_cluster
 from clusckpt_spec.formats import events
 from tests.support.machines import bounded
 from tests.support.stateful.journal_replicator import Replicator

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from clusckpt.stateful import RuleBroken, clusters
 from clusckpt.stateful.coverage import UNREPORTED, Coverage
-from clusckpt.testkit.conformance.clusters import WALK_LAYOUTS
+from clusckpt.testkit.conformance.generators.clusters import WALK_LAYOUTS
 from clusckpt_spec.formats.cluster import Resource
 from tests.support.machines import bounded
 from tests.support.stateful.drawn_clusters import check_own_rules, drawing

@@ -11,9 +11,10 @@ from msgspec.structs import replace
 import clusckpt
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.stateful import CheckpointMachine, RuleBroken, clusters
-from clusckpt.testkit.conformance import Budget, Plan, quick
-from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
-from clusckpt.testkit.conformance.quick_cases import CASES
+from clusckpt.testkit.conformance import Budget, Plan
+from clusckpt.testkit.conformance.suites import quick
+from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.suites.quick_cases import CASES
 from clusckpt.testkit.systems.objects import ObjectSystem
 from tests.support.machines import bounded
 from tests.support.stateful import diff_replicator

@@ -21,7 +21,7 @@ from clusckpt.files.trace_line import CALLS
 from clusckpt.stateful import RuleBroken, machine
 from clusckpt.stateful.coverage import UNREPORTED
 from clusckpt.testkit import hypothesis_internals as internals
-from clusckpt.testkit.conformance.search import Batch, search
+from clusckpt.testkit.conformance.generators.search import Batch, search
 from tests.support.machines import bounded
 from tests.support.stateful.drawn_clusters import check_own_rules, drawing
 from tests.support.stateful.replicators import NeverSaves, Replicator
@@ -157,5 +157,8 @@ def test_programs_do_not_depend_on_imported_modules(monkeypatch):
 
     assert generated() == first
     assert providers._get_local_constants is literals  # noqa: SLF001
-    monkeypatch.setattr("clusckpt.testkit.conformance.search.without_local_constants", nullcontext)
+    monkeypatch.setattr(
+        "clusckpt.testkit.conformance.generators.search.without_local_constants",
+        nullcontext,
+    )
     assert generated() != first

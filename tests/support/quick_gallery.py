@@ -3,9 +3,10 @@
 from contextlib import closing
 from unittest.mock import patch
 
-from clusckpt.testkit.conformance import Budget, Plan, quick
-from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
-from clusckpt.testkit.conformance.quick_cases import CASES
+from clusckpt.testkit.conformance import Budget, Plan
+from clusckpt.testkit.conformance.suites import quick
+from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.suites.quick_cases import CASES
 from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt_spec.system.workers import in_parallel
 

@@ -15,7 +15,7 @@ NOT_SELECTED: Final = "not selected by --case"
 
 Verdict = Literal["conforms", "violates", "undecided"]
 
-_TEXT_MODULE: Final = "clusckpt.testkit.conformance.text"
+_TEXT_MODULE: Final = "clusckpt.testkit.conformance.reports.text"
 
 
 class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
@@ -137,6 +137,7 @@ class ConformanceReport(_Part, Result, frozen=True):
     `excluded_inputs` the kinds of input that were left out.
     `additions` are the methods or calls that would let a run test more, the most useful first.
     `without_subkeys` is true if extra subkeys were not checked, for lack of `list_subkeys`.
+    `small_histories` counts those that ran, and `possible_histories` all that the system allows.
 
     `suite` is the version of a fixed suite, `cases` has its results, and `decided` the ambiguities
     that it probed. `resumed` is true if some results come from an earlier, unfinished run. `check`
@@ -184,6 +185,8 @@ class ConformanceReport(_Part, Result, frozen=True):
     refusals: dict[str, str] = {}
     excluded_inputs: tuple[str, ...] = ()
     without_subkeys: bool = False
+    small_histories: int = 0
+    possible_histories: int = 0
     additions: tuple[str, ...] = ()
 
     _renderer: ClassVar[str] = f"{_TEXT_MODULE}:as_text"
@@ -195,7 +198,7 @@ class ConformanceReport(_Part, Result, frozen=True):
 
     def lines(self, *, coverage: bool = False) -> tuple[str, ...]:
         """Return the lines of the text report. `coverage` adds what was tested."""
-        return tuple(resolve_name(f"{_TEXT_MODULE}:text")(self, coverage=coverage))
+        return tuple(resolve_name(f"{_TEXT_MODULE}:python_text")(self, coverage=coverage))
 
     def caveats(self) -> tuple[str, ...]:
         """Return the lines that qualify the verdict: what was not tested, and any errors."""

@@ -9,8 +9,8 @@ from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
 from clusckpt.files.cluster_file import dump_cluster
-from clusckpt.testkit.conformance.catalogue import CATALOGUE
-from clusckpt.testkit.conformance.scenarios import ScenarioParams
+from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
+from clusckpt.testkit.conformance.generators.scenarios.builder import ScenarioParams
 from clusckpt.testkit.systems.command_lines import MANUAL_CALLS, command_line
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -89,7 +89,7 @@ def test_printed_commands_are_valid(name: str) -> None:
         spare=f"{name} 9",
         roots=tuple(rf"Software\{name}{end}" for end in ("", r"\Sub", " 1", " 2", " later")),
     )
-    events = [event for scenario in CATALOGUE for event in scenario.pattern(params)]
+    events = [event for scenario in SCENARIOS for event in scenario.pattern(params)]
     lines = [command_line(event) for event in events if type(event).__name__ in MANUAL_CALLS]
     commands = {found[0] for line in lines if (found := TYPED.search(line))}
 

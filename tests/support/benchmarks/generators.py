@@ -12,9 +12,9 @@ from importlib import import_module
 
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.testkit.conformance import Plan
-from clusckpt.testkit.conformance.result import session_for
-from clusckpt.testkit.conformance.run import _SearchLoop
-from clusckpt.testkit.conformance.search import DEFAULT_BUDGET
+from clusckpt.testkit.conformance.generators.search import DEFAULT_BUDGET
+from clusckpt.testkit.conformance.suites.result import session_for
+from clusckpt.testkit.conformance.suites.run import _SearchLoop
 from clusckpt.testkit.gallery import GALLERY_CASES, Kind
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_spec.system.workers import in_parallel

@@ -14,10 +14,10 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, Unspecified
 from clusckpt.stateful import CheckpointMachine
 from clusckpt.testkit.conformance import Plan
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.result import session_for
-from clusckpt.testkit.conformance.sandbox import Sandbox
-from clusckpt.testkit.conformance.saved_traces import session_header
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.programs.sandbox import Sandbox
+from clusckpt.testkit.conformance.suites.result import session_for
+from clusckpt.testkit.conformance.suites.saved_traces import session_header
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.adapter import Answer, ResetParams
 from clusckpt_spec.formats.trace import Observation, Trace

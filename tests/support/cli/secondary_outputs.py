@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from clusckpt.files.secondary_output import RAISE_VARIABLE
-from clusckpt.testkit.conformance import quick
-from clusckpt.testkit.conformance.quick_cases import CASES
+from clusckpt.testkit.conformance.suites import quick
+from clusckpt.testkit.conformance.suites.quick_cases import CASES
 
 DATA = Path(__file__).parents[2] / "data"
 TRACE = str(DATA / "refused" / "slice-crash.jsonl")

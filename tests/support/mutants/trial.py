@@ -10,7 +10,7 @@ from enum import StrEnum
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from clusckpt.testkit.conformance.report import load_report
+from clusckpt.testkit.conformance.reports.report import load_report
 from clusckpt_spec.formats.conformance import ConformanceReport
 
 _CONFORM = (

@@ -3,8 +3,8 @@
 from dataclasses import dataclass
 from random import Random
 
-from clusckpt.testkit.conformance import sandbox
-from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.conformance.programs import sandbox
+from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.systems.objects import REQUIRED, event_of, method_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams

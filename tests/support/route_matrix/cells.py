@@ -14,8 +14,8 @@ from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, Unspecified
 from clusckpt.stateful import CheckpointMachine
 from clusckpt.stateful.coverage import take_reports
 from clusckpt.testkit.conformance import Plan
-from clusckpt.testkit.conformance.result import session_for
-from clusckpt.testkit.conformance.saved_traces import session_header
+from clusckpt.testkit.conformance.suites.result import session_for
+from clusckpt.testkit.conformance.suites.saved_traces import session_header
 from clusckpt.testkit.systems.objects import OPERATIONS, ObjectSystem, method_of
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import WINDOWS_OBSERVED

@@ -14,19 +14,20 @@ from rpds import HashTrieMap
 
 import clusckpt
 from clusckpt.files.key_checks import tree_faults
-from clusckpt.testkit.conformance import Plan, quick
-from clusckpt.testkit.conformance.alphabets import (
+from clusckpt.testkit.conformance import Plan
+from clusckpt.testkit.conformance.generators.search import DEFAULT_BUDGET
+from clusckpt.testkit.conformance.generators.swarm import Swarm
+from clusckpt.testkit.conformance.programs.alphabets import (
     draw_key_name,
     draw_value,
     draw_value_name,
     is_key_name,
     is_value_name,
 )
-from clusckpt.testkit.conformance.near_copies import draw_near_copy
-from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
-from clusckpt.testkit.conformance.result import session_for
-from clusckpt.testkit.conformance.search import DEFAULT_BUDGET
-from clusckpt.testkit.conformance.swarm import Swarm
+from clusckpt.testkit.conformance.programs.near_copies import draw_near_copy
+from clusckpt.testkit.conformance.suites import quick
+from clusckpt.testkit.conformance.suites.quick_cases import CASES, SUITE
+from clusckpt.testkit.conformance.suites.result import session_for
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_model.registry import key_fits, value_name_fits
 from clusckpt_model.steps import step

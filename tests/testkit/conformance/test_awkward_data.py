@@ -13,7 +13,7 @@ from clusckpt.oracle.decision.open_choices import undecided_by_choices
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.stateful.coverage import take_reports
-from clusckpt.testkit.conformance.awkward_data import catalogue
+from clusckpt.testkit.conformance.generators.awkward_data import catalogue
 from clusckpt.testkit.exclusions import kinds_of
 from clusckpt_spec.formats.values import RawValue, RegistryType
 from tests.support.machines import bounded
@@ -63,7 +63,7 @@ def test_machine_shrinks_to_one_value_and_prints_a_test(number, bug):
 @pytest.mark.parametrize(
     ("bug", "kind", "shown"),
     [
-        ("long_dword", "malformed-data", "REG_DWORD 41"),
+        ("long_dword", "malformed-data", "REG_DWORD 780000000000"),
         ("short_type", "unknown-types", "type "),
         ("default_name", "punctuation-in-names", '"(Default)" = (not set), (Default) = 1'),
     ],
@@ -111,7 +111,7 @@ def test_a_pass_is_short_and_shrinks_nothing():
 
     assert report.executions == 11
     assert len(str(report).splitlines()) <= 7
-    assert "Microsoft's rules tested: 1 capture, 2 offline change, 3 restore" in str(report)
+    assert "tested: capture (rule 1), offline change (rule 2), restore (rule 3)" in str(report)
 
 
 def test_names_of_the_catalogue_stay_inside_a_folder():

@@ -12,7 +12,7 @@ import pytest
 
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.conformance import Budget, Plan, Program, Result, execute, report, run
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance.reports.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
@@ -227,7 +227,7 @@ def test_other_refusals_are_faults() -> None:
 def test_adapter_that_supports_nothing_is_undecided(monkeypatch) -> None:
     """No call succeeded, so there is no evidence of conformance."""
     monkeypatch.setattr(
-        import_module("clusckpt.testkit.conformance.run"), "MAX_CONSECUTIVE_NOT_RUN", 10
+        import_module("clusckpt.testkit.conformance.suites.run"), "MAX_CONSECUTIVE_NOT_RUN", 10
     )
     system = NarrowParty(*party_calls())
     result = result_of(system, Plan((MSCS_PAGE,), Budget(4)))

@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.testkit.conformance import Program, execute
-from clusckpt.testkit.conformance.clusters import walk_cluster
+from clusckpt.testkit.conformance.generators.clusters import walk_cluster
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.adapter import ResetParams

@@ -5,12 +5,12 @@ from msgspec.structs import replace
 
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.conformance import Budget, Plan, report, run
-from clusckpt.testkit.conformance.clusters import application_names
-from clusckpt.testkit.conformance.contents import sample_tree
-from clusckpt.testkit.conformance.execution import execute
-from clusckpt.testkit.conformance.feature_coverage import COVERAGE_ITEMS, covered_items
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance.execution.calls import execute
+from clusckpt.testkit.conformance.generators.clusters import application_names
+from clusckpt.testkit.conformance.programs.contents import sample_tree
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.reports.text import text
+from clusckpt.testkit.conformance.suites.feature_coverage import COVERAGE_ITEMS, covered_items
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_model.rules import rulebook

@@ -10,13 +10,14 @@ from msgspec.structs import replace
 
 import clusckpt
 from clusckpt.testkit import progress
-from clusckpt.testkit.conformance import Budget, Plan, quick
+from clusckpt.testkit.conformance import Budget, Plan
 from clusckpt.testkit.conformance import run as run_random
-from clusckpt.testkit.conformance.junit import junit
-from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
-from clusckpt.testkit.conformance.quick_cases import CASES
-from clusckpt.testkit.conformance.report import dump_report, report
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance.reports.junit import junit
+from clusckpt.testkit.conformance.reports.report import dump_report, report
+from clusckpt.testkit.conformance.reports.text import text
+from clusckpt.testkit.conformance.suites import quick
+from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.suites.quick_cases import CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
@@ -108,9 +109,10 @@ def test_printed_pass_is_the_text_report_and_names_the_gaps():
     loaded = msgspec.json.decode(dump_report(document), type=ConformanceReport)
     printed = " ".join(" ".join(text(document, coverage=True)).split())
 
-    assert "not tested: 1 capture" in str(document)
+    assert "not tested: capture (rule 1)" in str(document)
     assert "to test more, add wait()" in str(document)
-    assert str(loaded) == str(document) == "\n".join(text(document))
+    assert str(loaded) == str(document)
+    assert str(document) == "\n".join(text(document)).replace("--coverage", "lines(coverage=True)")
     assert "rules not tested: CKPT-CAPTURE-ONLINE" in printed
     assert "dependencies" in printed.partition("features not tested")[2]
     assert len(text(document)) <= 16

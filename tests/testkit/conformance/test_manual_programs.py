@@ -3,9 +3,9 @@
 import pytest
 
 from clusckpt.testkit.conformance import Program, execute
-from clusckpt.testkit.conformance.checked_run import CheckedRun
-from clusckpt.testkit.conformance.manual_programs import select_manual_programs
-from clusckpt.testkit.conformance.observations import decisive_parts
+from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
+from clusckpt.testkit.conformance.execution.observations import decisive_parts
+from clusckpt.testkit.conformance.generators.manual_programs import select_manual_programs
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams

@@ -4,10 +4,10 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt.testkit.conformance import Plan
-from clusckpt.testkit.conformance.feature_coverage import covered_items
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.result import session_for
-from clusckpt.testkit.conformance.swarm import Feature, Swarm, pairs_of
+from clusckpt.testkit.conformance.generators.swarm import Feature, Swarm, pairs_of
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.suites.feature_coverage import covered_items
+from clusckpt.testkit.conformance.suites.result import session_for
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams

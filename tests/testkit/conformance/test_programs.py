@@ -6,14 +6,14 @@ from hypothesis import strategies as st
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt.files.trace_line import CALLS
 from clusckpt.testkit.conformance import Program
-from clusckpt.testkit.conformance.catalogue import CATALOGUE
-from clusckpt.testkit.conformance.program import shrink_program
-from clusckpt.testkit.conformance.programs import (
+from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
+from clusckpt.testkit.conformance.generators.strategies import (
     MAX_CALLS,
     callable_events,
     programs,
     scenarios_for,
 )
+from clusckpt.testkit.conformance.programs.reduction import shrink_program
 from clusckpt_spec.formats.events import NodeCrash, OnlineClusterResource, RegSetValueEx
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.register.record import PREMISES
@@ -22,7 +22,7 @@ MAX_CLOSING = 10
 """A write on each node, the delay, and two moves of each group."""
 
 FEW = ("OnlineClusterResource", "RegSetValueEx")
-every = st.sampled_from(CATALOGUE).flatmap(lambda one: programs(CALLS, one))
+every = st.sampled_from(SCENARIOS).flatmap(lambda one: programs(CALLS, one))
 
 
 def faults(program: Program) -> list[object]:
@@ -81,7 +81,7 @@ def test_shrinking_keeps_only_the_relevant_call(program: Program) -> None:
 
 
 def test_every_rule_has_a_scenario() -> None:
-    assert frozenset().union(*(one.rules for one in CATALOGUE)) == frozenset(RuleID) - PREMISES
+    assert frozenset().union(*(one.rules for one in SCENARIOS)) == frozenset(RuleID) - PREMISES
 
 
 def test_scenarios_need_their_calls() -> None:

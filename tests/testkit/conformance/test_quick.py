@@ -9,12 +9,13 @@ from msgspec.structs import replace
 
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.testkit.conformance import Budget, Plan, quick
-from clusckpt.testkit.conformance.junit import junit
-from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
-from clusckpt.testkit.conformance.quick_cases import CASES
-from clusckpt.testkit.conformance.report import report
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance import Budget, Plan
+from clusckpt.testkit.conformance.reports.junit import junit
+from clusckpt.testkit.conformance.reports.report import report
+from clusckpt.testkit.conformance.reports.text import text
+from clusckpt.testkit.conformance.suites import quick
+from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.suites.quick_cases import CASES
 from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.ambiguities import AmbiguityID

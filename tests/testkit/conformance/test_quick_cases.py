@@ -8,9 +8,10 @@ import msgspec
 import pytest
 
 from clusckpt.oracle import PRODUCT_READINGS
-from clusckpt.testkit.conformance import Budget, Plan, quick
-from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
-from clusckpt.testkit.conformance.quick_cases import CASES
+from clusckpt.testkit.conformance import Budget, Plan
+from clusckpt.testkit.conformance.suites import quick
+from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.suites.quick_cases import CASES
 from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_model.registry import delete_key

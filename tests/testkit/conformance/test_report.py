@@ -24,15 +24,15 @@ from clusckpt.testkit.conformance import (
     report,
     run,
 )
-from clusckpt.testkit.conformance.artifacts import write_artifacts
-from clusckpt.testkit.conformance.junit import junit
-from clusckpt.testkit.conformance.report import (
+from clusckpt.testkit.conformance.reports.artifacts import write_artifacts
+from clusckpt.testkit.conformance.reports.junit import junit
+from clusckpt.testkit.conformance.reports.report import (
     Difference,
     compare_reports,
     difference_lines,
     dump_report,
 )
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance.reports.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.adapter import Implementation
 from clusckpt_spec.formats.conformance import FaultRecord, RuleResult
@@ -106,7 +106,10 @@ def test_counterexample_is_printed_as_numbered_steps() -> None:
     lines = finding.story
 
     assert "\n".join(lines[:6]) == STORY
-    assert lines[6].startswith("   because  CKPT-CAPTURE-ONLINE Capture on change while online: “")
+    assert lines[6:] == (
+        "   because  CKPT-CAPTURE-ONLINE Capture on change while online",
+        "   sources  clusckpt rules CKPT-CAPTURE-ONLINE",
+    )
     title = "violates CKPT-CAPTURE-ONLINE: no reading allows the result of this program (2 calls)"
     assert title in text(report(broken()))
 

@@ -9,11 +9,11 @@ import pytest
 
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.conformance import Budget, Execution, Plan, Result, report, run
-from clusckpt.testkit.conformance.catalogue import CATALOGUE
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.search import Batch, search
-from clusckpt.testkit.conformance.session import Session
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
+from clusckpt.testkit.conformance.generators.search import Batch, search
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.reports.text import text
+from clusckpt.testkit.conformance.suites.session import Session
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemUnderTest
 from clusckpt_spec.formats.adapter import ResetParams
@@ -152,7 +152,7 @@ def test_run_ends_early_when_scenarios_are_exhausted(monkeypatch: pytest.MonkeyP
     result = result_of(ModelSystem(MSCS_PAGE), Plan((MSCS_PAGE,), Budget(100_000)))
 
     assert result.programs == 0
-    assert len(portions) == len(CATALOGUE) + 1
+    assert len(portions) == len(SCENARIOS) + 1
     assert result.verdict is VerdictKind.UNDECIDED
 
 

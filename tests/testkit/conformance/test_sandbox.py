@@ -8,9 +8,9 @@ from hypothesis import strategies as st
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.testkit.conformance import Program, execute
-from clusckpt.testkit.conformance.catalogue import CATALOGUE
-from clusckpt.testkit.conformance.programs import programs
-from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
+from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
+from clusckpt.testkit.conformance.generators.strategies import programs
+from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats import events
@@ -23,7 +23,7 @@ START = ResetParams(Cluster(CLUSTER_FORMAT, ("N1",), (Group("G1"),), (Resource("
 ADD = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
 
 
-@pytest.mark.parametrize("scenario", CATALOGUE, ids=lambda scenario: scenario.name)
+@pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda scenario: scenario.name)
 @settings(max_examples=5)
 @given(data=st.data())
 def test_generated_programs_use_test_keys(scenario, data):

@@ -15,15 +15,16 @@ import pytest
 from clusckpt.files.trace_file import dump_trace, load_trace
 from clusckpt.oracle.decision.open_choices import OPEN_CHOICES
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.testkit.conformance import Plan, quick
-from clusckpt.testkit.conformance.artifacts import write_artifacts
-from clusckpt.testkit.conformance.junit import junit
-from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
-from clusckpt.testkit.conformance.quick_cases import CASES
-from clusckpt.testkit.conformance.report import dump_report, report
-from clusckpt.testkit.conformance.result import Finding, result_of, session_for
-from clusckpt.testkit.conformance.saved_traces import saved_trace, session_header
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance import Plan
+from clusckpt.testkit.conformance.reports.artifacts import write_artifacts
+from clusckpt.testkit.conformance.reports.junit import junit
+from clusckpt.testkit.conformance.reports.report import dump_report, report
+from clusckpt.testkit.conformance.reports.text import text
+from clusckpt.testkit.conformance.suites import quick
+from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.suites.quick_cases import CASES
+from clusckpt.testkit.conformance.suites.result import Finding, result_of, session_for
+from clusckpt.testkit.conformance.suites.saved_traces import saved_trace, session_header
 from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.ambiguities import AmbiguityID

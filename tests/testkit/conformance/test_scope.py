@@ -6,10 +6,10 @@ from msgspec.structs import replace
 from clusckpt.cli import progress
 from clusckpt.testkit import conformance
 from clusckpt.testkit.conformance import Budget, Plan
-from clusckpt.testkit.conformance.report import report
-from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX
-from clusckpt.testkit.conformance.swarm import Swarm
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance.generators.swarm import Swarm
+from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX
+from clusckpt.testkit.conformance.reports.report import report
+from clusckpt.testkit.conformance.reports.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.readings import WINDOWS_OBSERVED

@@ -32,22 +32,22 @@ from clusckpt.files.interrupts import interruptible
 from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.api import plan_for
-from clusckpt.testkit.conformance.artifacts import write_artifacts, write_slices
-from clusckpt.testkit.conformance.junit import junit
-from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
-from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
-from clusckpt.testkit.conformance.report import (
+from clusckpt.testkit.conformance.generators.search import BadBudget, Budget, budget
+from clusckpt.testkit.conformance.programs.sandbox import BACKUP, TEST_CONTAINERS
+from clusckpt.testkit.conformance.reports.artifacts import write_artifacts, write_slices
+from clusckpt.testkit.conformance.reports.junit import junit
+from clusckpt.testkit.conformance.reports.report import (
     compare_reports,
     difference_lines,
     dump_report,
     load_report,
     report,
 )
-from clusckpt.testkit.conformance.result import Plan, Result
-from clusckpt.testkit.conformance.run import run
-from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS
-from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
-from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.conformance.reports.text import text
+from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.suites.quick_cases import CASES, SUITE
+from clusckpt.testkit.conformance.suites.result import Plan, Result
+from clusckpt.testkit.conformance.suites.run import run
 from clusckpt.testkit.systems.console import ConsoleSystem
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem

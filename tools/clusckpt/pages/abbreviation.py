@@ -1,9 +1,54 @@
 """Shorten escaped text to a number of characters, and keep the parts that a reader needs."""
 
+import re
 from collections.abc import Iterator, Sequence
 from os.path import commonprefix
+from typing import Final
 
 from clusckpt.files.messages import escaped, whole_words
+
+_MIN_RUN: Final = 5
+_LAST_NUMBER: Final = re.compile(r"(.*?)(0|[1-9][0-9]{0,9})([^0-9]*)", re.DOTALL)
+_MAX_NUMBERED_LENGTH: Final = 300
+
+
+def numbered_part(field: object) -> tuple[str, int, str] | None:
+    """Split a number, or a short text at its last number.
+
+    >>> numbered_part("N1 of 12 keys"), numbered_part(7), numbered_part("none")
+    (('N1 of ', 12, ' keys'), ('', 7, ''), None)
+    """
+    text = str(field) if type(field) in {int, str} else ""
+    match = _LAST_NUMBER.fullmatch(text) if len(text) <= _MAX_NUMBERED_LENGTH else None
+    return (match[1], int(match[2]), match[3]) if match else None
+
+
+def counted_runs(rows: Sequence[Sequence[object]]) -> Iterator[range]:
+    """Group rows into runs in which each field stays the same, or counts up by one.
+
+    The first and last row of a run determine all the others. A short run is left as single rows.
+
+    >>> [*counted_runs([("start", 0), *((f"v{n}", n + 1) for n in range(8, 14))])]
+    [range(0, 1), range(1, 7)]
+    """
+    start = 0
+    while start < len(rows):
+        end, first = start + 1, rows[start]
+        second = rows[min(end, len(rows) - 1)]
+        parts = [a != b and numbered_part(a) for a, b in zip(first, second, strict=False)]
+        while (
+            end < len(rows)
+            and any(parts)
+            and [*rows[end]]
+            == [
+                type(field)(f"{part[0]}{part[1] + end - start}{part[2]}") if part else field  # type: ignore[call-arg]
+                for field, part in zip(first, parts, strict=False)
+            ]
+        ):
+            end += 1
+        end = end if end - start >= _MIN_RUN else start + 1
+        yield range(start, end)
+        start = end
 
 
 def without_middle(text: str, width: int) -> str:

@@ -15,7 +15,7 @@ from clusckpt.files.messages import escaped, printable
 PLAIN_WIDTH = 100
 """The width of a report when the output is not a terminal."""
 
-_LABEL = re.compile(r" *(?:\d+\. |[a-z]{1,12}(?: [a-z]{1,12})?  +)?")
+_LABEL = re.compile(r" *(?:\d+(?:-\d+)?\. |[a-z]{1,12}(?: [a-z]{1,12})?  +)?")
 _VERBATIM = re.compile(r" *(?:got|allowed|or|rerun|check|stderr)  |.*: clusckpt ")
 _SINGLE_SPACE = re.compile(r"(?<=[^\s=]) (?=[^\s=])")
 

@@ -2,16 +2,19 @@
 
 import dataclasses
 from collections.abc import Iterator, Sequence
+from itertools import islice
 from typing import Final, NamedTuple
 
-from msgspec.structs import asdict, replace
+from msgspec.structs import asdict, astuple, replace
 
 from clusckpt.files.messages import counted, escaped
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle import Violation
 from clusckpt.oracle.explanation import MAX_WRONG_VALUES, Focus
+from clusckpt.oracle.verdict import OtherRule
 from clusckpt.pages.abbreviation import (
     around_difference,
+    counted_runs,
     first_items,
     without_middle,
     wrapped_items,
@@ -20,8 +23,8 @@ from clusckpt.pages.console import PLAIN_WIDTH, wrapped
 from clusckpt.pages.descriptions import (
     describe_event,
     describe_mismatch,
+    describe_results,
     describe_status,
-    describe_violation,
     or_other_rule,
 )
 from clusckpt_model.names import fold
@@ -31,10 +34,11 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Trace, TraceLine
+from clusckpt_spec.register import rule
 
 MAX_LINES: Final = 38
 MAX_WIDTH: Final = 200
-"""The size of a counterexample, in lines and characters. Only the quoted rule can be wider."""
+"""The size of a counterexample, in lines and characters."""
 
 _MAX_SETUP_LINES: Final = 8
 _MAX_ALLOWED: Final = 4
@@ -46,7 +50,9 @@ _NAME_FIELDS: Final = frozenset(
 )
 
 
-def counterexample_lines(trace: Trace, violation: Violation) -> tuple[str, ...]:
+def counterexample_lines(
+    trace: Trace, violation: Violation, *, can_record: bool = False
+) -> tuple[str, ...]:
     """Return the lines that describe the initial state, the numbered steps and the violation.
 
     If they do not all fit, only those that bear on the violation are kept, with their numbers.
@@ -55,7 +61,10 @@ def counterexample_lines(trace: Trace, violation: Violation) -> tuple[str, ...]:
     Args:
         trace: the trace, at least up to the violation.
         violation: a violation in it.
+        can_record: whether the user can add the observation that distinguishes two rules.
     """
+    if violation.or_else and not can_record:
+        violation = dataclasses.replace(violation, or_else=OtherRule(violation.or_else.rule, ""))
     with secondary_output("describe the steps of the counterexample", requested=False) as attempt:
         lines = _complete(trace, violation) or _condensed(trace, violation)
     if attempt.failed:
@@ -63,12 +72,14 @@ def counterexample_lines(trace: Trace, violation: Violation) -> tuple[str, ...]:
     return lines
 
 
-def failure_message(trace: Trace, violation: Violation, condition: str = "") -> str:
+def failure_message(
+    trace: Trace, violation: Violation, condition: str = "", *, can_record: bool = False
+) -> str:
     """Return the message of a failed test: what is wrong, the rule, and the counterexample."""
     lines = (
         describe_mismatch(violation.got, violation.allowed, violation.event),
         f"{violation.rule} is violated{condition}{or_other_rule(violation)}:",
-        *counterexample_lines(trace, violation),
+        *counterexample_lines(trace, violation, can_record=can_record),
     )
     return "\n".join(fitted(lines, PLAIN_WIDTH - len("E   ")))  # pytest adds that prefix
 
@@ -91,14 +102,26 @@ def program_lines(start: ResetParams, calls: Sequence[events.AnyEvent]) -> list[
 
 def _complete(trace: Trace, violation: Violation) -> tuple[str, ...]:
     """Return every line, or none if there are too many."""
-    if len(trace.lines) > MAX_LINES:
+    rows = [(type(line.event), line.returned, *astuple(line.event)) for line in trace.lines]
+    if len(runs := [*islice(counted_runs(rows), MAX_LINES + 1)]) > MAX_LINES:
         return ()
     lines = (
         *(_INDENT + line for line in describe_setup(_start(trace))),
-        *_step_lines(trace, range(len(trace.lines))),
+        *(_run_line(trace, run) for run in runs),
         *_violation_lines(violation, condensed=False),
     )
     return lines if len(lines) <= MAX_LINES else ()
+
+
+def _run_line(trace: Trace, run: range) -> str:
+    """Describe a call, or a run of calls by its first one and the words that change in its last."""
+    first, last = _step_lines(trace, (run[0], run[-1]))
+    if len(run) == 1:
+        return first
+    (_, *old), (_, *new) = first.split(), last.split()
+    changed = [index for index, word in enumerate(new) if old[index : index + 1] != [word]] or [0]
+    text, end = first.partition(". ")[2], " ".join(new[changed[0] : changed[-1] + 1])
+    return without_middle(f"{run.start + 1:2}-{run.stop}. {text}, and so on up to {end}", MAX_WIDTH)
 
 
 def _condensed(trace: Trace, violation: Violation) -> tuple[str, ...]:
@@ -240,8 +263,18 @@ def _violation_lines(violation: Violation, *, condensed: bool) -> tuple[str, ...
     if condensed and len(shown) > _MAX_ALLOWED + 1:
         shown[_MAX_ALLOWED:] = ["other results"]
     got = what + around_difference(got, allowed[0] if allowed else "", width)
-    lines = describe_violation(dataclasses.replace(violation, got=got, allowed=tuple(shown)))
-    return (*lines[:-1], without_middle(lines[-1], MAX_WIDTH)) if violation.or_else else lines
+    return (*describe_results(got, shown), *_rule_lines(violation))
+
+
+def _rule_lines(violation: Violation) -> Iterator[str]:
+    """Name the rule, or two rules alike. `clusckpt rules` prints the quotation and the sources."""
+    broken, other = rule(violation.rule), violation.or_else
+    yield f"   because  {broken.id} {broken.title}"
+    if other:
+        yield f"   or rule  {other.rule} {rule(other.rule).title}"
+    if other and other.decisive:
+        yield without_middle(f"   note     to distinguish them, record {other.decisive}", MAX_WIDTH)
+    yield f"   sources  clusckpt rules {broken.id}"
 
 
 def _first_values(results: list[str], names: Sequence[str]) -> list[str]:

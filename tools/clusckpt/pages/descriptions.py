@@ -1,5 +1,6 @@
 """Describe events, observations and violations in English sentences."""
 
+import re
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Final
 
@@ -11,6 +12,7 @@ from clusckpt.oracle import Report, Violation
 from clusckpt.oracle.common import Step
 from clusckpt.oracle.decision import LOG_MISSING_EVENTS
 from clusckpt.oracle.explanation import describe_observation
+from clusckpt.oracle.following import EXCERPT
 from clusckpt.oracle.verdict import OtherRule, Slice, status_name
 from clusckpt.pages.abbreviation import around_difference, without_middle
 from clusckpt_model.logs.moments import Part
@@ -23,6 +25,8 @@ from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.register import RuleID, rule
 
 _PART_WIDTH: Final = 100
+_EXCERPT_WIDTH: Final = 50
+_ENDS_OF_A_VALUE: Final = re.compile(r"(.{8}).{22}\.\.\..{22}(.{8})")
 """The most characters of a key or value in the first line of a report."""
 
 _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
@@ -167,6 +171,12 @@ def _describe_line(line: TraceLine) -> str:
     return f"{describe_event(line.event)}{returned}{seen}"
 
 
+def describe_results(got: str, allowed: Sequence[str]) -> Iterator[str]:
+    """Yield the lines with the observed result and the allowed ones."""
+    yield f"   got      {got}"
+    yield from (f"   {'or     ' if n else 'allowed'}  {text}" for n, text in enumerate(allowed))
+
+
 def describe_violation(violation: Violation | ViolationRecord) -> tuple[str, ...]:
     r"""Return lines that show what happened, what was allowed, and the violated rule.
 
@@ -177,13 +187,8 @@ def describe_violation(violation: Violation | ViolationRecord) -> tuple[str, ...
        allowed  no copy
     """
     broken = rule(violation.rule)
-    allowed = [
-        f"   {'allowed' if index == 0 else 'or     '}  {text}"
-        for index, text in enumerate(violation.allowed)
-    ]
     return (
-        f"   got      {violation.got}",
-        *allowed,
+        *describe_results(violation.got, violation.allowed),
         f"   because  {broken.id} {broken.title}: “{broken.sentence}”",
         f"            {broken.source}",
         *([f"   or rule  {describe_other_rule(violation.or_else)}"] if violation.or_else else []),
@@ -198,16 +203,19 @@ def describe_mismatch(got: str, allowed: Sequence[str], call: str = "") -> str:
     >>> describe_mismatch("0", ["5", "6"], "NodeJoin")
     'Mismatch in NodeJoin: 0 (expected: 5 or 6)'
     """
+    width = _PART_WIDTH + _EXCERPT_WIDTH * (EXCERPT in got)
+    if EXCERPT in got:  # The excerpt shows the difference, so it gets the room of the two ends.
+        got, *allowed = (_ENDS_OF_A_VALUE.sub(r"\1...\2", text) for text in (got, *allowed))
     subject, separator, found = got.partition(": ")
     if not (separator and any(text.startswith(subject + separator) for text in allowed)):
         subject, found = call or "the last call", got
     results = [text.removeprefix(subject + separator) for text in allowed] or ["nothing"]
-    expected = [around_difference(text, found, _PART_WIDTH) for text in results[:2]]
+    expected = [around_difference(text, found, width) for text in results[:2]]
     if others := results[2:]:
         expected.append(counted(len(others), "other result"))
     return (
         f"Mismatch in {without_middle(subject, _PART_WIDTH)}: "
-        f"{around_difference(found, results[0], _PART_WIDTH)} (expected: {' or '.join(expected)})"
+        f"{around_difference(found, results[0], width)} (expected: {' or '.join(expected)})"
     )
 
 

@@ -100,6 +100,7 @@ def pytest_configure(config: pytest.Config) -> None:
         pytest.UsageError: if no built-in reading has a selected name.
     """
     config.addinivalue_line("markers", _MARKER)
+    config.pluginmanager.register(import_module(".pasting", __name__))
     if _selected_names(config):
         _selected_readings(config)
 
@@ -153,7 +154,7 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
     """Attach the oracle's verdicts to a test before pytest creates its report."""
     if call.when == "call" and item in _ORACLES:
-        _record_verdicts(item, _ORACLES[item])
+        _record_verdicts(item, _ORACLES[item], has_raised=call.excinfo is not None)
     # Not imported, because it is loaded already if the test ran a `CheckpointMachine`.
     if call.when == "call" and (machines := sys.modules.get("clusckpt.stateful.coverage")):
         from clusckpt.pytest_plugin.summary import MACHINE_PROPERTY
@@ -178,13 +179,16 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
         terminalreporter.write_line(line)
 
 
-def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle) -> None:
+def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle, *, has_raised: bool) -> None:
     from clusckpt.files.secondary_output import secondary_output
     from clusckpt.pytest_plugin.oracle import TRACE_SECTION
     from clusckpt.pytest_plugin.summary import verdict_property
 
+    # The trace of a test that raised an exception lacks the call that went wrong.
     item.user_properties += [
-        verdict_property(kind.value, rules) for kind, rules in oracle.verdicts()
+        verdict_property(kind.value, rules)
+        for kind, rules in oracle.verdicts()
+        if not (has_raised and kind.value == "conforms")
     ]
     if oracle.is_broken:
         with secondary_output("attach the trace to the test report") as attempt:

@@ -359,7 +359,9 @@ class CheckpointOracle:
             return ""
         names = ", ".join(live.followers)
         run = ", in the ordinary run" if live.policy.strict and not live.is_rejected else ""
-        message = failure_message(live.trace, report.violation, f" under {names}{run}")
+        message = failure_message(
+            live.trace, report.violation, f" under {names}{run}", can_record=self._watch is None
+        )
         pointer = f'   trace    in the report section "{TRACE_SECTION}", and from text()'
         return f"{message}\n{pointer}"
 

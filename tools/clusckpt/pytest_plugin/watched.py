@@ -3,17 +3,25 @@
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Future
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from inspect import isawaitable, iscoroutine, isgenerator, signature
+from itertools import product
 from typing import Any, Final
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin.interception import Method, intercept, is_intercepted, wrap_classes
-from clusckpt.testkit.conformance.observations import observation_request
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.subkeys import NOT_CHECKED, observe_trees
-from clusckpt.testkit.systems.objects import OPERATIONS, Factory, ObjectSystem, event_of
+from clusckpt.testkit.conformance.execution.observations import observation_request
+from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED, not_listed, observe_trees
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.systems.objects import (
+    OPERATIONS,
+    Factory,
+    ObjectSystem,
+    encodable_value,
+    event_of,
+)
 from clusckpt.testkit.systems.system import SystemFault
+from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_spec.formats.adapter import LIST_SUBKEYS, ResetParams
 from clusckpt_spec.formats.events import AnyEvent, Observe, RegCreateKeyEx
 from clusckpt_spec.formats.trace import Header, Observation
@@ -45,6 +53,7 @@ class Watch:
         self._start = ResetParams(header.cluster, header.registry)
         self._events: dict[object, AnyEvent] = {}  # one for each key and value name
         self._seen: Observation | None = None
+        self._fault: SystemFault | None = None  # of the last observation
         self._own_threads: set[threading.Thread] = set()
         self._other_threads: set[threading.Thread] | None = None  # set during a call
         self._callers: list[str] = []
@@ -149,7 +158,24 @@ class Watch:
         program = Program(self._start, tuple(self._events.values()))
         asked = observation_request(program, self._capabilities.observes)
         with self._internal():
-            return observe_trees(self._adapter, self._capabilities, program, asked)
+            seen, fault = observe_trees(self._adapter, self._capabilities, program, asked)
+            self._fault = fault or next(self._unlisted_roots(seen), None)
+        return seen
+
+    def _unlisted_roots(self, seen: Observation) -> Iterator[SystemFault]:
+        """A test may have no subkey below a root. Only the parent then shows a wrong list."""
+        resources = self._start.cluster.resources if not self.note else ()
+        roots = [root.key for resource in resources for root in resource.registry_checkpoints]
+        for (node, tree), root in product(seen.registry.items(), roots):
+            parent, _, name = root.rpartition(SEPARATOR)
+            with suppress(Exception):  # A class need not know the keys above its roots.
+                if (
+                    parent
+                    and tree.get(root) is not None
+                    and self.target.read_key(node, parent) is not None
+                    and fold(name) not in map(fold, self._adapter.list_subkeys(node, parent))
+                ):
+                    yield not_listed(node, parent, root)
 
     def _report(self, event: AnyEvent) -> None:
         __tracebackhide__ = True
@@ -157,6 +183,8 @@ class Watch:
         before, self._seen = self._seen, self._observe()
         if self._seen != before or not isinstance(event, Observe):
             self._saw(event, observed=self._seen)
+        if self._fault:
+            raise self._fault
 
     def _note_hidden_call(self, reason: str) -> None:
         if self._is_active:
@@ -219,4 +247,4 @@ def _bound(
         raise TypeError(message)
     if name == "set_value" and isinstance(values[3], Mapping):
         arguments = [*values[:3], RawValue(**values[3]), *arguments[4:]]
-    return values[: len(fields)], arguments, keywords
+    return [*map(encodable_value, values[: len(fields)])], arguments, keywords

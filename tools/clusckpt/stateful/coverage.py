@@ -12,13 +12,13 @@ from dataclasses import dataclass, field
 from itertools import permutations
 from typing import Final
 
-from hypothesis import settings
-
 from clusckpt.stateful.failures import Artifacts, Failure
+from clusckpt.stateful.fixed_programs import FixedPrograms
 from clusckpt.stateful.shrinking import Shrinking
-from clusckpt.testkit.conformance.checked_run import CheckedRun
-from clusckpt.testkit.conformance.subkeys import NOT_CHECKED
-from clusckpt.testkit.hypothesis_internals import current_draws, current_test, is_final_example
+from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
+from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
+from clusckpt.testkit.conformance.generators.histories import histories_text
+from clusckpt.testkit.hypothesis_internals import current_draws, current_test
 from clusckpt.testkit.systems.objects import OPERATIONS, method_of
 from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats import events
@@ -29,7 +29,6 @@ from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 _SUBJECTS: Final = {"capture": RuleID.CAPTURE_ONLINE, "restore": RuleID.RESTORE_BEFORE_ONLINE}
 _SITUATIONS: Final = ("shared roots", "nested roots", "two roots at once", "three nodes")
 _THREE_NODES: Final = 3
-_EXAMPLES_BEFORE_CATALOGUE: Final = 4
 
 _MUTATIONS: Final = 6
 """The most mutations that Hypothesis makes of one example."""
@@ -46,8 +45,11 @@ class Coverage:
     machine: str
     examples: int = 0
     calls: int = 0
+    histories: int = 0
+    histories_run: int = 0
     rules: set[RuleID] = field(default_factory=set)
     reached: set[str] = field(default_factory=set)  # operations and situations
+    possible: set[str] = field(default_factory=set)  # the situations that the clusters allow
     lacking: Sequence[str] = ()
     disabled: Sequence[str] = ()
     excluded: Sequence[str] = ()
@@ -63,6 +65,11 @@ class Coverage:
         self.calls += len(calls)
         self.rules |= run.tested
         self.reached.update(map(method_of, calls), situations(cluster, calls))
+        # These calls reach every situation that the cluster allows without another root.
+        starts = (events.OnlineClusterResource(resource.name) for resource in cluster.resources)
+        keys = [root.key for r in cluster.resources for root in r.registry_checkpoints] or [""]
+        writes = (events.RegCreateKeyEx(node, key) for node in cluster.nodes for key in keys)
+        self.possible.update(situations(cluster, [*starts, *writes]))
         self.has_checkpoint |= any(resource.registry_checkpoints for resource in cluster.resources)
 
     def advice(self) -> str:
@@ -94,13 +101,16 @@ class Coverage:
         )
         present = [name for name in OPERATIONS if name not in {*self.lacking, *self.disabled}]
         remedies = {
-            "Set `cluster = clusters(dependencies=False)`, from clusckpt.stateful, "
-            "or run more examples": _SITUATIONS,
+            "Set `cluster = clusters(dependencies=False)`, from clusckpt.stateful": [
+                name for name in _SITUATIONS if name not in self.possible
+            ],
             "Implement each in your system": self.lacking,
             "Remove each from `left_out`": self.disabled,
             "These kinds of input are excluded": self.excluded,
-            "Run more examples or steps": present,
+            "Run more examples or steps": [*present, *sorted(self.possible)],
         }
+        if self.histories_run:
+            first += f"\n  Passed {histories_text(self.histories_run, self.histories)}."
         if not self.lists_subkeys:
             first += f"\n  {NOT_CHECKED.capitalize()}."
         return first + "".join(
@@ -187,39 +197,11 @@ class Examples:
 
     coverage: Coverage
     shrinking: Shrinking
+    fixed: FixedPrograms
     failures: dict[object, Failure] = field(default_factory=dict)
-    has_run_catalogue: bool = False
-    failed_catalogue: Sequence[events.AnyEvent] | None = None
     unwritable: tuple[str, ...] = ()
     _latest_swarm: bytes = b""
     _repeats: int = 0
-
-    def is_catalogue_due(self, swarm: bytes) -> bool:
-        """Return whether to try the awkward data now, in the example that drew `swarm`.
-
-        A bug that affects all data should show first, because a short example shrinks faster.
-        """
-        if self.has_run_catalogue or self.coverage.has_failed:
-            return False
-        database = settings().database
-        return (
-            self.coverage.examples >= _EXAMPLES_BEFORE_CATALOGUE
-            or is_final_example()  # `@reproduce_failure` runs no other
-            or (database is not None and swarm in database.fetch(self._catalogue_key))
-        )
-
-    def record_catalogue(self, swarm: bytes, failed: Sequence[events.AnyEvent] | None) -> None:
-        """Keep the calls that failed, if any, and mark their example for the next run.
-
-        The catalogue is not drawn, so the example that Hypothesis saves would pass by itself.
-        """
-        self.has_run_catalogue, self.failed_catalogue = True, failed
-        if (database := settings().database) is not None:
-            (database.delete if failed is None else database.save)(self._catalogue_key, swarm)
-
-    @property
-    def _catalogue_key(self) -> bytes:
-        return f"clusckpt catalogue {self.shrinking.machine}".encode()
 
     def is_mutation(self, swarm: bytes) -> bool:
         """Return whether an example is a mutation of the previous one, before any has failed.
@@ -259,7 +241,9 @@ def current_examples(machine: type, max_resets: int, artifacts: Artifacts) -> Ex
     test, name = current_test(), machine.__name__
     examples = _LATEST.get(test or machine)
     if examples is None or examples.coverage not in UNREPORTED:
-        examples = Examples(Coverage(name), Shrinking(name, max_resets, artifacts))
+        examples = Examples(
+            Coverage(name), Shrinking(name, max_resets, artifacts), FixedPrograms(name)
+        )
         UNREPORTED.append(examples.coverage)
         _LATEST.clear()
         _LATEST[test or machine] = examples

@@ -17,7 +17,12 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.printing import event_text
 from clusckpt.stateful.reduction import Case
-from clusckpt.testkit.next_steps import MAX_SHOWN_TEST, exclusion_advice, regression_test
+from clusckpt.testkit.next_steps import (
+    MAX_SHOWN_TEST,
+    PASTE_TITLE,
+    exclusion_advice,
+    regression_test,
+)
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.trace import Trace, TraceLine
 
@@ -34,6 +39,7 @@ class Failure:
     trace: Trace
     case: Case
     start: Sequence[str]
+    is_shrunk: bool = False
 
     def steps(self, machine: str) -> list[str]:
         """Return Python source that reproduces the error."""
@@ -70,13 +76,14 @@ class Artifacts:
     def next_steps(self, failure: Failure, factory: str) -> list[str]:
         """Return the exclusion that skips a failure and, for a class, a regression test."""
         header, calls = failure.trace.header, failure.case.events
-        notes = exclusion_advice(header, calls)
+        roots = [root.key for r in header.cluster.resources for root in r.registry_checkpoints]
+        notes = exclusion_advice(header, calls, roots) if failure.is_shrunk else []
         # The trace lacks a call that raised an exception.
         last = () if isinstance(failure.error, RuleBroken) else calls[-1:]
         trace = Trace(header, (*failure.trace.lines, *(TraceLine(0, call) for call in last)))
         test = "\n".join(regression_test(trace, factory)) if factory else ""
         if len(test) <= MAX_SHOWN_TEST:
-            return [*notes, f"To keep it as a pytest test:\n{test}"] if test else notes
+            return [*notes, f"{PASTE_TITLE}\n{test}"] if test else notes
         with suppress(OSError, UnusableInput, ValueError):  # `trace_notes` gives the reason
             if path := self._save(f"{test}\n", ".txt"):
                 notes.append(f"A pytest test for it is in {escaped(str(path))}")

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from random import Random
 from typing import Any, Final
 
-from clusckpt.testkit.conformance.walk_edits import one_in, pick
+from clusckpt.testkit.conformance.generators.walk_edits import one_in, pick
 from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.values import RawValue, WrittenTree

@@ -2,11 +2,8 @@
 
 import sys
 from collections.abc import Iterable, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
-from functools import lru_cache
 from pathlib import Path
-from random import Random
 from signal import SIGTERM
 from typing import Any, Final
 
@@ -31,20 +28,26 @@ from clusckpt.stateful.coverage import (
     started_examples,
 )
 from clusckpt.stateful.failures import Artifacts, Failure
+from clusckpt.stateful.fixed_programs import BEFORE_CATALOGUE, BEFORE_HISTORIES
 from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree, large_tree
 from clusckpt.stateful.operations import Operations
 from clusckpt.stateful.printing import call_text, cluster_notes, event_text
 from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.shrinking import Shrinking
+from clusckpt.stateful.starts import first_registry, has_third_node, simplest
 from clusckpt.stateful.strategies import registry_values, roots_of
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
-from clusckpt.testkit.conformance.awkward_data import catalogue_programs, unwritable_kinds
-from clusckpt.testkit.conformance.checked_run import CheckedRun
-from clusckpt.testkit.conformance.execution import extend_run
-from clusckpt.testkit.conformance.program import Program, continues_burst
-from clusckpt.testkit.conformance.sandbox import Sandbox
-from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
-from clusckpt.testkit.conformance.walk import DEFAULT_ROOT, STEP_BYTES, SWARM_BYTES, Walk
+from clusckpt.testkit.conformance.execution.calls import extend_run
+from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
+from clusckpt.testkit.conformance.execution.tolerances import tolerant_rulebook
+from clusckpt.testkit.conformance.generators.awkward_data import (
+    catalogue_programs,
+    unwritable_kinds,
+)
+from clusckpt.testkit.conformance.generators.histories import HistoryProgram, history_programs
+from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT, STEP_BYTES, SWARM_BYTES, Walk
+from clusckpt.testkit.conformance.programs.program import Program, continues_burst
+from clusckpt.testkit.conformance.programs.sandbox import Sandbox
 from clusckpt.testkit.exclusions import (
     BY_PREDICATE,
     Exclusion,
@@ -139,7 +142,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         self._examples: Examples | None = None  # set if Hypothesis drives the machine
         self._failure: Exception | None = None
         self._is_in_burst = False
-        self._swarm, self._is_skipped = bytes(SWARM_BYTES), False
+        self._swarm, self._is_skipped, self._has_run_histories = bytes(SWARM_BYTES), False, False
         self._clusters: st.SearchStrategy[Cluster | None] = st.none()
         self._release_initializers = postpone_initializers(self, "_begin_example")
         self._invariant_checks = self._own_steps = self._resets = 0
@@ -156,7 +159,7 @@ class CheckpointMachine(Operations, PrintingMachine):
             )
             raise ValueError(message)
         if isinstance(self.cluster, st.SearchStrategy):
-            self._clusters, self.cluster = self.cluster, _simplest(self.cluster)
+            self._clusters, self.cluster = self.cluster, simplest(self.cluster)
         if isinstance(self.cluster, Mapping):
             self.cluster = msgspec.convert(self.cluster, Cluster)
         self._simplest = self.cluster
@@ -193,7 +196,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         if isinstance(cluster, Mapping):
             cluster = msgspec.convert(cluster, Cluster)
         if registry is None:
-            registry = _first_registry(cluster)
+            registry = first_registry(cluster)
         header = checked_header(
             type(self).__name__, Program(ResetParams(cluster, registry), ()).header
         )
@@ -250,7 +253,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         data_bytes: int = 0,
     ) -> None:
         """Start again with the same cluster. On `nodes`, a key also has a tree of these sizes."""
-        registry, key = _first_registry(self.cluster), Sandbox.under(self.key_prefix).key(key)
+        registry, key = first_registry(self.cluster), Sandbox.under(self.key_prefix).key(key)
         for node in nodes:
             for path, added in large_tree(key, subkeys, values, depth, data_bytes).items():
                 registry[node][path] = registry[node].get(path, {}) | added
@@ -336,10 +339,10 @@ class CheckpointMachine(Operations, PrintingMachine):
         self._is_skipped = self._examples.is_mutation(swarm) and has_one_rule(type(self))
         # A reset would undo the work of an `@initialize` rule that could not be postponed.
         case = self._drawn_case(cluster, b"" if self._is_skipped else tree)
-        has_used_system = self._invariant_checks <= 1 and self._try_catalogue(self._examples)
+        has_used_system = self._invariant_checks <= 1 and self._try_fixed_programs(self._examples)
         if (
             self._invariant_checks <= 1
-            and not self._failure
+            and not (self._failure or self._has_run_histories)
             and (has_used_system or case != self._case)
         ):
             self._start(case)
@@ -352,28 +355,66 @@ class CheckpointMachine(Operations, PrintingMachine):
         if missing:
             self._examples.coverage.warn("capture", f"the system needs {missing}")
 
-    def _try_catalogue(self, examples: Examples) -> bool:
-        """Carry the awkward data through a move, if that is due, and return whether it was."""
-        if examples.failed_catalogue is not None:
-            self._make_calls([examples.failed_catalogue])  # Hypothesis is replaying the failure.
+    def _try_fixed_programs(self, examples: Examples) -> bool:
+        """Run the awkward data or some small histories, if they are due. Return whether any ran."""
+        fixed = examples.fixed
+        if fixed.failed is not None:  # Hypothesis is replaying the failure.
+            if fixed.failed.cluster != self._simplest:
+                self._start(Case(fixed.failed.cluster, {}, ()))
+            self._make_calls([fixed.failed.events])
             return True
-        if not (examples.is_catalogue_due(self._swarm) and self._can_reset()):
+        if examples.coverage.has_failed or not self._can_reset():
             return False
-        start = ResetParams(self._simplest, _first_registry(self._simplest))
-        excluded = self._excluded if self.large_trees else (*self._excluded, "large-trees")
-        programs = [*map(self._confined, catalogue_programs(start, excluded, self._own_value()))]
+        is_replay, passed = fixed.is_replay(self._swarm), examples.coverage.examples
+        has_run = not fixed.has_run_catalogue and (is_replay or passed >= BEFORE_CATALOGUE)
+        if has_run:
+            fixed.has_run_catalogue = True
+            self._run_catalogue(examples)
+        if fixed.histories is None:
+            fixed.histories = self._history_programs()
+            examples.coverage.histories = sum(entry.histories for entry in fixed.histories)
+        is_due = passed >= BEFORE_HISTORIES and not self._is_skipped
+        for _ in range(len(fixed.histories) if is_replay else min(is_due, len(fixed.histories))):
+            if not self._failure:
+                program, histories = fixed.histories.pop(0)
+                self._run_program(program.start.cluster, program, is_unused=not has_run)
+                is_complete = len(self._run.lines) == len(program.events)
+                examples.coverage.histories_run += histories * is_complete
+                # A subclass's own rules still get their example.
+                has_run, self._has_run_histories = True, has_one_rule(type(self)) and not is_replay
+        if has_run:
+            failed = Case(self._case.cluster, {}, tuple(self._calls)) if self._failure else None
+            fixed.record(self._swarm, failed)
+        return has_run
+
+    def _run_catalogue(self, examples: Examples) -> None:
+        start = ResetParams(self._simplest, first_registry(self._simplest))
+        programs = [
+            *map(self._confined, catalogue_programs(start, self._exclusions(), self._own_value()))
+        ]
         examples.unwritable = (*unwritable_kinds(self._adapter, self._capabilities, programs),)
         self._excluded += examples.unwritable
         for program in programs:
-            self._start(Case(self._simplest, {}, ()))
-            self._make_calls([[c for c in program.events if method_of(c) not in self.left_out]])
-            if self._failure:
-                break
-        examples.record_catalogue(self._swarm, tuple(self._calls) if self._failure else None)
-        return True
+            if not self._failure:
+                self._run_program(self._simplest, program, is_unused=False)
+
+    def _history_programs(self) -> list[HistoryProgram]:
+        """Use three nodes if `cluster` can draw them, so that two can be down."""
+        cluster = simplest(self._clusters, has_third_node) or self._simplest
+        operations = [name for name in OPERATIONS if name not in self.left_out]
+        start = ResetParams(cluster, first_registry(cluster))
+        return history_programs(start, operations, self._exclusions(), self._own_value())
+
+    def _run_program(self, cluster: Cluster, program: Program, *, is_unused: bool) -> None:
+        if not is_unused or cluster != self._simplest:
+            self._start(Case(cluster, {}, ()))
+        self._make_calls([[c for c in program.events if method_of(c) not in self.left_out]])
+
+    def _exclusions(self) -> tuple[Exclusion, ...]:
+        return self._excluded if self.large_trees else (*self._excluded, "large-trees")
 
     def _own_value(self) -> WrittenValue | None:
-        return None if self.values is registry_values() else _simplest(self.values)
+        return None if self.values is registry_values() else simplest(self.values)
 
     def _can_reset(self) -> bool:
         """A subclass may prepare the system in `__init__`, or choose the registry in `reset`."""
@@ -420,7 +461,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         # The last step goes past the limit.
         is_long = len(run.lines) >= 0.8 * hypothesis.settings().stateful_step_count
         is_long |= self._has_large_tree and len(run.lines) >= CALLS_ON_A_LARGE_TREE
-        if self._failure or self._is_skipped or is_long:
+        if self._failure or self._is_skipped or self._has_run_histories or is_long:
             return
         operations = [name for name in OPERATIONS if name not in self.left_out]
         self._walk = self._walk or Walk(run, operations, self._swarm)
@@ -494,7 +535,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         examples.coverage.has_failed |= known is not None
         # The steps of a subclass's own rules are unknown, so they cannot be made again.
         can_replay = self._can_reset() and self._invariant_checks == self._own_steps + 1
-        can_replay |= examples.failed_catalogue is not None
+        can_replay |= examples.fixed.failed is not None
         can_replay &= failure is not None
         if not is_final_example() or isinstance(raised, KeyboardInterrupt):
             examples.shrinking.add_example(self._resets, known, can_replay=can_replay)
@@ -546,30 +587,6 @@ class CheckpointMachine(Operations, PrintingMachine):
         if self.command or self.key_prefix:
             return Sandbox.under(self.key_prefix).confine(program, type(self).__name__)
         return program
-
-
-def _first_registry(cluster: Cluster) -> dict[str, WrittenTree]:
-    return {
-        node: {root: {"Port": f"first on {node}"} for root in roots_of(cluster)}
-        for node in cluster.nodes
-    }
-
-
-@lru_cache(maxsize=16)
-def _simplest(strategy: st.SearchStrategy[Any]) -> Any:  # noqa: ANN401 - what it draws
-    """Return a strategy's simplest value. It takes a thread, because tests must not be nested."""
-    how = hypothesis.settings(
-        database=None,
-        derandomize=False,
-        max_examples=100,
-        phases=[hypothesis.Phase.generate],
-        verbosity=hypothesis.Verbosity.quiet,
-    )
-    with ThreadPoolExecutor(1) as pool:
-        # With `derandomize`, Hypothesis would warn that `--hypothesis-seed` has no effect.
-        random = Random(0)  # noqa: S311 - not used for security
-        find = pool.submit(hypothesis.find, strategy, lambda _: True, settings=how, random=random)
-        return find.result()
 
 
 def _report(shrinking: Shrinking, failure: Failure | None, steps: Sequence[str]) -> None:

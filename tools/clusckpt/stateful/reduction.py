@@ -13,7 +13,8 @@ import msgspec
 from msgspec.structs import replace
 
 from clusckpt.oracle.explanation import simpler_starts
-from clusckpt.testkit.conformance.program import Program, shrink_calls
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.programs.reduction import shrink_calls
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from time import monotonic
 from traceback import format_exception_only
@@ -106,6 +106,7 @@ class Shrinking:
                 with suppress(msgspec.DecodeError):
                     fails(msgspec.json.decode(entry, type=Case))
             reduce_case(failure.case, fails, simplest, own_value)
+            failure = replace(failure, is_shrunk=True)
         except _LimitReached:
             self._is_cut_short = True
         finally:

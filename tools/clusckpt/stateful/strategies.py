@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from hypothesis import strategies as st
 
-from clusckpt.testkit.conformance.clusters import (
+from clusckpt.testkit.conformance.generators.clusters import (
     WALK_LAYOUTS,
     application_names,
     node_names,
@@ -13,9 +13,9 @@ from clusckpt.testkit.conformance.clusters import (
     walk_cluster,
     with_drawn_roots,
 )
-from clusckpt.testkit.conformance.contents import drawn_trees, values
-from clusckpt.testkit.conformance.programs import single_calls
-from clusckpt.testkit.conformance.scenarios import scenario_params
+from clusckpt.testkit.conformance.generators.scenarios.builder import scenario_params
+from clusckpt.testkit.conformance.generators.strategies import single_calls
+from clusckpt.testkit.conformance.programs.contents import drawn_trees, values
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent

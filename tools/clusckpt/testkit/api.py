@@ -18,10 +18,11 @@ from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.api import named_reading, require_iterable
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
-from clusckpt.testkit.conformance import Budget, Plan, run, search
-from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
-from clusckpt.testkit.conformance.report import report
-from clusckpt.testkit.conformance.sandbox import Sandbox
+from clusckpt.testkit.conformance import Budget, Plan, run
+from clusckpt.testkit.conformance.generators import search
+from clusckpt.testkit.conformance.programs.sandbox import Sandbox
+from clusckpt.testkit.conformance.reports.report import report
+from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
 from clusckpt.testkit.exclusions import (
     Exclusion,
     as_list,

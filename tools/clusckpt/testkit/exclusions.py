@@ -1,7 +1,7 @@
 """Leave kinds of input out of a program, so that a run can get past a known defect."""
 
 import re
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Sequence
 from functools import lru_cache
 from itertools import groupby, islice
 from typing import Final, get_args
@@ -32,6 +32,8 @@ MAX_ROOTS: Final = 4
 
 _CONTROL: Final = re.compile("[\x01-\x1f\x7f-\x9f\u2028\u2029]")
 _PUNCTUATION: Final = re.compile(r"[!-/:-@\[-`{-~]|^ | $")
+_PLAIN: Final = re.compile(r"\d|'([xyz]|old|first|first on \w+)'")
+_PLAIN_HEX: Final = re.compile("7[89a](00){0,7}")
 _STRINGS: Final = {RegistryType.REG_SZ, RegistryType.REG_EXPAND_SZ}
 _TEXT: Final = {*_STRINGS, RegistryType.REG_MULTI_SZ}
 _COMMON: Final = {*_TEXT, RegistryType.REG_BINARY, RegistryType.REG_DWORD, RegistryType.REG_QWORD}
@@ -136,6 +138,24 @@ def kinds_of(
         "large-trees": key.count(SEPARATOR) >= MAX_DEPTH,
     }
     return {kind for kind, is_present in present.items() if is_present}
+
+
+def is_plain(value: WrittenValue) -> bool:
+    """Return whether data is that of an initial registry, or what shrinking uses for any data."""
+    if isinstance(value, RawValue):
+        return bool(_PLAIN_HEX.fullmatch(value.hex))
+    return bool(_PLAIN.fullmatch(repr(value)))
+
+
+def plain_forms(value: str | RawValue, taken: Container[WrittenValue]) -> Iterator[WrittenValue]:
+    """Yield unused plain data: a string, binary data, and data of a value's type in each size."""
+    kinds = [("REG_BINARY", 1)] * isinstance(value, RawValue)
+    kinds += [(value.type, size) for size in (4, 6, 8) if isinstance(value, RawValue)]
+    raw = (
+        [RawValue(kind, f"7{last}".ljust(2 * size, "0")) for last in "89a"] for kind, size in kinds
+    )
+    for forms in ("xyz", *raw):
+        yield from islice((form for form in forms if form not in taken), 1)
 
 
 def _is_malformed(data: Value, text: str) -> bool:

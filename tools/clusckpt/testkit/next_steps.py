@@ -1,17 +1,20 @@
 """What to do with a shrunk failure: keep it as a test, or exclude its input and go on."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec
 
-from clusckpt.testkit.exclusions import kinds_of
+from clusckpt.pages.abbreviation import counted_runs, numbered_part
+from clusckpt.testkit.exclusions import is_plain, kinds_of
 from clusckpt.testkit.systems.objects import OPERATIONS, method_of
+from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats.adapter import ResetParams
-from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
+from clusckpt_spec.formats.events import AnyEvent, RegistryWrite
 from clusckpt_spec.formats.trace import Header, Trace
 from clusckpt_spec.formats.values import RawValue
 
+PASTE_TITLE = "To keep it as a pytest test:"
 MAX_SHOWN_TEST = 1200
 """A regression test with more characters is only saved."""
 
@@ -19,22 +22,35 @@ _MAX_SUSPECTS = 3
 """With more unusual values than this, a failure is not shrunk far enough to show its cause."""
 
 _MAX_PREDICATE_LENGTH = 120
-_PLAIN = re.compile(r"\d|'(x|old|first|first on \w+)'")
-"""The data of initial registries, and what shrinking puts in place of irrelevant data."""
 
 
-def exclusion_advice(start: Header | ResetParams, calls: Iterable[AnyEvent]) -> list[str]:
-    """Return a line with the exclusions that would skip a failure, if its input is unusual."""
+def exclusion_advice(
+    start: Header | ResetParams, calls: Iterable[AnyEvent], own_keys: Iterable[str] = ()
+) -> list[str]:
+    """Return a line with the exclusions that would skip a failure, if its input is unusual.
+
+    The failure must be fully shrunk: only then does it need the unusual input that is left. The
+    names in `own_keys` are the user's, so shrinking has not tried others.
+    """
     trees = (item for tree in start.registry.values() for item in tree.items())
-    values = [(key, *item) for key, named in trees for item in named.items()]
-    values += [(c.key, c.name, c.value) for c in calls if isinstance(c, RegSetValueEx)]
+    values = [(key, *item) for key, named in trees for item in (named or {"v": 1}).items()]
+    writes = (call for call in calls if isinstance(call, RegistryWrite))
+    values += [(c.key, getattr(c, "name", "v"), getattr(c, "value", 1)) for c in writes]
+    own = {name for key in own_keys for name in key.split(SEPARATOR)}
     suspects = [
-        v for v in dict.fromkeys(values) if kinds_of(*v) or not _PLAIN.fullmatch(repr(v[2]))
+        (kinds, value)
+        for key, name, value in dict.fromkeys(values)
+        if (
+            kinds := kinds_of(
+                SEPARATOR.join(n for n in key.split(SEPARATOR) if n not in own), name, value
+            )
+        )
+        or not (is_plain(value) or value in range(2 * len(values)))  # shrinking counts from 1
     ]
     if not 0 < len(suspects) <= _MAX_SUSPECTS:
         return []
-    options = [f'"{kind}"' for kind in sorted({kind for v in suspects for kind in kinds_of(*v)})]
-    value = suspects[-1][2]
+    options = [f'"{kind}"' for kind in sorted({kind for kinds, _ in suspects for kind in kinds})]
+    value = suspects[-1][1]
     test = f"value == {literal(value)}"
     if isinstance(value, RawValue):
         test = f"{value.hex!r} in getattr(value, 'hex', '')"
@@ -48,13 +64,28 @@ def regression_test(trace: Trace, factory: str) -> list[str]:
     if not all(name for name, _ in calls):
         return []
     body = [*_cluster(trace.header), f"system = checkpoint_oracle.watch({factory}, cluster)"]
-    for name, event in calls:
-        arguments = (literal(getattr(event, field)) for field in OPERATIONS[name][1])
-        body.append(f"system.{name}({', '.join(arguments)})")
+    rows = [(name, *(getattr(event, f) for f in OPERATIONS[name][1])) for name, event in calls]
+    for loop, (_, *arguments), (name, *_) in _loops(rows):
+        body += [f"{loop}:"] * bool(loop)
+        body.append(f"{'    ' * bool(loop)}system.{name}({', '.join(arguments)})")
     if any("RawValue(" in line for line in body):
         body.insert(0, f"from {RawValue.__module__} import RawValue")
     head = "def test_regression(checkpoint_oracle, checkpoint_cluster):"
     return [head, *(f"    {line}" for line in body)]
+
+
+def _loops(rows: Sequence[Sequence[object]]) -> Iterator[tuple[str, list[str], Sequence[object]]]:
+    """Yield for each run its `for` clause, if it needs one, its fields as source, and a row."""
+    for run in counted_runs(rows):
+        first, last = rows[run[0]], rows[run[-1]]
+        parts = [a != b and numbered_part(a) for a, b in zip(first, last, strict=True)]
+        start, fields = next((part[1] for part in parts if part), 0), [*map(literal, first)]
+        for index, (before, number, after) in ((i, part) for i, part in enumerate(parts) if part):
+            fields[index] = f"i + {number - start}".replace("+ -", "- ").removesuffix(" + 0")
+            if isinstance(first[index], str):
+                ends = [re.sub("([{}])", r"\1\1", text) for text in (before, after)]
+                fields[index] = "f" + repr(f"{{{fields[index]}}}".join(ends))
+        yield f"for i in range({start}, {start + len(run)})" * (len(run) > 1), fields, first
 
 
 def _cluster(header: Header) -> Iterator[str]:
@@ -72,13 +103,17 @@ def _cluster(header: Header) -> Iterator[str]:
 
 
 def literal(value: object) -> str:
-    """Return `repr(value)`, with long runs of one character written as products.
+    """Return `repr(value)`, with long runs of one character as products, and of entries as loops.
 
     >>> literal({"hex": "1" * 100 + "0"})
     "{'hex': '1' * 100 + '0'}"
     """
     if isinstance(value, dict):
-        return f"{{{', '.join(f'{name!r}: {literal(item)}' for name, item in value.items())}}}"
+        items = (
+            f"**{{{name}: {item} {loop}}}" if loop else f"{name}: {item}"
+            for loop, (name, item), _ in _loops([*value.items()])
+        )
+        return f"{{{', '.join(items)}}}"
     if not isinstance(value, str) or not value:
         return repr(value)
     parts = re.findall(r"((.)\2{40,})|((?:(?!(.)\4{40}).)+)", value, re.DOTALL)

@@ -13,7 +13,7 @@ from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.factored.regrouping import merged, with_data
 from clusckpt.oracle.following.follower import Follower
-from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
+from clusckpt.testkit.conformance.execution.tolerances import tolerant_rulebook
 from clusckpt_model.rules import rulebook
 from clusckpt_model.steps.elementary import enter_state
 from clusckpt_spec.ambiguities import AMBIGUITIES

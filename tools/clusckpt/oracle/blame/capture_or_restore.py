@@ -246,7 +246,13 @@ class WrongKey:
         """
         if self._has_lost_type():
             return False
-        if not self._was_there():
+        # A restore that empties a stale key, and fails to delete it, leaves no data behind.
+        is_emptied = (
+            self._expected is None
+            and self._wrong is not None
+            and (all(value is None for value in self._wrong.values()) and self._had(self._path, {}))
+        )
+        if not (self._was_there() or is_emptied):
             return True
         is_left_over = self._wrong is not None and (
             self._expected is None

@@ -25,9 +25,11 @@ from clusckpt.oracle.following.factory import (
     follower_for,
 )
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
+from clusckpt.oracle.following.key_differences import EXCERPT
 from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
 
 __all__ = [
+    "EXCERPT",
     "UNDECIDED_ERRORS",
     "FactoredFollower",
     "FollowerFactory",

@@ -1,8 +1,7 @@
 """Conformance testing: generate programs, run them on a system and check them with the oracle.
 
-Start with `run`, which drives the search. `walk` generates half of the programs, and `programs`
-(Hypothesis), `swarm` and `awkward_data` the others. `quick` runs a fixed suite, `execution` runs
-one program, and `report` and `text` present the result. `__all__` lists the package API.
+Start with `suites.run`, which drives the search. Each package imports only those before it:
+`programs`, `execution`, `generators`, `suites` and `reports`. `__all__` lists the package API.
 
 >>> from clusckpt.testkit.systems.model import ModelSystem
 >>> from clusckpt_spec.readings import MSCS_PAGE
@@ -12,13 +11,18 @@ one program, and `report` and `text` present the result. `__all__` lists the pac
 ('conforms', ('mscs-page',))
 """
 
-from clusckpt.testkit.conformance.checked_run import Execution
-from clusckpt.testkit.conformance.execution import execute
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.report import Difference, compare_reports, load_report, report
-from clusckpt.testkit.conformance.result import Finding, Plan, Result
-from clusckpt.testkit.conformance.run import run
-from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
+from clusckpt.testkit.conformance.execution.calls import execute
+from clusckpt.testkit.conformance.execution.checked_run import Execution
+from clusckpt.testkit.conformance.generators.search import BadBudget, Budget, budget
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.reports.report import (
+    Difference,
+    compare_reports,
+    load_report,
+    report,
+)
+from clusckpt.testkit.conformance.suites.result import Finding, Plan, Result
+from clusckpt.testkit.conformance.suites.run import run
 from clusckpt_spec.formats.conformance import ConformanceReport
 
 __all__ = [

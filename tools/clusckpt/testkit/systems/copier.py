@@ -48,11 +48,19 @@ class Copier(ABC):
         self.__stranded: list[str] = []
         if type(self).create_key is Copier.create_key and not hasattr(self, "delete_value"):
             self.excluded_inputs = (*as_list(self.excluded_inputs), "empty-keys")
-        for node, tree in registry.items():
-            self.__load(node, tree)
-        for resource in cluster.resources:
-            for root in resource.registry_checkpoints:
-                self.add_checkpoint(resource.name, root.key)
+        try:
+            for node, tree in registry.items():
+                self.__load(node, tree)
+            for resource in cluster.resources:
+                for root in resource.registry_checkpoints:
+                    self.add_checkpoint(resource.name, root.key)
+        except AttributeError as error:
+            if error.obj is self:
+                error.add_note(
+                    "The base class calls set_value() and capture() in its __init__. "
+                    f"Set self.{error.name} before you call super().__init__()."
+                )
+            raise
 
     @abstractmethod
     def set_value(self, node: str, key: str, name: str, value: WrittenValue, /) -> object:

@@ -8,6 +8,7 @@ from traceback import format_exception
 from typing import Any, Final, NoReturn, Protocol
 
 from clusckpt.files.messages import MAX_ADAPTER_CHARACTERS, cut
+from clusckpt.files.syntax import SURROGATE
 from clusckpt.testkit.exclusions import (
     Predicate,
     input_kinds,
@@ -15,7 +16,12 @@ from clusckpt.testkit.exclusions import (
 )
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_model.names import SEPARATOR, Folded, fold
-from clusckpt_model.registry.serialization import tree_from_written, written_tree
+from clusckpt_model.registry.serialization import (
+    tree_from_written,
+    value_of,
+    written_tree,
+    written_value,
+)
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import (
@@ -115,6 +121,18 @@ def event_of(method: str, *arguments: Any) -> AnyEvent:  # noqa: ANN401 - fields
     return kind(**given)
 
 
+def _encodable(name: str) -> str:
+    """Spell out lone surrogates, which JSON cannot carry. No test uses a name that has one."""
+    is_plain = not isinstance(name, str) or name.isascii()
+    return name if is_plain else SURROGATE.sub(lambda match: f"<U+{ord(match[0]):X}>", name)
+
+
+def encodable_value(value: WrittenValue) -> WrittenValue:
+    """Return a string that has a lone surrogate as raw data, which means the same."""
+    is_plain = not isinstance(value, str) or value.isascii()
+    return value if is_plain else written_value(value_of("", value))
+
+
 def operations_of(capabilities: Capabilities) -> list[str]:
     """Return the names of the methods whose events an adapter supports."""
     return [name for name, (kind, _) in OPERATIONS.items() if kind.__name__ in capabilities.calls]
@@ -203,7 +221,7 @@ class ObjectSystem:
         """Refuse a call that the object lacks, or that would have to fail."""
         name = method_of(event)
         if not self.has(name):
-            detail = f"the class has no {name}()" if name else "a Python class cannot receive it"
+            detail = f"a Python class {f'without {name}() ' if name else ''}cannot receive it"
             _refuse(type(event).__name__, detail)
         if not self._is_valid(event, name):
             _refuse(type(event).__name__, "a Python class gets only plain calls that must succeed")
@@ -264,8 +282,8 @@ class ObjectSystem:
     def observe(self, wanted: ObserveParams) -> Observation:
         """Read the wanted keys on the nodes that are up."""
         return Observation(
-            states={name: self.target.state(name) for name in wanted.states},
-            owners={name: self.target.owner(name) for name in wanted.owners},
+            states={name: _encodable(self.target.state(name)) for name in wanted.states},
+            owners={name: _encodable(self.target.owner(name)) for name in wanted.owners},
             registry={
                 node: {key: self._read(node, key, names) for key, names in keys.items()}
                 for node, keys in wanted.registry.items()
@@ -279,7 +297,7 @@ class ObjectSystem:
         if isinstance(names, Iterable) and not isinstance(names, str):
             listed = [*names]
             if all(isinstance(name, str) for name in listed):
-                return listed
+                return [*map(_encodable, listed)]
         message = f"list_subkeys returned {cut(repr(names))}; expected a list of names"
         raise TypeError(message)
 
@@ -294,6 +312,7 @@ class ObjectSystem:
         if not isinstance(values, Mapping):
             message = f"read_key returned {values!r}; expected a dict of values or None"
             raise TypeError(message)
+        values = {_encodable(name): encodable_value(value) for name, value in values.items()}
         if values.keys() <= {*names}:
             return dict.fromkeys(name for name in names if name not in values) | {**values}
         # Spell a name as it was written, unless the object wrongly has it in two spellings.

@@ -305,7 +305,10 @@ def _key_mismatch(
             subkey = f"subkey {expected.subkeys[subkeys[0]][0]}"
             return create(what, f"no {subkey}", subkey, seen={}, expected=expected)
     wrong = mismatched_values(expected, seen)
-    got, allowed = describe_observed(wrong), describe_key(expected, wrong)
+    shown = wrong
+    if wrong and expected is None:  # That a key lacks some values does not explain why it is wrong.
+        shown = {name: value for name, value in wrong.items() if value is not None}
+    got, allowed = describe_observed(shown), describe_key(expected, wrong)
     return create(what, got, allowed, seen=wrong, expected=expected)
 
 

@@ -1,0 +1,45 @@
+"""How far a run of the machine is with the programs that Hypothesis does not draw."""
+
+from dataclasses import dataclass
+from typing import Final
+
+from hypothesis import settings
+
+from clusckpt.stateful.reduction import Case
+from clusckpt.testkit.conformance.generators.histories import HistoryProgram
+from clusckpt.testkit.hypothesis_internals import is_final_example
+
+BEFORE_CATALOGUE: Final = 4
+"""A bug that affects all data should show first, because a short example shrinks faster."""
+
+BEFORE_HISTORIES: Final = 50
+"""After so many examples, each program of small histories takes the place of one random walk."""
+
+
+@dataclass
+class FixedPrograms:
+    """`histories` are the programs that have yet to run, and `failed` is one that has failed."""
+
+    machine: str
+    has_run_catalogue: bool = False
+    histories: list[HistoryProgram] | None = None
+    failed: Case | None = None
+
+    def is_replay(self, swarm: bytes) -> bool:
+        """Return whether the example that drew `swarm` may have failed in an earlier run."""
+        database = settings().database
+        is_saved = database is not None and swarm in database.fetch(self._key)
+        return is_saved or is_final_example()  # `@reproduce_failure` runs no other
+
+    def record(self, swarm: bytes, failed: Case | None) -> None:
+        """Keep the calls that failed, if any, and mark their example for the next run.
+
+        They are not drawn, so the example that Hypothesis saves would pass by itself.
+        """
+        self.failed = failed
+        if (database := settings().database) is not None:
+            (database.delete if failed is None else database.save)(self._key, swarm)
+
+    @property
+    def _key(self) -> bytes:
+        return f"clusckpt catalogue {self.machine}".encode()

@@ -1,0 +1,49 @@
+"""The cluster and the registries with which an example starts, if it draws no others."""
+
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from functools import lru_cache
+from random import Random
+from typing import Any
+
+import hypothesis
+from hypothesis import strategies as st
+from hypothesis.errors import NoSuchExample
+
+from clusckpt.stateful.strategies import roots_of
+from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.values import WrittenTree
+
+
+def first_registry(cluster: Cluster) -> dict[str, WrittenTree]:
+    """Return a registry for each node that has every root, with data of its own."""
+    return {
+        node: {root: {"Port": f"first on {node}"} for root in roots_of(cluster)}
+        for node in cluster.nodes
+    }
+
+
+def has_third_node(cluster: Cluster | None) -> bool:
+    """Return whether two nodes of a cluster can be down. None ends a search at once."""
+    return cluster is None or bool(cluster.nodes[2:] and roots_of(cluster))
+
+
+@lru_cache(maxsize=16)
+def simplest(strategy: st.SearchStrategy[Any], fits: Callable[[Any], bool] | None = None) -> Any:  # noqa: ANN401 - what it draws
+    """Return a strategy's simplest value that fits, or None.
+
+    It takes a thread, because tests must not be nested.
+    """
+    how = hypothesis.settings(
+        database=None,
+        derandomize=False,
+        max_examples=100,
+        phases=[hypothesis.Phase.generate],
+        verbosity=hypothesis.Verbosity.quiet,
+    )
+    with ThreadPoolExecutor(1) as pool:
+        # With `derandomize`, Hypothesis would warn that `--hypothesis-seed` has no effect.
+        random = Random(0)  # noqa: S311 - not used for security
+        test = fits or (lambda _: True)
+        find = pool.submit(hypothesis.find, strategy, test, settings=how, random=random)
+        return None if fits and isinstance(find.exception(), NoSuchExample) else find.result()

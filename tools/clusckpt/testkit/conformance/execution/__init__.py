@@ -1,0 +1,1 @@
+"""Make the calls of one program, observe the system, and check each result."""

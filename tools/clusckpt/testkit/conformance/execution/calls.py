@@ -1,0 +1,283 @@
+"""Run one program on a system under test, and check the result of each call."""
+
+import dataclasses
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from functools import partial
+
+import msgspec
+
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.trace_checks import ClusterNames, event_faults
+from clusckpt.files.trace_line import line_of
+from clusckpt.oracle.decision import Reconsider
+from clusckpt.testkit.conformance.execution.checked_run import CheckedRun, Execution
+from clusckpt.testkit.conformance.execution.observations import decisive_parts, observation_request
+from clusckpt.testkit.conformance.execution.subkeys import observe_trees
+from clusckpt.testkit.conformance.programs.program import Program, continues_burst
+from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX, Sandbox
+from clusckpt.testkit.exclusions import (
+    Predicate,
+    calls_without,
+    start_without,
+)
+from clusckpt.testkit.progress import progress_lines
+from clusckpt.testkit.systems.system import (
+    Fault,
+    FaultKind,
+    SystemFault,
+    SystemUnderTest,
+    error_output,
+)
+from clusckpt_model.names import fold
+from clusckpt_model.rules import Rulebook
+from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.adapter import Answer, Capabilities, ObserveParams, ResetParams
+from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.trace import Observation, TraceLine
+
+MoreCalls = Callable[[CheckedRun], Iterable[Sequence[AnyEvent]]]
+"""Yields bursts of calls for a run. Each burst is made before the next one is requested."""
+
+
+def execute(  # noqa: PLR0913 - all but four are optional keywords
+    system: SystemUnderTest,
+    capabilities: Capabilities,
+    program: Program,
+    rulebooks: Sequence[Rulebook],
+    *,
+    sparing: bool = False,
+    sandbox: Sandbox = DEFAULT_SANDBOX,
+    reset: bool = True,
+    reconsider: Reconsider | None = None,
+    more: MoreCalls = lambda _: (),
+    predicates: Sequence[Predicate] = (),
+    noted_calls: Counter[object] | None = None,
+) -> Execution:
+    """Run a program until it ends, the system faults, or every reading is violated.
+
+    Args:
+        system: the system under test, already initialized.
+        capabilities: its response to `initialize`.
+        program: the cluster to set up, and the calls to make.
+        rulebooks: one for each reading to check against.
+        sparing: observe only what the oracle cannot predict.
+        sandbox: the keys that it may change. Other calls are not sent.
+        reset: whether to set the cluster up first; if not, `set_up` must have done so.
+        reconsider: called to get a replacement when a rulebook rejects a line.
+        more: generates calls after those of the program, from the results so far.
+        predicates: exclude values, beside the kinds in `capabilities`.
+        noted_calls: as for `CheckedRun`.
+
+    Raises:
+        UnusableInput: if the initial state is outside the sandbox; nothing is sent.
+    """
+    judged = partial(
+        CheckedRun,
+        rulebooks=rulebooks,
+        reconsider=reconsider,
+        predicates=predicates,
+        noted_calls=Counter() if noted_calls is None else noted_calls,
+    )
+    excluded = (*capabilities.excluded_inputs, *predicates) if reset else ()
+    program = Program(start_without(excluded, program.start), program.events)
+    confined, fault, refused = sandbox.confine(program), None, list[Fault]()
+    run = None
+    try:
+        for start in _fallback_starts(confined.start, capabilities):
+            if not reset or not (refusal := set_up(system, start, sandbox)):
+                run = judged(Program(start, ()))
+                break
+            refused.append(refusal)
+        if run is not None:
+            names = ClusterNames.of(start.cluster)
+            run.show_progress = run.show_progress if sparing else progress_lines()
+            extend_run(system, capabilities, run, confined.events, names, sparing=sparing)
+            for calls in () if run.has_ended else more(run):
+                extend_run(system, capabilities, run, sandbox.calls(calls), names)
+                if run.has_ended:
+                    break
+    except SystemFault as error:
+        fault = error.fault
+    run = run or judged(confined if fault else Program(confined.start, ()))
+    run.refuse("reset", refused)
+    run.unsupported["calls outside the test keys"] += len(program.events) - len(confined.events)
+    execution = run.execution(fault)
+    is_rejected = any(report.violation for report in execution.judgement.reports.values())
+    return dataclasses.replace(execution, errors=error_output(system) if is_rejected else ())
+
+
+def extend_run(
+    system: SystemUnderTest,
+    capabilities: Capabilities,
+    run: CheckedRun,
+    calls: Sequence[AnyEvent],
+    names: ClusterNames,
+    *,
+    sparing: bool = False,
+    in_burst: bool = False,
+) -> None:
+    """Append confined calls to a run's program, and make them until the run ends.
+
+    With `in_burst`, more writes follow, so nothing is observed yet.
+    """
+    calls = [*calls_without((*capabilities.excluded_inputs, *run.predicates), calls)]
+    run.program = Program(run.program.start, (*run.program.events, *calls))
+    asked = ObserveParams() if in_burst else observation_request(run.program, capabilities.observes)
+    for line in _make_calls(system, capabilities, run, calls, asked, names, sparing=sparing):
+        run.follow(line)
+        if run.has_ended:
+            break
+
+
+def set_up(system: SystemUnderTest, start: ResetParams, sandbox: Sandbox) -> Fault | None:
+    """Reset the system, and return its refusal if it does not support this cluster."""
+    with _catch_unsupported() as refusals:
+        system.reset(sandbox.confine(Program(start, ())).start)
+    return next(iter(refusals), None)
+
+
+def _fallback_starts(start: ResetParams, capabilities: Capabilities) -> Iterator[ResetParams]:
+    """Yield an initial state, then simpler versions for a system that refuses it."""
+    replace = msgspec.structs.replace
+    if capabilities.nodes not in {None, len(start.cluster.nodes)}:
+        return
+    yield start
+    bare = replace(start, containers={})
+    if bare != start:
+        yield bare
+    resources = tuple(
+        replace(resource, dependencies=(), crypto_checkpoints=())
+        for resource in start.cluster.resources
+    )
+    cluster = replace(start.cluster, resources=resources, platform=capabilities.platform or "x64")
+    plain = replace(bare, cluster=cluster)
+    if plain != bare:
+        yield plain
+    registry = {
+        node: {
+            key: {name: value for name, value in values.items() if isinstance(value, int | str)}
+            for key, values in tree.items()
+        }
+        for node, tree in start.registry.items()
+    }
+    if registry != start.registry:
+        yield replace(plain, registry=registry)
+
+
+@contextmanager
+def _catch_unsupported() -> Iterator[list[Fault]]:
+    """Catch and collect "unsupported" faults, which do not count against the system."""
+    refusals: list[Fault] = []
+    try:
+        yield refusals
+    except SystemFault as error:
+        if error.fault.kind is not FaultKind.UNSUPPORTED:
+            raise
+        refusals.append(error.fault)
+
+
+def _make_calls(
+    system: SystemUnderTest,
+    capabilities: Capabilities,
+    run: CheckedRun,
+    calls: Sequence[AnyEvent],
+    asked: ObserveParams,
+    names: ClusterNames,
+    *,
+    sparing: bool = False,
+) -> Iterator[TraceLine]:
+    """Make each confined call that can happen, observe, and yield a line for the run to follow."""
+    answered: list[tuple[AnyEvent, Answer]] = []
+    for index, event in enumerate(calls):
+        if next(event_faults(event, names), None) or not run.can_happen(event):
+            run.skipped += 1
+        else:
+            run.sent.append(event)
+            run.show_progress(f"this program is at call {len(run.sent)} ({call_name(event)})")
+            with _catch_unsupported() as refusals:
+                answered.append((event, system.call(event)))
+            if refusals:
+                run.sent.pop()
+            run.refuse(call_name(event), refusals)
+        # Checking takes time, so it is postponed until a burst of writes has ended.
+        if not answered or continues_burst(calls, index):
+            continue
+        (*burst, (last, answer)), answered = answered, []
+        for write in burst:
+            yield _validated_line(len(run.lines) + 2, *write, Observation(), names)
+        number, beside = len(run.lines) + 2, _observation_after(last, asked)
+        if sparing:
+            beside = decisive_parts(run, TraceLine(number, last, answer.returned), beside)
+        seen, fault = observe_trees(system, capabilities, run.program, beside)
+        yield _with_valid_keys(
+            partial(_validated_line, number, last, answer, names=names), seen, run
+        )
+        if fault:
+            raise fault
+
+
+def call_name(event: AnyEvent) -> str:
+    """Return the name of a call, including the control code if it has one."""
+    code = f" {event.code}" if isinstance(event, events.ClusterResourceControl) else ""
+    return f"{type(event).__name__}{code}"
+
+
+def _observation_after(event: AnyEvent, asked: ObserveParams) -> ObserveParams:
+    """Return what to observe after an event.
+
+    In a trace, the checkpoint list observed after a list code is that code's output, so the
+    resource's list is not requested separately.
+    """
+    if not isinstance(event, events.ClusterResourceControl):
+        return asked
+    if control_code(event.code).needs_all_access:
+        return asked
+    others = tuple(name for name in asked.checkpoints if fold(name) != fold(event.resource))
+    return msgspec.structs.replace(asked, checkpoints=others)
+
+
+def _with_valid_keys(
+    validated: Callable[[Observation], TraceLine], seen: Observation, run: CheckedRun
+) -> TraceLine:
+    """Validate an observation, except for the keys that the run has already seen like this."""
+    replace, known = msgspec.structs.replace, run.valid_keys
+    texts = {
+        node: {key: msgspec.json.encode((key, values)) for key, values in tree.items()}
+        for node, tree in seen.registry.items()
+    }
+    new = {
+        node: {key: seen.registry[node][key] for key, text in tree.items() if text not in known}
+        for node, tree in texts.items()
+    }
+    line = validated(replace(seen, registry=new))
+    observed = line.observed or Observation()
+    for node, tree in new.items():
+        known.update(
+            zip(map(texts[node].__getitem__, tree), observed.registry[node].items(), strict=True)
+        )
+    registry = {node: dict(known[text] for text in tree.values()) for node, tree in texts.items()}
+    return replace(line, observed=replace(observed, registry=registry))
+
+
+def _validated_line(
+    number: int, event: AnyEvent, answer: Answer, seen: Observation, names: ClusterNames
+) -> TraceLine:
+    """Build the trace line for a response, with the same validation as a line in a trace file.
+
+    Raises:
+        SystemFault: if the response contains an unknown name or an invalid status.
+    """
+    observed = msgspec.structs.replace(
+        seen, output=answer.output, bytes_returned=answer.bytes_returned
+    )
+    fields: dict[str, object] = dict(msgspec.to_builtins(event))
+    fields |= {"returned": answer.returned, "observed": observed}
+    method = type(event).__name__
+    try:
+        return line_of(msgspec.json.decode(msgspec.json.encode(fields)), method, number, names)
+    except UnusableInput as error:
+        detail = f"{error.came}; expected {error.allowed}"
+        raise SystemFault(Fault(FaultKind.WRONG_ANSWER, method, detail, error.advice)) from error

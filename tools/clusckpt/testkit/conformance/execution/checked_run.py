@@ -1,0 +1,197 @@
+"""Check the trace of a program line by line, under several readings, while the program runs."""
+
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+
+from clusckpt.files.trace_line import status_number
+from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
+from clusckpt.oracle.common import Policy
+from clusckpt.oracle.decision import LiveCheck, Reconsider, count_checkpoints
+from clusckpt.oracle.explanation import RuleCoverage
+from clusckpt.oracle.following import UNDECIDED_ERRORS, FactoredFollower
+from clusckpt.testkit.conformance.execution.tolerances import is_unspecified
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.exclusions import (
+    Predicate,
+)
+from clusckpt.testkit.systems.system import Fault
+from clusckpt_model.rules import Rulebook
+from clusckpt_model.state import ClusterState
+from clusckpt_model.steps import step
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.trace import ObservedKey, Trace, TraceLine
+from clusckpt_spec.register import RuleID
+
+
+@dataclass(frozen=True, slots=True)
+class Execution:
+    """The result of running one program: its trace, its verdicts and any fault that ended it.
+
+    `program` omits the parts of the initial state that the system does not support. `actions` are
+    the transition system's actions that explain some outcome of a call. `tested` are the rules that
+    a different result would have violated. `skipped` counts calls that were impossible in the state
+    reached, and `unsupported` counts by name those that the system refused as unsupported.
+    `refusals` has the system's first message for each of those names. `sent` has the calls that
+    were made, with any that caused the fault. `errors` is the standard error of a violation.
+    `is_shrunk` is true if shrinking ended with this program, and was not cut short.
+    """
+
+    program: Program
+    trace: Trace
+    judgement: Judgement
+    fault: Fault | None = None
+    actions: frozenset[str] = field(default_factory=frozenset)
+    skipped: int = 0
+    unsupported: Counter[str] = field(default_factory=Counter)
+    tested: frozenset[RuleID] = field(default_factory=frozenset)
+    refusals: Mapping[str, str] = field(default_factory=dict)
+    sent: tuple[AnyEvent, ...] = ()
+    errors: tuple[str, ...] = ()
+    is_shrunk: bool = False
+
+    @property
+    def violation(self) -> Report | None:
+        """The most informative report if every reading is violated, otherwise None."""
+        judgement = self.judgement
+        return judgement.deciding_report if judgement.kind is JudgementKind.VIOLATES else None
+
+
+def is_undecided(execution: Execution) -> bool:
+    """Return whether some reading is undecided and no reading is known to conform."""
+    kinds = {report.kind for report in execution.judgement.reports.values()}
+    return VerdictKind.UNDECIDED in kinds and VerdictKind.CONFORMS not in kinds
+
+
+_MAX_PROGRAMS_FOR_ACTIONS = 50
+_MAX_CHECKPOINTS_FOR_ACTIONS = 8
+"""Actions are recorded for clusters with at most this many checkpoints; more add no new ones."""
+
+
+def _can_be_caused(state: ClusterState, event: AnyEvent, rules: Rulebook) -> bool:
+    """Return whether an adapter can cause an event. It is not asked for a fault that is present."""
+    outcomes = step(state, event, rules)
+    if isinstance(event, events.QuorumChange | events.LoseStoredCopy):
+        return any(outcome.state != state for outcome in outcomes)
+    return bool(outcomes)
+
+
+class CheckedRun(LiveCheck):
+    """The live check of a program, with what its calls have tested."""
+
+    def __init__(
+        self,
+        program: Program,
+        rulebooks: Sequence[Rulebook],
+        *,
+        reconsider: Reconsider | None = None,
+        tries_open_choices: bool = False,
+        predicates: Sequence[Predicate] = (),
+        noted_calls: Counter[object] | None = None,
+    ) -> None:
+        """Start from the initial state of a program, with one rulebook per reading.
+
+        `predicates` exclude values. `noted_calls` counts the programs that have recorded the
+        actions of each kind of call; without it, no action is recorded.
+        """
+        policy = Policy(tuple(rulebooks), calls_finish=True, tries_open_choices=tries_open_choices)
+        super().__init__(program.header, policy, reconsider)
+        self.program, self.predicates, self._noted_calls = program, predicates, noted_calls
+        self.valid_keys: dict[bytes, tuple[str, ObservedKey]] = {}
+        self.sent: list[AnyEvent] = []
+        self.show_progress: Callable[[str], None] = lambda _: None
+        self.actions: set[str] = set()
+        self._refutable = RuleCoverage(program.start)
+        self._kinds: set[object] = set()
+        self.skipped = 0
+        self.unsupported: Counter[str] = Counter()
+        self.refusals: dict[str, str] = {}
+
+    def refuse(self, name: str, faults: Sequence[Fault]) -> None:
+        """Record the system's refusals of a call."""
+        for fault in faults:
+            self.unsupported[name] += 1
+            self.refusals.setdefault(name, fault.detail)
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether every reading is violated or undecided."""
+        return all(
+            follower.has_ended or follower.is_undecided for follower in self.followers.values()
+        )
+
+    @property
+    def tested(self) -> frozenset[RuleID]:
+        """The rules that a different result of some call would have violated."""
+        return frozenset(self._refutable.rules)
+
+    def can_happen(self, event: AnyEvent) -> bool:
+        """Return whether an event can be checked in every possible state, under every reading.
+
+        Its result must be specified, and one that cannot be refused must also be possible there.
+        """
+        if isinstance(event, events.RegistryWrite | events.CaptureDelayPasses):
+            return True
+        possible = (
+            (state, self.rulebooks[name])
+            for name, follower in self.followers.items()
+            if not follower.has_ended
+            for state in follower.states_for(event)
+        )
+        return all(
+            not is_unspecified(state, event)
+            and (event.traits.origin != "environment" or _can_be_caused(state, event, rules))
+            for state, rules in possible
+        )
+
+    def follow(self, line: TraceLine) -> None:
+        """Append a line to the trace and check it."""
+        for follower, rules in self._live()[:1]:
+            self._note_actions(follower, rules, line)
+        super().follow(line)
+        self._refutable.add(line, self._live())
+
+    def _live(self) -> list[tuple[FactoredFollower, Rulebook]]:
+        return [
+            (follower, self.rulebooks[name])
+            for name, follower in self.followers.items()
+            if not follower.has_ended
+        ]
+
+    def _note_actions(self, follower: FactoredFollower, rules: Rulebook, line: TraceLine) -> None:
+        """Record the actions of the first call of each kind, in one of the possible states."""
+        kind = type(line.event), getattr(line.event, "code", None), line.returned
+        if (
+            kind in self._kinds
+            or self._noted_calls is None
+            or self._noted_calls[kind] >= _MAX_PROGRAMS_FOR_ACTIONS
+            or count_checkpoints(self.program.header) > _MAX_CHECKPOINTS_FOR_ACTIONS
+        ):
+            return
+        self._kinds.add(kind)
+        self._noted_calls[kind] += 1
+        with suppress(*UNDECIDED_ERRORS):
+            for outcome in step(follower.sample(line), line.event, rules):
+                if line.returned is None or outcome.status.satisfied_by(
+                    status_number(line.returned)
+                ):
+                    self.actions.update(move.action for move in outcome.moves)
+
+    def execution(self, fault: Fault | None) -> Execution:
+        """Return the result of the run so far."""
+        trace = Trace(self.program.header, tuple(self.lines))
+        actions = frozenset(self.actions)
+        return Execution(
+            program=self.program,
+            trace=trace,
+            judgement=self.judgement,
+            fault=fault,
+            actions=actions,
+            skipped=self.skipped,
+            unsupported=+self.unsupported,
+            tested=self.tested,
+            refusals=self.refusals,
+            sent=tuple(self.sent),
+        )

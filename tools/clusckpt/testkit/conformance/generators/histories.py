@@ -1,0 +1,175 @@
+"""Fixed programs that take one root through a series of trees. Both routes run all of them.
+
+Most bugs in a sequence of calls need only a return to an earlier state, such as a value that is
+deleted and then written again. A random walk seldom does that. So every default run covers each
+*small history*: three of five tiny trees in a row, once for each kind of transfer between them.
+
+Histories share their calls. The trees are in the order of a de Bruijn sequence, in which each three
+occur exactly once. For two trees that is 0001011100: its windows are 000, 001, 010, 101 and so on.
+"""
+
+from collections.abc import Collection, Iterator, Sequence
+from itertools import cycle, islice, product
+from typing import Final, NamedTuple
+
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.exclusions import Exclusion
+from clusckpt_model.initial import initial_state
+from clusckpt_model.names import SEPARATOR, fold
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.values import WrittenValue
+
+_HISTORIES_PER_PROGRAM: Final = 13
+"""Such a program has about as many moves as a random one, so it can take its place."""
+
+_NEEDS: Final = {
+    "failover": {"wait", "crash", "join"},
+    "restart": {"offline"},
+    "move": {"move"},
+    "capture": {"wait"},
+}
+"""The operations for each kind of transfer. The earlier a kind, the better it shows a capture."""
+
+_LARGE: Final = 70
+"""The values and the subkeys of a large tree. Together they are above the usual limit of 128."""
+
+Tree = dict[tuple[str, str], WrittenValue]
+"""The values under a root, by subkey and name. The root's own subkey is the empty string."""
+
+
+class HistoryProgram(NamedTuple):
+    """A program with the number of small histories that it covers."""
+
+    program: Program
+    histories: int = 0
+
+
+def histories_text(ran: int, possible: int) -> str:
+    """Return what a pass says about the small histories."""
+    if ran < possible:
+        return f"only {ran} of {possible} small histories"
+    return f"all {ran} small histories: any three of five tiny trees, by each kind of transfer"
+
+
+def tiny_trees(one: WrittenValue, two: WrittenValue) -> list[Tree]:
+    """Return trees between which a value is added, changed, renamed, or replaced by a subkey."""
+    changed = {("", "a"): two} if one != two else {("", "a"): one, ("", "b"): one}
+    return [{}, {("", "a"): one}, changed, {("", "b"): one}, {("\\a\\b", "a"): one}]
+
+
+def _large_trees(one: WrittenValue, two: WrittenValue) -> list[Tree]:
+    """Return trees between which nearly everything is added, replaced, and removed."""
+    places = [("\\Large", f"v{number}") for number in range(_LARGE)]
+    places += ((f"\\Large\\k{number}", "v") for number in range(_LARGE))
+    return [dict.fromkeys(places, one), dict.fromkeys(places, two), {places[0]: one}]
+
+
+def de_bruijn(size: int) -> list[int]:
+    """Return a cycle of numbers that has every three of them in a row once (Martin, 1934).
+
+    >>> de_bruijn(2)
+    [0, 0, 0, 1, 1, 1, 0, 1]
+    """
+    order, unused = [0, 0, 0], set(product(range(size), repeat=3)) - {(0, 0, 0)}
+    while unused:
+        order.append(max(last for last in range(size) if (*order[-2:], last) in unused))
+        unused.remove((*order[-3:],))
+    return order[:-2]
+
+
+def history_programs(
+    start: ResetParams,
+    operations: Collection[str],
+    exclusions: Collection[Exclusion],
+    own_value: WrittenValue | None = None,
+) -> list[HistoryProgram]:
+    """Return the programs for a cluster's first root: the small histories, then large changes.
+
+    With `own_value`, no other value is written.
+    """
+    has_root = any(resource.registry_checkpoints for resource in start.cluster.resources)
+    if not (has_root and {"online", "set_value", "delete_value", "delete_key"} <= {*operations}):
+        return []
+    keeps_a_value, is_alone = "empty-keys" in exclusions, not _Writer(start).hosts[1:]
+    kinds = [kind for kind, needed in _NEEDS.items() if needed <= {*operations}]
+    kinds = [kind for kind in kinds if not (is_alone and kind in {"failover", "move"})]
+    restores = [kind for kind in kinds if kind != "capture"]
+
+    def program(trees: Sequence[Tree], transfers: Sequence[str]) -> Program:
+        writer = _Writer(start, keeps_a_value=keeps_a_value, can_wait="wait" in operations)
+        steps = (writer.step(tree, kind) for tree, kind in zip(trees, cycle(transfers)))
+        return Program(start, (writer.online, *(call for step in steps for call in step)))
+
+    values = (1, 2) if own_value is None else (own_value, own_value)
+    tiny, programs = tiny_trees(*values), []
+    order = [tiny[number] for number in de_bruijn(len(tiny))]
+    for kind in kinds if restores else ():
+        # Only a restore shows a capture, so one comes before and after it. The cycle has an odd
+        # length, so two rounds of it put each tree at the capture once.
+        transfers = [restores[0], kind] if kind == "capture" else [kind]
+        for first in range(0, len(order), _HISTORIES_PER_PROGRAM):
+            count, stride = min(_HISTORIES_PER_PROGRAM, len(order) - first), len(transfers)
+            trees = [*islice(cycle(order), first * stride, (first + count - 1) * stride + 3)]
+            programs.append(HistoryProgram(program(trees, transfers), count))
+    if "large-trees" not in exclusions:
+        large = _large_trees(*values)
+        programs += (
+            HistoryProgram(program(large, [kind])) for kind in restores if kind != "restart"
+        )
+    return programs
+
+
+class _Writer:
+    """Makes the calls for one tree after another. It knows where the resource is."""
+
+    def __init__(
+        self, start: ResetParams, *, keeps_a_value: bool = False, can_wait: bool = False
+    ) -> None:
+        state = initial_state(Program(start, ()).header)
+        self._resource = next(r for r in start.cluster.resources if r.registry_checkpoints)
+        self._root, self._can_wait = self._resource.registry_checkpoints[0].key, can_wait
+        self._owner = state.owner(self._resource.name)
+        members = [r for r in state.resources.values() if r.group == fold(self._resource.group)]
+        nodes = start.cluster.nodes
+        self.hosts = [n for n in nodes if all(fold(n) in r.possible_owners for r in members)]
+        self.online = events.OnlineClusterResource(self._resource.name)
+        first = {} if keeps_a_value else start.registry.get(self._owner, {}).get(self._root, {})
+        self._tree: Tree = {("", name): value for name, value in first.items()}
+        self._down: set[str] = set()
+
+    def step(self, tree: Tree, transfer: str) -> Iterator[AnyEvent]:
+        """Yield the calls that write a tree, and then those of a transfer."""
+        previous, self._tree, owner = self._tree, tree, self._owner
+        yield from self._changes(previous, tree)
+        if transfer == "restart":
+            yield from [events.CaptureDelayPasses()] * self._can_wait
+            yield events.OfflineClusterResource(self._resource.name)
+            yield from self._changes(tree, previous)  # The restore has to overwrite these.
+            yield self.online
+            return
+        yield from [events.CaptureDelayPasses()] * (transfer != "move")
+        if transfer == "capture":
+            return
+        later = self.hosts[self.hosts.index(owner) + 1 :] if owner in self.hosts else []
+        self._owner = target = (later or self.hosts)[0]
+        if transfer == "move":
+            yield events.MoveClusterGroup(self._resource.group, target)
+            return
+        # With only one other host up, the new owner is known. Of three nodes, two are then down.
+        yield from [events.NodeJoin(target)] * (target in self._down)
+        stopped = [node for node in self.hosts if node not in {*self._down, owner, target}]
+        yield from map(events.NodeCrash, (*stopped, owner))
+        self._down = {*self._down, *stopped, owner} - {target}
+
+    def _changes(self, old: Tree, new: Tree) -> Iterator[AnyEvent]:
+        """Yield the calls that turn one tree into another. A subkey that loses anything goes."""
+        removed = [place for place in old if place not in new]
+        tops = dict.fromkeys(SEPARATOR + key.split(SEPARATOR)[1] for key, _ in removed if key)
+        yield from (events.RegDeleteTree(self._owner, self._root + top) for top in tops)
+        for key, name in removed:
+            yield from [events.RegDeleteValue(self._owner, self._root, name)] * (not key)
+        for (key, name), value in new.items():
+            if old.get((key, name)) != value or key.startswith((*tops,)):
+                yield events.RegSetValueEx(self._owner, self._root + key, name, value)

@@ -1,0 +1,428 @@
+"""Shrink a failing program: fewer calls, a smaller cluster, and plain names and values."""
+
+import re
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+from hashlib import sha256
+from itertools import accumulate, chain, combinations, count, filterfalse, takewhile
+from typing import Any, Final
+
+import msgspec
+
+from clusckpt.files.trace_checks import header_faults
+from clusckpt.oracle.explanation import minimal_subsequence, simpler_starts
+from clusckpt.testkit.conformance.programs.alphabets import is_value_name
+from clusckpt.testkit.conformance.programs.program import TEST_KEYS, Program
+from clusckpt.testkit.exclusions import is_plain, kinds_of, plain_forms
+from clusckpt_model.names import SEPARATOR, fold, is_under
+from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.cluster import RegistryCheckpoint
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    ClusterResourceControl,
+    MoveClusterGroup,
+    NodeCrash,
+    RegistryWrite,
+    RegSetValueEx,
+)
+from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
+
+
+def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> Program:
+    """Shrink a program by removing calls, roots and data, and by simplifying names and values.
+
+    Args:
+        program: a program that fails.
+        still_fails: returns whether a smaller program still fails in the same way. A program is
+            accepted if it fails twice, so that the result rarely depends on a race.
+
+    >>> from clusckpt_spec.formats.adapter import ResetParams
+    >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
+    >>> from clusckpt_spec.formats.events import NodeCrash, NodeJoin
+    >>> start = ResetParams(Cluster(CLUSTER_FORMAT, ("N1",), (), ()))
+    >>> whole = Program(start, (NodeCrash("N1"), NodeJoin("N1"), NodeJoin("N1")))
+    >>> len(shrink_program(whole, lambda item: NodeCrash("N1") in item.events).events)
+    1
+    """
+    rejected: set[bytes] = set()
+
+    def fails(smaller: Program) -> bool:
+        digest = sha256(msgspec.json.encode(smaller)).digest()
+        if digest not in rejected and not (still_fails(smaller) and still_fails(smaller)):
+            rejected.add(digest)
+        return digest not in rejected
+
+    before, attempts = None, _Attempts(fails)
+    while program != before and not attempts.has_stalled:
+        before = program
+        program = _with_fewer_items(_with_fewer_calls(program, attempts), attempts)
+        passes = _with_root_at_the_start, _with_simpler_start, _with_plain_roots
+        program = _shrunk_calls(_simplified(program, attempts, *passes), attempts, None)
+    return program
+
+
+_MAX_WASTED: Final = 2000
+_MAX_WEIGHT: Final = 50
+"""A pass stalls when the attempts since its last success have `_MAX_WASTED` calls and entries.
+
+One attempt counts for at most `_MAX_WEIGHT`, so that bisection can get through a long program.
+"""
+
+_MAX_WASTED_AFTER_STALL: Final = 8 * _MAX_WEIGHT
+
+
+@dataclass
+class _Attempts:
+    """Runs the attempts of each pass until it stalls. The later passes then get only a few."""
+
+    fails: Callable[[Program], bool]
+    has_stalled: bool = False
+    wasted: int = 0
+
+    def may_continue(self, _: object = None) -> bool:
+        return self.wasted < (_MAX_WASTED_AFTER_STALL if self.has_stalled else _MAX_WASTED)
+
+    def __call__(self, program: Program) -> bool:
+        if not self.may_continue():
+            return False
+        size = min(len(program.events) + len(_registry_items(program.start)), _MAX_WEIGHT)
+        is_success = self.fails(program)
+        self.wasted = 0 if is_success else self.wasted + size
+        self.has_stalled |= self.wasted >= _MAX_WASTED
+        return is_success
+
+
+def shrink_calls(
+    program: Program, fails: Callable[[Program], bool], own_value: WrittenValue | None = None
+) -> Program:
+    """Remove calls, and simplify names and data. With `own_value`, invent no other data."""
+    return _shrunk_calls(program, _Attempts(fails), own_value)
+
+
+def _shrunk_calls(program: Program, fails: _Attempts, own_value: WrittenValue | None) -> Program:
+    program = _simplified(_with_fewer_calls(program, fails), fails, _without_detours)
+    plain_values = partial(_with_plain_values, own_value=own_value)
+    passes = _with_shorter_keys, _with_plain_names, plain_values, _with_simpler_names
+    return _simplified(program, fails, *passes, *[_with_simpler_data] * (own_value is None))
+
+
+def _simplified(
+    program: Program, fails: _Attempts, *passes: Callable[[Program], Iterable[Program]]
+) -> Program:
+    def is_better(new: Program) -> bool:
+        """Two names of the initial state can become the same, which makes it invalid."""
+        is_valid = new.start == program.start or not next(header_faults(new.header), None)
+        return new != program and is_valid and fails(new)
+
+    for variants in passes:
+        fails.wasted = 0
+        while new := next(
+            filter(is_better, takewhile(fails.may_continue, variants(program))), None
+        ):
+            program = new
+    return program
+
+
+def _with_fewer_calls(program: Program, fails: _Attempts) -> Program:
+    start, calls = program.start, program.events
+    fails.wasted = 0
+    return Program(
+        start, minimal_subsequence(calls, lambda c: bool(c) and fails(Program(start, c)))
+    )
+
+
+def _with_fewer_items(program: Program, fails: _Attempts) -> Program:
+    """Remove roots, and then keys and values, from the initial state."""
+    first, events = program.start, program.events
+    fails.wasted = 0
+    roots = minimal_subsequence(
+        _roots(first), lambda fewer: fails(Program(_with_roots(first, fewer), events))
+    )
+    start = _with_roots(first, roots)
+    written = minimal_subsequence(
+        _registry_items(start),
+        lambda fewer: fails(Program(_with_registry_items(start, fewer), events)),
+    )
+    return Program(_with_registry_items(start, written), events)
+
+
+def _roots(start: ResetParams) -> tuple[tuple[str, RegistryCheckpoint], ...]:
+    return tuple(
+        (resource.name, root)
+        for resource in start.cluster.resources
+        for root in resource.registry_checkpoints
+    )
+
+
+def _with_roots(start: ResetParams, roots: Sequence[tuple[str, RegistryCheckpoint]]) -> ResetParams:
+    replace = msgspec.structs.replace
+    resources = tuple(
+        replace(
+            resource,
+            registry_checkpoints=tuple(root for name, root in roots if name == resource.name),
+        )
+        for resource in start.cluster.resources
+    )
+    return replace(start, cluster=replace(start.cluster, resources=resources))
+
+
+_RegistryItem = tuple[str, str, str | None]
+"""A node, a key and a value name. None stands for the key itself."""
+
+
+def _registry_items(start: ResetParams) -> tuple[_RegistryItem, ...]:
+    """Return every key and value of the initial registries."""
+    return tuple(
+        (node, key, name)
+        for node, tree in start.registry.items()
+        for key, values in tree.items()
+        for name in (None, *values)
+    )
+
+
+def _with_registry_items(start: ResetParams, written: Iterable[_RegistryItem]) -> ResetParams:
+    """Return an initial state with only the given keys and values, and the keys of those values."""
+    registry: dict[str, WrittenTree] = {}
+    for node, key, name in written:
+        values = registry.setdefault(node, {}).setdefault(key, {})
+        if name is not None:
+            values[name] = start.registry[node][key][name]
+    return msgspec.structs.replace(start, registry=registry)
+
+
+_MAX_DETOUR: Final = 4
+_MAX_CALLS_LEFT_ALONE: Final = 5
+
+
+def _without_detours(program: Program) -> Iterator[Program]:
+    """Yield variants of a program without a few calls that can only be removed together.
+
+    Examples are a crash with its join, or a move. After those the group is on another node, so the
+    later calls are also tried with two nodes exchanged.
+    """
+    events, nodes = program.events, program.start.cluster.nodes
+    for index, event in enumerate(events if len(events) > _MAX_CALLS_LEFT_ALONE else ()):
+        before, is_move = events[:index], isinstance(event, MoveClusterGroup | NodeCrash)
+        for end in range(index + 1, min(index + _MAX_DETOUR + 1, len(events))):
+            if end > index + 1:
+                yield Program(program.start, (*before, *events[end:]))
+            for pair in combinations(nodes, 2) if is_move else ():
+                later = (_with_nodes_exchanged(call, *pair) for call in events[end:])
+                yield Program(program.start, (*before, *later))
+
+
+def _with_nodes_exchanged(event: AnyEvent, first: str, second: str) -> AnyEvent:
+    other = {first: second, second: first}.get(getattr(event, "node", ""))
+    return event if other is None else msgspec.structs.replace(event, node=other)
+
+
+def _with_root_at_the_start(program: Program) -> Iterator[Program]:
+    """Yield a variant of a program that begins with a root in place of a call that adds it."""
+    start, first, rest = program.start, next(iter(program.events), None), program.events[1:]
+    if isinstance(first, ClusterResourceControl) and first.code == _ADD and first.input and rest:
+        added = first.resource, RegistryCheckpoint(first.input)
+        yield Program(_with_roots(start, [*_roots(start), added]), rest)
+
+
+_ADD: Final = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
+
+
+def _rewritten(
+    program: Program,
+    key: Callable[[str], str] = str,
+    names: Mapping[str, str] | None = None,
+    values: Mapping[WrittenValue, WrittenValue] | None = None,
+) -> Program:
+    """Replace keys, value names and data everywhere. Plain data of the initial state stays."""
+    replace, names, values = msgspec.structs.replace, names or {}, values or {}
+    fields: dict[str, Callable[[Any], object]] = {
+        **dict.fromkeys(("key", "input", "checkpoint"), key),
+        "name": lambda old: names.get(old, old),
+        "value": lambda old: values.get(old, old),
+    }
+    calls = (
+        replace(
+            call,
+            **{
+                field: new(old)
+                for field, new in fields.items()
+                if (old := getattr(call, field, None)) is not None
+            },
+        )
+        for call in program.events
+    )
+    registry: dict[str, WrittenTree] = {}
+    for node, path, name in _registry_items(program.start):
+        named = registry.setdefault(node, {}).setdefault(key(path), {})
+        if name is not None:
+            old = program.start.registry[node][path][name]
+            named[names.get(name, name)] = old if is_plain(old) else values.get(old, old)
+    roots = [(name, replace(root, key=key(root.key))) for name, root in _roots(program.start)]
+    return Program(replace(_with_roots(program.start, roots), registry=registry), tuple(calls))
+
+
+def _entries(program: Program) -> list[tuple[str, str | None]]:
+    """Return the keys and value names of the writes, and then those of the initial state."""
+    writes = (event for event in program.events if isinstance(event, RegistryWrite))
+    return [
+        *((write.key, getattr(write, "name", None)) for write in writes),
+        *((key, name) for _, key, name in _registry_items(program.start)),
+    ]
+
+
+def _with_shorter_keys(program: Program) -> Iterator[Program]:
+    """Yield variants of a program in which a key, with its subkeys, moves up within its root."""
+    roots = [root.key for _, root in _roots(program.start)]
+    for key in dict.fromkeys(key for key, _ in _entries(program)):
+        bases = [root for root in roots if is_under(root, key)] or [SEPARATOR.join(_top(key))]
+        old = re.compile(rf"^{re.escape(key)}(?=\\|\Z)")
+        for above in [*accumulate(key.split(SEPARATOR), "{}\\{}".format)][:-1]:
+            is_inside = any(is_under(base, above) for base in bases)
+            if is_inside and not any(is_under(key, root) for root in roots):
+                yield _rewritten(program, partial(old.sub, above.replace("\\", "\\\\")))
+
+
+def _top(key: str) -> list[str]:
+    """Return the names in a key that the sandbox prescribes: its prefix, and a test key."""
+    names = key.split(SEPARATOR)
+    is_test_key = [fold(name) in _FOLDED_TEST_KEYS for name in names]
+    # The prefix may end with the name of a test key.
+    last = (i for i, found in enumerate(is_test_key) if found and not any(is_test_key[i + 1 :][:1]))
+    return names[: next(last, 1) + 1]
+
+
+_FOLDED_TEST_KEYS: Final = frozenset(map(fold, TEST_KEYS))
+_PLAIN_NAME: Final = re.compile("[A-Za-z][A-Za-z0-9]{0,11}")
+_MAX_NAMES_LEFT_ALONE: Final = 8
+
+
+def _free_names(program: Program) -> dict[str, str]:
+    """Return the names that may change, each with the word that a plain name for it starts with."""
+    entries, found = _entries(program), dict[str, str]()
+    roots = [root.key for _, root in _roots(program.start)]
+    outside = (key for key in dict(entries) if not any(is_under(root, key) for root in roots))
+    fixed = {*map(fold, chain(*(root.split(SEPARATOR) for root in roots), *map(_top, outside)))}
+    for key, name in entries:
+        found |= dict.fromkeys(key.split(SEPARATOR), "Key") | (
+            {} if name is None else {name: "Name"}
+        )
+    return {name: word for name, word in found.items() if fold(name) not in fixed}
+
+
+def _renamed(program: Program, names: Mapping[str, str]) -> Program:
+    def key(path: str) -> str:
+        return SEPARATOR.join(name and names.get(name, name) for name in path.split(SEPARATOR))
+
+    return _rewritten(program, key, names)
+
+
+def _with_plain_roots(program: Program) -> Iterator[Program]:
+    """Yield variants of a program with a plain name for a test key, or in the path of a root."""
+    roots = [root.key for _, root in _roots(program.start)]
+    keys = [*roots, *(key for key, _ in _entries(program))]
+    used = {fold(name) for key in keys for name in key.split(SEPARATOR)}
+    spare = [name for name in filter(_PLAIN_NAME.fullmatch, TEST_KEYS) if fold(name) not in used]
+    names = [name for root in roots for name in root.split(SEPARATOR)[len(_top(root)) :]]
+    names += (name for key in keys if fold(name := _top(key)[-1]) in _FOLDED_TEST_KEYS)
+    for old in filterfalse(_PLAIN_NAME.fullmatch, dict.fromkeys(names) if spare else ()):
+        spellings = {
+            name for key in keys for name in key.split(SEPARATOR) if fold(name) == fold(old)
+        }
+        yield _renamed(program, dict.fromkeys(spellings, spare[0]))
+
+
+def _with_plain_names(program: Program) -> Iterator[Program]:
+    """Yield variants of a program in which all unusual names, or else one, are plain.
+
+    Many names are numbered in order, even plain ones, so that a report can show a loop.
+    """
+    words, spellings = _free_names(program), dict[str, list[str]]()
+    for name in words:
+        spellings.setdefault(fold(name), []).append(name)
+
+    def numbered(groups: Iterable[list[str]], taken: Container[str]) -> Program:
+        """Names that differ only in case still do so."""
+        fresh = {word: map(f"{word}{{}}".format, count(1)) for word in ("Key", "Name")}
+        names: dict[str, str] = {}
+        for group in groups:
+            new = next(name for name in fresh[words[group[0]]] if fold(name) not in taken)
+            names |= zip(group, (new, new.upper(), new.lower(), new.swapcase()), strict=False)
+        return _renamed(program, names)
+
+    unusual = [group for group in spellings.values() if not _PLAIN_NAME.fullmatch(group[0])]
+    if len(spellings) > _MAX_NAMES_LEFT_ALONE:
+        yield numbered(spellings.values(), ())
+    yield from (numbered(groups, spellings) for groups in (unusual, *zip(unusual)))
+
+
+def _with_simpler_names(program: Program) -> Iterator[Program]:
+    for old in filterfalse(_PLAIN_NAME.fullmatch, _free_names(program)):
+        # A part of a harmless name, such as "a/b", can be one that no adapter should receive.
+        for new in filter(is_value_name, _simpler(old)):
+            if kinds_of("", new) <= kinds_of("", old):
+                yield _renamed(program, {old: new})
+
+
+_MAX_LENGTH_FOR_GAPS: Final = 12
+_UNUSUAL_CHARACTERS: Final = ("[^\0-\x7f]", "[\0-\x1f\x7f]", "[ -/:-@\\[-`{-~]")
+
+
+def _simpler(text: str, unit: int = 1) -> Iterator[str]:
+    """Yield a text without half, a quarter and so on at either end, then without one element.
+
+    Finally each class of unusual characters is replaced, in case only the length matters.
+    """
+    length = cut = len(text) // unit
+    while cut := cut // 2:
+        yield from (text[: -cut * unit], text[cut * unit :])
+    for index in range(1, length - 1) if length <= _MAX_LENGTH_FOR_GAPS else ():
+        yield text[: index * unit] + text[(index + 1) * unit :]
+    yield from (re.sub(characters, "x", text) for characters in _UNUSUAL_CHARACTERS)
+
+
+def _values(program: Program) -> tuple[list[WrittenValue], list[WrittenValue]]:
+    """Return the data that may change, and the plain data of the initial state, which stays."""
+    trees = program.start.registry.values()
+    initial = [value for tree in trees for key in tree.values() for value in key.values()]
+    written = (event.value for event in program.events if isinstance(event, RegSetValueEx))
+    free = dict.fromkeys(chain(written, filterfalse(is_plain, initial)))
+    return [*free], [*filter(is_plain, initial)]
+
+
+def _with_plain_values(program: Program, own_value: WrittenValue | None) -> Iterator[Program]:
+    """Yield variants of a program in which all values, or else one, are small distinct numbers."""
+    values, initial = _values(program)
+    numbers = filterfalse(initial.__contains__, count(1))
+    plain = [next(numbers) if own_value is None else own_value for _ in values]
+    yield _rewritten(program, values=dict(zip(values, plain, strict=True)))
+    for old in filterfalse(plain.__contains__, values):
+        new = next(filterfalse(values.__contains__, plain), plain[0])
+        yield _rewritten(program, values={old: new})
+
+
+def _with_simpler_data(program: Program) -> Iterator[Program]:
+    """Yield variants of a program in which a value is plain data of its type, or is shorter."""
+    values, initial = _values(program)
+
+    def rank(value: WrittenValue) -> tuple[int, bool]:
+        return len(kinds_of("", "v", value)), not is_plain(value)
+
+    for old in (value for value in values if not isinstance(value, int)):
+        simpler = [new for new in plain_forms(old, {*values, *initial}) if rank(new) < rank(old)]
+        if isinstance(old, str) and not is_plain(old):
+            simpler += _simpler(old)
+        elif isinstance(old, RawValue) and old.type in _BYTES and not is_plain(old):
+            simpler += (RawValue(old.type, new) for new in _simpler(old.hex, 2))
+        for new in simpler:
+            if kinds_of("", "v", new) <= kinds_of("", "v", old):
+                yield _rewritten(program, values={old: new})
+
+
+_BYTES: Final = ("REG_BINARY", "REG_NONE")
+
+
+def _with_simpler_start(program: Program) -> Iterator[Program]:
+    return (
+        Program(event, program.events) for event in simpler_starts(program.start, program.events)
+    )

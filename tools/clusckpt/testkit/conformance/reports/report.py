@@ -1,0 +1,405 @@
+"""Build, save, load and compare conformance reports (`clusckpt-conformance/1`)."""
+
+from collections.abc import Collection, Iterator, Mapping
+from datetime import UTC, datetime
+from importlib.metadata import version
+from pathlib import Path
+from typing import Literal
+
+import msgspec
+
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.secondary_output import errors_so_far
+from clusckpt.files.source_text import encoding_of, read_source
+from clusckpt.files.trace_file import dump_trace
+from clusckpt.oracle import VerdictKind
+from clusckpt.oracle.blame import blame_substitutes
+from clusckpt.oracle.explanation import REFUTABLE_BY, STATE_RULES, STATUS
+from clusckpt.pages.counterexample import counterexample_lines, program_lines
+from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
+from clusckpt.testkit.conformance.generators.strategies import callable_events
+from clusckpt.testkit.conformance.generators.swarm import Feature, pairs_of, supported
+from clusckpt.testkit.conformance.reports.artifacts import named_findings
+from clusckpt.testkit.conformance.suites.feature_coverage import COVERAGE_ITEMS, CoverageItem
+from clusckpt.testkit.conformance.suites.result import Finding, Result
+from clusckpt.testkit.conformance.suites.saved_traces import check_command, saved_trace
+from clusckpt.testkit.conformance.suites.session import RecordedFault
+from clusckpt.testkit.exclusions import (
+    BY_PREDICATE,
+)
+from clusckpt.testkit.next_steps import exclusion_advice, regression_test
+from clusckpt.testkit.systems.objects import OPERATIONS
+from clusckpt.testkit.systems.system import FaultKind, output_lines
+from clusckpt_spec.ambiguities import AMBIGUITIES
+from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.adapter import LIST_SUBKEYS
+from clusckpt_spec.formats.conformance import (
+    CONFORMANCE_FORMAT,
+    ConformanceReport,
+    DecidedRecord,
+    FaultRecord,
+    FindingRecord,
+    ReadingResult,
+    RuleResult,
+    TriedRecord,
+    Verdict,
+)
+from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
+from clusckpt_spec.register import RULES, RuleID
+from clusckpt_spec.register.record import PREMISES
+
+RuleVerdict = Literal["conforms", "violates", "not exercised"]
+
+
+def rule_results(result: Result) -> Iterator[tuple[RuleID, RuleVerdict, int, str]]:
+    """Yield each rule's verdict, how many executions tested it and, if none did, the reason."""
+    broken = {finding.rule for finding in result.violations}
+    for rule in RuleID:
+        times = result.tested[rule]
+        if rule in broken:
+            yield rule, "violates", max(times, 1), ""
+        elif times:
+            yield rule, "conforms", times, ""
+        else:
+            yield rule, "not exercised", 0, why_not_tested(rule, result)
+
+
+def why_not_tested(rule: RuleID, result: Result) -> str:
+    """Return the reason why no execution tested a rule."""
+    if rule in PREMISES:
+        return "a premise of the other rules, which is reported only if it is violated"
+    if reason := _missing_calls(rule, result) or _missing_results(rule, result):
+        return reason
+    if not any(_rule_applies(reading, rule) for reading in result.plan.readings):
+        return "none of the selected readings has this rule"
+    if result.plan.rules and rule not in result.plan.rules:
+        return "not selected by --rules"
+    return _why_not_observed(rule, result)
+
+
+def _accepted_events(result: Result) -> frozenset[type[AnyEvent]]:
+    """Return the declared calls, except those that were refused every time."""
+    refused = {name.split()[0] for name in result.always_refused} - result.calls.keys()
+    return callable_events(set(result.capabilities.calls) - refused)
+
+
+def _missing_calls(rule: RuleID, result: Result) -> str:
+    kinds = _accepted_events(result)
+    needs = [{kind} for kind, tested in STATE_RULES.items() if tested is rule]
+    needs = needs or [{*scenario.needs} for scenario in SCENARIOS if rule in scenario.rules]
+    nearest = min((needed - kinds for needed in needs), key=len, default=set())
+    refused = {name.partition(" ")[2] for name in result.always_refused} - {""}
+    missing = sorted(kind.__name__ for kind in nearest)
+    missing = missing or sorted(code for code in refused if control_code(code).rule is rule)[-1:]
+    return f"the implementation does not support {' or '.join(missing)}" if missing else ""
+
+
+def _missing_results(rule: RuleID, result: Result) -> str:
+    shown = {*result.capabilities.observes, *[STATUS] * result.has_statuses}
+    if rule is RuleID.NOT_PASSED_TO_DLL and not shown >= {STATUS, "states"}:
+        return "this needs a resource DLL, the statuses of control codes and resource states"
+    if rule in REFUTABLE_BY and shown.isdisjoint(REFUTABLE_BY[rule]):
+        return f"the implementation does not report {' or '.join(REFUTABLE_BY[rule])}"
+    return ""
+
+
+def _why_not_observed(rule: RuleID, result: Result) -> str:
+    if rule in {RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE} and not result.findings:
+        return (
+            "no test distinguished a capture from the save at offline; this needs "
+            "CaptureDelayPasses and either observable stored copies, a resource failure or "
+            "a node crash"
+        )
+    if result.suite:
+        return "no executed case could detect a violation"
+    if result.findings and not result.plan.keep_going:
+        return "the run stopped at the first violation; use --keep-going to continue"
+    if result.plan.by_hand:
+        return "no program of the console session tested it"
+    return "no program within the budget tested it; increase --budget or select it with --rules"
+
+
+def _rule_applies(reading: Reading, rule: RuleID) -> bool:
+    """Return whether a rule applies under a reading. Two rules depend on an ambiguity choice."""
+    if rule is RuleID.KB_SAVE_AT_OFFLINE:
+        return reading.saves_at_offline
+    if rule is RuleID.KB_CAPTURE_AT_ADD:
+        return reading.captures_at_add
+    return True
+
+
+def report(
+    result: Result, saved: Collection[Path] = (), reading_paths: Mapping[str, str] | None = None
+) -> ConformanceReport:
+    """Build the report for the result of a run.
+
+    Args:
+        result: the result.
+        saved: the artifacts that were written. The report has a `check` command for each trace.
+        reading_paths: the file of each reading that is not built in, by name.
+    """
+
+    def command(reading: str, traces: Collection[Path]) -> str:
+        return check_command((reading_paths or {}).get(reading, reading), traces) if traces else ""
+
+    def record(finding: Finding) -> FindingRecord:
+        names = {f"{stem}.jsonl" for stem, named in named_findings(result) if named is finding}
+        traces = [path for path in saved if path.name in names]
+        return _finding_record(finding, result, command(finding.shown_reading, traces))
+
+    against = result.violations
+    exercised = [rule for rule in RULES if result.tested[rule]]
+    touched = {ambiguity for rule in exercised for ambiguity in RULES[rule].ambiguities}
+    is_random = not result.suite and not result.plan.by_hand
+    features = supported(result.capabilities) if is_random else []
+    return ConformanceReport(
+        format=CONFORMANCE_FORMAT,
+        implementation=result.capabilities.implementation,
+        verdict=_verdict(result.verdict),
+        readings=tuple(_reading_result(result, reading.name) for reading in result.plan.readings),
+        consistent=result.consistent,
+        rules=tuple(RuleResult(*row) for row in rule_results(result)),
+        seed=result.plan.seed,
+        budget=result.suite or str(result.plan.budget),
+        programs=result.programs,
+        executions=result.executions,
+        seconds=round(result.seconds, 1),
+        findings=tuple(map(record, against)),
+        refutations=tuple(
+            record(finding) for finding in result.refuted.values() if finding not in against
+        ),
+        faults=tuple(_fault_record(fault, result) for fault in result.faults),
+        excluded_inputs=(
+            *result.capabilities.excluded_inputs,
+            *[BY_PREDICATE] * result.has_predicates,
+        ),
+        additions=_additions(result),
+        small_histories=result.small_histories[0],
+        possible_histories=result.small_histories[1],
+        without_subkeys=LIST_SUBKEYS not in result.capabilities.calls,
+        undecided=result.undecided,
+        calls=dict(sorted(result.calls.items())),
+        unsupported=dict(sorted(result.unsupported.items())),
+        refusals=dict(sorted(result.refusals.items())),
+        tried=tuple(_coverage_record(item, result) for item in COVERAGE_ITEMS),
+        own_choices=tuple(
+            f"{ambiguity} {choice}: {AMBIGUITIES[ambiguity].question}"
+            for ambiguity, choice in sorted(
+                {
+                    ambiguity
+                    for name in result.consistent
+                    for ambiguity in result.own_choices[name].items()
+                }
+            )
+        ),
+        interrupted=result.interrupted,
+        programs_not_run=result.programs_not_run,
+        without_status=tuple(sorted(result.without_status)),
+        always_refused=tuple(sorted(result.always_refused)),
+        required_not_tested=tuple(result.required_not_tested),
+        pairs_covered=len(result.pairs),
+        pairs_not_covered=tuple(sorted(pairs_of(features) - result.pairs)),
+        features_not_supported=tuple(
+            feature for feature in Feature if is_random and feature not in features
+        ),
+        suite=result.suite,
+        cases=result.cases,
+        decided=tuple(_with_tolerance(entry, result) for entry in result.decided),
+        resumed=result.resumed,
+        check=command(result.consistent[-1], result.traces)
+        if result.verdict is VerdictKind.CONFORMS
+        else "",
+        kit=version("clusckpt"),
+        date=datetime.now(tz=UTC).date().isoformat(),
+        actions=tuple(sorted(result.actions)),
+        ambiguities=tuple(sorted(touched, key=lambda name: int(name[1:]))),
+        errors=errors_so_far(),  # last, because building a finding can fail too
+    )
+
+
+_MOST_USEFUL = (
+    *(events.CaptureDelayPasses, events.NodeCrash, events.RegDeleteValue, events.RegDeleteTree),
+    *(events.ClusterResourceControl, events.DeleteClusterResource, events.BackupClusterDatabase),
+    *(events.FailClusterResource, events.NodeJoin, events.CryptGenKey),
+)
+"""Optional calls: those for rule 1, then deletions, which many tools miss, then other rules."""
+
+
+def _class_name(result: Result) -> str:
+    """Return the name of the class under test, which may be behind `Copier.serve`."""
+    tested = result.capabilities.implementation
+    is_class = tested.name.isidentifier() and not (tested.version or result.has_statuses)
+    return tested.name if is_class else ""
+
+
+def _additions(result: Result) -> tuple[str, ...]:
+    calls = result.capabilities.calls
+    missing = [kind for kind in _MOST_USEFUL if kind.__name__ not in calls]
+    if not _class_name(result):
+        return tuple(kind.__name__ for kind in missing)
+    return tuple(
+        f"{name}()" for kind in missing for name in OPERATIONS if OPERATIONS[name][0] is kind
+    )
+
+
+def _fault_record(recorded: RecordedFault, result: Result) -> FaultRecord:
+    fault, calls = recorded.fault, recorded.sent
+    steps = [] if calls is None else program_lines(recorded.program.start, calls)
+    output = output_lines("raised" if fault.kind is FaultKind.RAISES else "stderr", fault.output)
+    advice = exclusion_advice(recorded.program.start, calls or (), [result.plan.sandbox.prefix])
+    return FaultRecord(
+        str(fault.kind),
+        fault.method,
+        fault.detail,
+        fault.advice,
+        recorded.times,
+        (*steps, *output, *advice * recorded.is_shrunk),
+    )
+
+
+def _with_tolerance(entry: DecidedRecord, result: Result) -> DecidedRecord:
+    """Mark a difference from windows-observed that did not refute that reading."""
+    tolerated = entry.specified in entry.refuted and WINDOWS_OBSERVED.name in result.consistent
+    return msgspec.structs.replace(entry, tolerated=tolerated)
+
+
+def _coverage_record(kind: CoverageItem, result: Result) -> TriedRecord:
+    """Return how many programs covered an item and, if none did, the reason."""
+    programs = result.tried[kind]
+    missing = sorted(event_type.__name__ for event_type in kind.calls - _accepted_events(result))
+    if programs:
+        reason = ""
+    elif missing:
+        reason = f"the implementation does not support {' or '.join(missing)}"
+    elif result.suite:
+        reason = "no executed case covers it"
+    elif result.findings and not result.plan.keep_going:
+        reason = "the run stopped at the first violation; use --keep-going to continue"
+    elif kind.name == "dependencies" and "reset" in result.refusals:
+        reason = "the implementation refused some clusters"
+    else:
+        reason = "no program within the budget covered it"
+    return TriedRecord(kind.group, kind.name, programs, reason)
+
+
+def dump_report(document: ConformanceReport) -> str:
+    """Serialize a report as indented JSON with a stable field order."""
+    return msgspec.json.format(msgspec.json.encode(document), indent=2).decode() + "\n"
+
+
+def load_report(path: Path) -> ConformanceReport:
+    """Read a report.
+
+    Raises:
+        UnusableInput: if the file cannot be read or holds no report.
+    """
+    content = read_source(path)
+    try:
+        return msgspec.json.decode(content.decode(encoding_of(content)), type=ConformanceReport)
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+        raise _unusable(path, f"an invalid conformance report ({error})") from error
+
+
+def _unusable(path: Path, came: str) -> UnusableInput:
+    allowed = f"a {CONFORMANCE_FORMAT} report"
+    advice = "create one with clusckpt conform --format json --output FILE"
+    return UnusableInput(str(path), None, came, allowed, advice)
+
+
+def _verdict(kind: VerdictKind) -> Verdict:
+    names: dict[VerdictKind, Verdict] = {
+        VerdictKind.CONFORMS: "conforms",
+        VerdictKind.VIOLATES: "violates",
+        VerdictKind.UNDECIDED: "undecided",
+    }
+    return names[kind]
+
+
+def _reading_result(result: Result, name: str) -> ReadingResult:
+    broken = [finding for finding in result.findings if name in finding.readings]
+    broken += [finding for reading, finding in result.refuted.items() if reading == name]
+    if broken:
+        return ReadingResult(name, "violates", broken[0].rule)
+    is_open = result.is_inconclusive or name in result.with_untried_choices
+    return ReadingResult(name, "undecided" if is_open else "conforms")
+
+
+def _finding_record(finding: Finding, result: Result, check: str) -> FindingRecord:
+    reported_as = blame_substitutes(result.capabilities.observes)
+    instead_of = {rule for rule in result.plan.rules if reported_as.get(rule) is finding.rule}
+    trace, violation = finding.counterexample
+    note = finding.execution.judgement.reports[finding.shown_reading].decisive
+    calls, other = (line.event for line in trace.lines), violation.or_else
+    advice = exclusion_advice(trace.header, calls, [result.plan.sandbox.prefix])
+    # Only an adapter can observe more, and only the stored copies.
+    can_record = other and '"stored"' in other.decisive and not _class_name(result)
+    can_record = can_record and "stored" not in result.capabilities.observes
+    return FindingRecord(
+        rule=finding.rule,
+        readings=finding.readings,
+        got=violation.got,
+        allowed=violation.allowed,
+        story=(
+            *counterexample_lines(trace, violation, can_record=bool(can_record)),
+            *output_lines("note", note.splitlines()),
+            *output_lines("stderr", finding.execution.errors),
+            *advice * finding.execution.is_shrunk,
+        ),
+        regression_test=(*regression_test(trace, name),)
+        if (name := _class_name(result)) and finding in result.violations
+        else (),
+        trace=tuple(dump_trace(saved_trace(finding, result)).splitlines()),
+        instead_of=tuple(sorted(instead_of - {finding.rule})),
+        steady=finding.steady,
+        check=check,
+        partly_shrunk=finding.is_partly_shrunk,
+        case=finding.case,
+        or_else=violation.or_else.rule if violation.or_else else "",
+    )
+
+
+class Difference(msgspec.Struct, frozen=True):
+    """The rules whose results differ between two reports."""
+
+    newly_broken: tuple[str, ...] = ()
+    mended: tuple[str, ...] = ()
+    newly_covered: tuple[str, ...] = ()
+    no_longer_covered: tuple[str, ...] = ()
+
+
+def compare_reports(old: ConformanceReport, new: ConformanceReport) -> Difference:
+    """Compare an older report with a newer one.
+
+    A violated rule counts as fixed only if the newer run tested it. Otherwise it is reported as no
+    longer covered.
+    """
+    before: dict[str, str] = {rule.rule: rule.verdict for rule in old.rules}
+    after: dict[str, str] = {rule.rule: rule.verdict for rule in new.rules}
+    none = "not exercised"
+    pairs = [(rule, before.get(rule, none), now) for rule, now in after.items()]
+    pairs += [(rule, was, none) for rule, was in before.items() if rule not in after]
+    return Difference(
+        newly_broken=tuple(
+            rule for rule, was, now in pairs if now == "violates" and was != "violates"
+        ),
+        mended=tuple(rule for rule, was, now in pairs if (was, now) == ("violates", "conforms")),
+        newly_covered=tuple(rule for rule, was, now in pairs if was == none and now == "conforms"),
+        no_longer_covered=tuple(rule for rule, was, now in pairs if now == none and was != none),
+    )
+
+
+def difference_lines(changes: Difference) -> tuple[str, ...]:
+    """Format a difference as lines of text.
+
+    >>> difference_lines(Difference(mended=("CKPT-IN-BACKUP",)))
+    ('fixed: CKPT-IN-BACKUP',)
+    """
+    labels = {"mended": "fixed"}
+    lines = [
+        f"{labels.get(name, name.replace('_', ' '))}: {', '.join(rules)}"
+        for name, rules in msgspec.structs.asdict(changes).items()
+        if rules
+    ]
+    return tuple(lines) or ("no rule changed its result",)

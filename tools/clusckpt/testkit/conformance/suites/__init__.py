@@ -1,0 +1,1 @@
+"""Run many programs: the random suite in `run`, and the fixed one in `quick`."""

@@ -1,0 +1,404 @@
+"""The main loop of a conformance run: execute programs within a budget and shrink failures."""
+
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+from itertools import takewhile
+from random import Random
+from typing import Final
+
+import msgspec
+
+from clusckpt.oracle import PRODUCT_READINGS
+from clusckpt.oracle.blame import blame_substitutes, reportable_rules
+from clusckpt.testkit.conformance.execution.calls import MoreCalls
+from clusckpt.testkit.conformance.execution.checked_run import Execution, is_undecided
+from clusckpt.testkit.conformance.generators.awkward_data import (
+    catalogue_programs,
+    unwritable_kinds,
+)
+from clusckpt.testkit.conformance.generators.clusters import node_names, walk_cluster, walk_start
+from clusckpt.testkit.conformance.generators.histories import HistoryProgram, history_programs
+from clusckpt.testkit.conformance.generators.manual_programs import select_manual_programs
+from clusckpt.testkit.conformance.generators.search import BATCH_SIZE, Batch, StopSearch, search
+from clusckpt.testkit.conformance.generators.strategies import callable_events, scenarios_for
+from clusckpt.testkit.conformance.generators.swarm import Swarm
+from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT, WALK_RULES, random_walk
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.suites.result import Finding, Plan, Result, result_of, session_for
+from clusckpt.testkit.conformance.suites.session import (
+    Session,
+    SystemLost,
+    broken_rule,
+    save_program,
+    saved_programs,
+)
+from clusckpt.testkit.conformance.suites.shrinking import Shrinker
+from clusckpt.testkit.exclusions import (
+    excluding,
+)
+from clusckpt.testkit.systems.objects import operations_of
+from clusckpt.testkit.systems.system import FaultKind, ShowsProgress, SystemUnderTest
+from clusckpt_spec.formats.adapter import Capabilities, ResetParams
+from clusckpt_spec.register import RuleID
+
+_BATCHES_PER_SWARM: Final = 100
+"""With a large budget, all pairs of features are covered again after this many batches."""
+
+MAX_CONSECUTIVE_NOT_RUN: Final = 100
+"""Refused programs do not count against the budget, so the run ends after this many in a row."""
+
+MIN_BUDGET_FOR_CATALOGUE: Final = 10
+"""A run of fewer programs is a smoke test, and leaves the catalogue of awkward data out."""
+
+_BATCHES_BEFORE_CATALOGUE: Final = 3
+"""A bug that affects all data should show first, because a short program shrinks faster."""
+
+_PROGRAMS_BEFORE_HISTORIES: Final = 100
+"""From here on, the small histories take the place of random walks until all have run."""
+
+Progress = Callable[[int], None]
+"""A callback that receives the number of programs run so far."""
+
+
+def run(
+    system: SystemUnderTest,
+    capabilities: Capabilities,
+    plan: Plan,
+    progress: Progress = lambda _: None,
+) -> Result:
+    """Search, within the budget, for programs whose results violate every reading.
+
+    Ctrl-C ends the search and returns the results so far.
+
+    Args:
+        system: the system under test, already initialized.
+        capabilities: its response to `initialize`.
+        plan: the settings of the run.
+        progress: called with the number of programs run so far.
+    """
+    session = session_for(system, capabilities, plan)
+    loop = _SearchLoop(session, plan, progress)
+    began = time.monotonic()
+    loop.search()
+    result = result_of(
+        session,
+        plan,
+        loop.programs - loop.not_run,
+        time.monotonic() - began,
+        tuple(loop.findings),
+        loop.refuted,
+    )
+    return replace(
+        result,
+        interrupted=loop.shrinker.interrupted,
+        programs_not_run=loop.not_run,
+        small_histories=(loop.histories_run, loop.histories),
+        pairs=frozenset(loop.swarm.covered),
+    )
+
+
+class _SearchLoop:
+    """Runs batches of programs, and collects and shrinks the violations that they find."""
+
+    def __init__(self, session: Session, plan: Plan, progress: Progress) -> None:
+        self.session, self.plan, self.progress = session, plan, progress
+        self.programs = self.not_run = self._consecutive_not_run = 0
+        self.swarm = Swarm(session.capabilities, plan.seed)
+        self._latest: Execution | None = None
+        self.ended = False
+        self.shrinker = Shrinker(plan.max_shrinks if plan.shrink else 0, lambda: self._is_late)
+        self.findings: list[Finding] = []
+        self.refuted: dict[str, Finding] = {}
+        self.known_rules: set[RuleID] = set()
+        self.seen_programs: set[int] = set()
+        self.shortest: tuple[RuleID, Execution] | None = None
+        kinds = callable_events(session.capabilities.calls)
+        self.scenarios = scenarios_for(kinds, plan.rules)
+        self._operations = operations_of(session.capabilities)
+        self._can_walk = {"set_value", "online"} <= {*self._operations} and (
+            not plan.rules or not WALK_RULES.isdisjoint(plan.rules)
+        )
+        self._walks = self.histories_run = 0
+        self._history_programs = self._histories(session.capabilities.nodes or 3)
+        self.histories = sum(entry.histories for entry in self._history_programs)
+        self._random = Random(plan.seed)  # noqa: S311 - not used for security
+        seconds = plan.budget.seconds
+        self.deadline = None if seconds is None else time.monotonic() + seconds
+
+    def search(self) -> None:
+        """Find violations of distinct rules, then counterexamples to individual readings."""
+        try:
+            if self.plan.by_hand:
+                self._search_by_hand()
+            else:
+                self._search()
+        except KeyboardInterrupt:
+            self.shrinker.interrupted = True
+        for index, found in enumerate([] if self.plan.by_hand else [*self.session.faults]):
+            if found.sent is not None:
+                self.session.faults[index] = self.shrinker.shrunk_fault(
+                    found, self.session.run_for_fault
+                )
+        self._search_refutations()
+
+    def _search(self) -> None:
+        batch = idle_batches = 0
+        self.findings += self._findings_of_saved()
+        while not self._is_over(idle_batches) and (not self.findings or self.plan.keep_going):
+            # The simplest program of each scenario comes first: it gives the clearest failure.
+            # After that, half of the programs are random walks.
+            is_first_round = batch < len(self.scenarios)
+            is_due = 2 * self._walks <= self.programs - len(self.scenarios)
+            if not is_first_round and is_due and self._can_walk:
+                self._search_walk()
+                continue
+            if not is_first_round and self.swarm.has_untried_pairs:
+                self._search_swarm()
+                continue
+            if batch % _BATCHES_PER_SWARM == 0:
+                self.swarm.restart()
+            self.shortest, made = None, self.programs
+            search(self._batch(batch), self._check_program)
+            self.findings += self._findings_of_batch()
+            batch += 1
+            idle_batches = 0 if self.programs > made else idle_batches + 1
+            if batch == min(_BATCHES_BEFORE_CATALOGUE, len(self.scenarios)) and self._can_walk:
+                self._search_catalogue()
+
+    def _search_catalogue(self) -> None:
+        """Run the programs of awkward data. They come on top of the budget."""
+        session, plan, limit = self.session, self.plan, self.plan.budget.programs
+        if (limit and limit < MIN_BUDGET_FOR_CATALOGUE) or not self.programs or self._must_stop:
+            return
+        own = session.capabilities
+        start = self._plain_start(own.nodes or 2)
+        excluded = (*own.excluded_inputs, *session.predicates)
+        programs = [*map(plan.sandbox.confine, catalogue_programs(start, excluded))]
+        session.capabilities = excluding(own, [*unwritable_kinds(session.system, own, programs)])
+        counts = self.programs, self.not_run
+        for program in takewhile(lambda _: not self._must_stop, programs[:limit]):
+            calls = tuple(call for call in program.events if type(call).__name__ in own.calls)
+            self.findings += self._findings_of(Program(program.start, calls))
+            self.programs, self.not_run = counts
+
+    def _plain_start(self, count: int) -> ResetParams:
+        nodes, layout = node_names(count), (("R1", "G1", (DEFAULT_ROOT,)),)
+        cluster = walk_cluster(layout, nodes, nodes[0], self.session.capabilities.platform or "x64")
+        return ResetParams(cluster, {nodes[0]: {DEFAULT_ROOT: {"v": 1}}})
+
+    def _histories(self, nodes: int) -> list[HistoryProgram]:
+        start, excluded = self._plain_start(nodes), self.session.capabilities.excluded_inputs
+        is_wanted = self._can_walk and not self.plan.by_hand
+        return history_programs(start, self._operations, excluded) if is_wanted else []
+
+    def _search_histories(self) -> None:
+        """Run the next program. Its histories count only if the system has made every call."""
+        (program, histories), self._latest = self._history_programs.pop(0), None
+        self.findings += self._findings_of(program)
+        made = len(self._latest.trace.lines) if self._latest else 0
+        self.histories_run += histories * (made == len(program.events))
+        if not (made or self.histories_run) and program.start.cluster.nodes[2:]:
+            self._history_programs = self._histories(2)  # It may refuse a third node.
+
+    @property
+    def _must_stop(self) -> bool:
+        return self._is_over() or bool(self.findings and not self.plan.keep_going)
+
+    def _search_walk(self) -> None:
+        self._walks += 1
+        if self._history_programs and self.programs - self.not_run >= _PROGRAMS_BEFORE_HISTORIES:
+            self._search_histories()
+            return
+        capabilities = self.session.capabilities
+        start = walk_start(self._random, capabilities.nodes, capabilities.platform)
+        walk = partial(random_walk, operations=self._operations, random=self._random)
+        self.findings += self._findings_of(Program(start, ()), walk)
+
+    def _search_swarm(self) -> None:
+        self._latest = None
+        self.findings += self._findings_of(self.swarm.program())
+        self._record_pairs()
+
+    def _record_pairs(self) -> None:
+        if self._latest is not None:
+            self.swarm.record(self._latest)
+
+    def _findings_of_batch(self) -> list[Finding]:
+        """Shrink, save and return the finding of the last batch, if it had one."""
+        if self.shortest is None:
+            return []
+        rule, execution = self.shortest
+        self.known_rules.add(rule)
+        finding = self._finding(rule, execution)
+        if any(known.rule is finding.rule for known in self.findings):
+            return []  # Shrinking has shown that it is the other rule that was left open.
+        self.known_rules.add(finding.rule)
+        if self.plan.database is not None:
+            save_program(self.plan.database, finding.rule, finding.execution.program)
+        return [finding]
+
+    def _findings_of_saved(self) -> list[Finding]:
+        """Rerun the programs that earlier runs saved, and return their findings."""
+        programs = (
+            ()
+            if self.plan.database is None
+            else saved_programs(self.plan.database, self.plan.sandbox)
+        )
+        return [finding for program in programs for finding in self._findings_of(program)]
+
+    def _findings_of(self, program: Program, walk: MoreCalls | None = None) -> list[Finding]:
+        """Run a program and return its finding, unless that rule is already known to fail."""
+        self.shortest = None
+        with suppress(StopSearch):
+            self._check_program(program, walk)
+        return self._findings_of_batch()
+
+    def _search_by_hand(self) -> None:
+        """Run the manual programs, and show the person the progress."""
+        session, plan = self.session, self.plan
+        programs = [*select_manual_programs(session.capabilities, plan.readings[0], plan.rules)]
+        programs = programs[: plan.budget.programs]
+        for number, program in enumerate(programs, start=1):
+            if isinstance(session.system, ShowsProgress):
+                session.system.start_program(number, len(programs), len(program.events))
+            self.findings += self._findings_of(program)
+            if self._must_stop:
+                return
+
+    def _batch(self, batch: int) -> Batch:
+        """Return a batch's settings. Scenarios take turns, each with its simplest program first."""
+        calls, seed = self.session.capabilities.calls, self.plan.seed + batch
+        fixed = self.session.capabilities.nodes, self.session.capabilities.platform
+        if not self.scenarios:
+            return Batch(calls, None, seed, BATCH_SIZE, *fixed)
+        turn, index = divmod(batch, len(self.scenarios))
+        return Batch(calls, self.scenarios[index], seed, BATCH_SIZE + 1 if turn else 1, *fixed)
+
+    def _search_refutations(self) -> None:
+        """Shrink the counterexample of each reading that failed while another one conformed."""
+        for name, execution in self.session.refuted.items():
+            rule = broken_rule(execution.judgement.reports[name])
+            if rule is not None:
+                self.refuted[name] = self._refutation(name, rule, execution)
+
+    def _is_over(self, idle_batches: int = 0) -> bool:
+        """Return whether the run must stop, or a full round of scenarios gave no new program."""
+        if (
+            idle_batches > len(self.scenarios)
+            or self._consecutive_not_run >= MAX_CONSECUTIVE_NOT_RUN
+        ):
+            return True
+        programs = self.plan.budget.programs
+        used_up = programs is not None and self.programs - self.not_run >= programs
+        late = self.programs > 0 and self._is_late
+        return self.shrinker.lost or self.shrinker.interrupted or self.ended or used_up or late
+
+    @property
+    def _is_late(self) -> bool:
+        return self.deadline is not None and time.monotonic() >= self.deadline
+
+    def _check_program(self, program: Program, walk: MoreCalls | None = None) -> RuleID | None:
+        """Run and count a program, and return the rule that it violates if that is new."""
+        if self.shortest is None and self._is_over():
+            raise StopSearch
+        digest = hash(msgspec.json.encode(program))
+        # Each batch starts with its scenario's simplest program.
+        if walk is None and digest in self.seen_programs:
+            return None
+        execution = self._execute(program, walk or (lambda _: ()))
+        self.seen_programs.add(digest)
+        self._latest = execution
+        if execution.fault and execution.fault.kind is FaultKind.RAISES:
+            self.ended |= not self.plan.keep_going
+        if self.shortest is None:
+            self.programs += 1
+            self.not_run += not execution.trace.lines
+            self._consecutive_not_run = (
+                0 if execution.trace.lines else self._consecutive_not_run + 1
+            )
+            self.progress(self.programs - self.not_run)
+        rule = broken_rule(execution.violation)
+        if rule is None:
+            self._note_refuted(execution)
+        if rule is None or not self._matters(rule) or rule in self.known_rules:
+            return None
+        if self._is_shorter(execution, rule):
+            self.shortest = rule, execution
+        return rule
+
+    def _is_shorter(self, execution: Execution, rule: RuleID) -> bool:
+        """Return whether this is the batch's first failure, or a shorter one for its rule."""
+        if self.shortest is None:
+            return True
+        known, shortest = self.shortest
+        return rule is known and len(execution.trace.lines) < len(shortest.trace.lines)
+
+    def _execute(self, program: Program, more: MoreCalls) -> Execution:
+        before = {*self.session.with_untried_choices}
+        try:
+            execution = self.session.run_program(program, more=more)
+            name = min(self.session.with_untried_choices - before, default="")
+            is_open = name and is_undecided(execution) and not self.plan.by_hand
+            return (self._shorter_violation(execution, name) if is_open else None) or execution
+        except SystemLost:
+            self.shrinker.lost = True
+            raise StopSearch from None
+
+    def _shorter_violation(self, execution: Execution, name: str) -> Execution | None:
+        """Shrink a rejected program that was too long to try every open choice, and try again."""
+        again = partial(self.session.run_under_reading, name=name, tries_choices=False)
+        first = again(execution.program)
+        if (rule := broken_rule(first.violation)) is None:
+            return None
+        shrinker = Shrinker(self.plan.max_shrinks, lambda: self._is_late)
+        shrunk = shrinker.shrunk(Finding(rule, (name,), first, steady=True), again)
+        if shrinker.interrupted:
+            raise KeyboardInterrupt
+        short = self.session.run_program(shrunk.execution.program)
+        return short if short.violation else None
+
+    def _matters(self, rule: RuleID) -> bool:
+        rules, observes = self.plan.rules, self.session.capabilities.observes
+        # Without stored copies, what is blamed on a capture may have been the restore.
+        either = (
+            {rule, blame_substitutes(observes).get(rule)} if "stored" not in observes else {rule}
+        )
+        return not rules or not either.isdisjoint(reportable_rules(rules, observes))
+
+    def _note_refuted(self, execution: Execution) -> None:
+        for name, report in execution.judgement.reports.items():
+            rule = broken_rule(report)
+            if rule is not None and self._matters(rule):
+                self.session.refuted.setdefault(name, execution)
+        everything = len(self.session.refuted) == len(self.plan.readings)
+        if everything and not self.plan.keep_going:
+            self.ended = True
+            raise StopSearch
+
+    def _finding(self, rule: RuleID, execution: Execution) -> Finding:
+        names = tuple(reading.name for reading in self.plan.readings)
+        return self._shrink(rule, names, execution, self.session.run_program)
+
+    def _refutation(self, name: str, rule: RuleID, execution: Execution) -> Finding:
+        is_decisive = len(self.session.refuted) == len(self.plan.readings) and not self.findings
+        if self.plan.readings == PRODUCT_READINGS and not is_decisive:
+            return Finding(rule, (name,), execution, steady=True)  # Nobody asked about this one.
+        again = partial(self.session.run_under_reading, name=name)
+        return self._shrink(rule, (name,), execution, again)
+
+    def _shrink(
+        self,
+        rule: RuleID,
+        readings: tuple[str, ...],
+        first: Execution,
+        again: Callable[[Program], Execution],
+    ) -> Finding:
+        """Shrink a failing execution, and check that the violation is reproducible.
+
+        Manual runs are never repeated. Shrinking counts against the time budget.
+        """
+        finding = Finding(rule, readings, first, steady=True)
+        return finding if self.plan.by_hand else self.shrinker.shrunk(finding, again)

@@ -1,0 +1,410 @@
+"""Run a series of programs on one system, with statistics, fault recovery and saved failures."""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from clusckpt.files.atomic_write import make_folder, write_file
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import closest, quoted
+from clusckpt.files.secondary_output import secondary_output
+from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
+from clusckpt.files.trace_line import CALLS
+from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
+from clusckpt.oracle.blame import report_of
+from clusckpt.oracle.decision import OwnChoices
+from clusckpt.oracle.following import FactoredFollower
+from clusckpt.testkit.conformance.execution.calls import (
+    MoreCalls,
+    call_name,
+    execute,
+    set_up,
+)
+from clusckpt.testkit.conformance.execution.checked_run import CheckedRun, Execution, is_undecided
+from clusckpt.testkit.conformance.execution.observations import observation_request
+from clusckpt.testkit.conformance.execution.tolerances import tolerant_rulebook
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX, Sandbox
+from clusckpt.testkit.conformance.suites.feature_coverage import CoverageItem, covered_items
+from clusckpt.testkit.exclusions import (
+    MAX_ROOTS,
+    Predicate,
+    own_predicates,
+    start_without,
+)
+from clusckpt.testkit.systems.system import (
+    Fault,
+    FaultKind,
+    Restartable,
+    SystemFault,
+    SystemUnderTest,
+)
+from clusckpt_model.rules import Rulebook
+from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.formats.adapter import Capabilities, Observable, ResetParams
+from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.readings import Reading
+from clusckpt_spec.register import RuleID
+
+MAX_REFUSALS: Final = 10
+"""A declared call that is refused this often, and never accepted, is reported as a fault."""
+
+MAX_CONSECUTIVE_FAULTS: Final = 5
+"""The run ends after this many consecutive faults."""
+
+
+@dataclass(frozen=True, slots=True)
+class RecordedFault:
+    """A fault, a program that causes it, how often it occurred, and the calls up to it."""
+
+    fault: Fault
+    program: Program
+    times: int = 1
+    sent: tuple[AnyEvent, ...] | None = None
+    is_shrunk: bool = False
+
+
+class SystemLost(Exception):
+    """The system under test faults on every program, or can no longer be started."""
+
+
+class Session:
+    """Executes programs on one system, and accumulates coverage, faults and refuted readings.
+
+    A refuted reading is checked again only if a trace violates all the others.
+    """
+
+    def __init__(
+        self,
+        system: SystemUnderTest,
+        capabilities: Capabilities,
+        readings: Sequence[Reading],
+        *,
+        sparing: bool = False,
+        own_choices: bool = False,
+        sandbox: Sandbox = DEFAULT_SANDBOX,
+        predicates: Sequence[Predicate] = (),
+    ) -> None:
+        """Start a session on a system that has been initialized and has these capabilities.
+
+        With `sparing`, only what the oracle cannot predict is observed. With `own_choices`, the
+        system may differ from a reading wherever no document decides.
+        """
+        self._sparing, self._sandbox = sparing, sandbox
+        self._choices = {
+            reading.name: OwnChoices(reading, self.replay, _has_many_roots)
+            for reading in readings
+            if own_choices
+        }
+        self.with_untried_choices: set[str] = set()
+        self.answered: set[str] = set()
+        self.with_status: set[str] = set()
+        self.system, self.capabilities = system, capabilities
+        self.predicates = (*predicates, *own_predicates(system, capabilities))
+        self.readings = tuple(readings)
+        self.rulebooks: dict[str, Rulebook] = {
+            reading.name: tolerant_rulebook(reading) for reading in readings
+        }
+        self.refuted: dict[str, Execution] = {}
+        self.faults: list[RecordedFault] = []
+        self.tested: Counter[RuleID] = Counter()
+        self.tried: Counter[CoverageItem] = Counter()
+        self.calls: Counter[str] = Counter()
+        self.unsupported: Counter[str] = Counter()
+        self.refusals: dict[str, str] = {}
+        self.actions: set[str] = set()
+        self._noted_calls: Counter[object] = Counter()
+        self.undecided = 0
+        self.executions = 0
+        self._was_observed: dict[Observable, bool] = {}
+        self._latest: Program | None = None
+        self._consecutive_faults = 0
+
+    def active_readings(self) -> list[Reading]:
+        """Return the readings that are not refuted, or all of them if none is left."""
+        return [reading for reading in self.readings if reading.name not in self.refuted] or [
+            *self.readings
+        ]
+
+    def run_program(
+        self, program: Program, *, reset: bool = True, more: MoreCalls = lambda _: ()
+    ) -> Execution:
+        """Execute a program, check it under the remaining readings and record the result.
+
+        Raises:
+            SystemLost: after too many consecutive faults, or if a restart fails.
+        """
+        asked = self.active_readings()
+        rulebooks = [self.rulebooks[reading.name] for reading in asked]
+        is_coupled = any(rules.reading.restores_all_or_nothing for rules in rulebooks)
+        if reset and is_coupled and _has_many_roots(program.start.cluster):
+            program = Program(start_without(["large-trees"], program.start), program.events)
+        return self._record(
+            self._check_refuted_readings(self._execute(program, rulebooks, reset=reset, more=more))
+        )
+
+    def reset(self, start: ResetParams) -> Fault | None:
+        """Set a cluster up for several programs, and return the system's refusal, if any.
+
+        Raises:
+            SystemLost: after a fault.
+        """
+        try:
+            return set_up(self.system, start, self._sandbox)
+        except SystemFault as error:
+            self.faults.append(RecordedFault(error.fault, Program(start, ())))
+            self._restart(Program(start, ()))  # so that it can clean up at shutdown
+            raise SystemLost from error
+
+    def recheck(
+        self, trace: Trace, refused: Mapping[str, int], refusals: Mapping[str, str] | None = None
+    ) -> Execution:
+        """Judge and record a program that an interrupted run has executed."""
+        header = trace.header
+        program = Program(
+            ResetParams(header.cluster, header.registry, header.containers),
+            tuple(line.event for line in trace.lines),
+        )
+        run = CheckedRun(
+            program,
+            list(self.rulebooks.values()),
+            reconsider=self._reconsider,
+            noted_calls=self._noted_calls,
+        )
+        run.unsupported.update(refused)
+        run.refusals.update(refusals or {})
+        for line in trace.lines:
+            run.follow(line)
+        return self._record(run.execution(None))
+
+    def replay(self, trace: Trace, rules: Rulebook) -> Report:
+        """Check a recorded trace of this system against a rulebook."""
+        follower = FactoredFollower(trace.header, rules, settled=True)
+        return report_of(follower.without_snapshots().follow_all(trace.lines))
+
+    def own_choices(self, reading: Reading) -> dict[AmbiguityID, str]:
+        """Return the open choices in which the system has differed from a reading."""
+        current, base = self.rulebooks[reading.name].reading, for_products(reading)
+        return {name: choice for name, choice in current.choices.items() if choice != base[name]}
+
+    def _record(self, execution: Execution) -> Execution:
+        lines = execution.trace.lines
+        self.executions += bool(lines)
+        self.answered.update(call_name(line.event) for line in lines)
+        self.with_status.update(
+            type(line.event).__name__ for line in lines if line.returned is not None
+        )
+        self.calls.update(type(line.event).__name__ for line in execution.trace.lines)
+        self.unsupported.update(+execution.unsupported)
+        self.refusals = {**execution.refusals, **self.refusals}
+        self.actions |= execution.actions
+        self.tested.update(execution.tested)
+        self.tried.update(covered_items(execution.program.start, execution.trace.lines))
+        self.undecided += is_undecided(execution)
+        for name in self._choices.keys() & execution.judgement.consistent:
+            self._choices[name].add_passed(execution.trace)
+        self._note_observed(execution)
+        self._note_fault(execution)
+        return execution
+
+    def missing_capabilities(self) -> Iterator[RecordedFault]:
+        """Yield a fault for each capability that the system declared but never provided."""
+        if self._latest is None or self._sparing:
+            return
+        for call in self.capabilities.calls:
+            if call not in CALLS and (meant := closest(call, CALLS)):
+                detail = f"`calls` lists unknown call {quoted(call)}"
+                fault = Fault(
+                    FaultKind.WRONG_ANSWER, "initialize", detail, f"did you mean {quoted(meant)}?"
+                )
+                yield RecordedFault(fault, self._latest)
+        for call in self.capabilities.calls:
+            # Control codes are counted one by one.
+            refused = sum(
+                times for name, times in self.unsupported.items() if name.split()[0] == call
+            )
+            if refused >= MAX_REFUSALS and not self.calls[call]:
+                yield RecordedFault(_missing_capability(call, "calls"), self._latest, refused)
+        for part, is_shown in self._was_observed.items():
+            if not is_shown:
+                yield RecordedFault(_missing_capability(part, "observes"), self._latest)
+
+    def _note_observed(self, execution: Execution) -> None:
+        """Record which parts of an observation were requested, and which were ever returned."""
+        self._latest = execution.program
+        seen = [line.observed for line in execution.trace.lines if line.observed is not None]
+        asked = observation_request(execution.program, self.capabilities.observes)
+        for part in self.capabilities.observes if seen else ():
+            if getattr(asked, part):
+                shown = any(getattr(observation, part) for observation in seen)
+                self._was_observed[part] = self._was_observed.get(part, False) or shown
+
+    def run_under_reading(
+        self, program: Program, name: str, *, tries_choices: bool = True
+    ) -> Execution:
+        """Execute a program under one reading, without recording coverage.
+
+        Raises:
+            SystemLost: after too many consecutive faults, or if a restart fails.
+        """
+        execution = self._execute(program, [self.rulebooks[name]], tries_choices=tries_choices)
+        self.executions += bool(execution.trace.lines)
+        self._note_fault(execution)
+        return execution
+
+    def run_for_fault(self, program: Program) -> Execution:
+        """Execute a program that is expected to cause a fault, which is not counted again.
+
+        Raises:
+            SystemLost: if a restart fails.
+        """
+        if self._consecutive_faults >= MAX_CONSECUTIVE_FAULTS:
+            self._consecutive_faults = 0
+            self._restart(program)
+        rulebooks = [self.rulebooks[reading.name] for reading in self.active_readings()]
+        execution = self._execute(program, rulebooks)
+        if execution.fault:
+            self._restart(program)
+        return execution
+
+    def _execute(
+        self,
+        program: Program,
+        rulebooks: Sequence[Rulebook],
+        *,
+        reset: bool = True,
+        more: MoreCalls = lambda _: (),
+        tries_choices: bool = True,
+    ) -> Execution:
+        return execute(
+            self.system,
+            self.capabilities,
+            program,
+            rulebooks,
+            sparing=self._sparing,
+            sandbox=self._sandbox,
+            reset=reset,
+            more=more,
+            predicates=self.predicates,
+            noted_calls=self._noted_calls,
+            reconsider=self._reconsider if tries_choices else None,
+        )
+
+    def _reconsider(self, rules: Rulebook, trace: Trace, report: Report) -> Rulebook | Report:
+        """Adopt open choices that explain a trace, until a later one needs others."""
+        name = rules.reading.name
+        if name not in self._choices or name in self.refuted:
+            return report
+        result = self._choices[name].reconsider(rules, trace, report)
+        if isinstance(result, Rulebook):
+            self.rulebooks[name] = result
+        elif result.kind is VerdictKind.UNDECIDED:
+            self.with_untried_choices.add(name)
+        return result
+
+    def _check_refuted_readings(self, execution: Execution) -> Execution:
+        """If a trace violates all remaining readings, check it under the refuted ones too."""
+        if execution.violation is None or len(execution.judgement.reports) == len(self.readings):
+            return execution
+        trace, known = execution.trace, execution.judgement.reports
+        reports = {
+            name: known.get(name) or self.replay(trace, rules)
+            for name, rules in self.rulebooks.items()
+        }
+        # Reports from the readings that were not refuted earlier are the more informative.
+        broken = all(report.kind is VerdictKind.VIOLATES for report in reports.values())
+        return replace(execution, judgement=Judgement(reports, tuple(known if broken else reports)))
+
+    def _note_fault(self, execution: Execution) -> None:
+        fault = execution.fault
+        if fault is None:
+            self._consecutive_faults = 0
+            return
+        self._consecutive_faults += 1
+        for index, seen in enumerate(self.faults):
+            if (seen.fault.kind, seen.fault.method) == (fault.kind, fault.method):
+                self.faults[index] = replace(seen, times=seen.times + 1)
+                break
+        else:
+            self.faults.append(RecordedFault(fault, execution.program, sent=execution.sent))
+        if self._consecutive_faults >= MAX_CONSECUTIVE_FAULTS:
+            raise SystemLost
+        self._restart(execution.program)
+
+    def _restart(self, program: Program) -> None:
+        if isinstance(self.system, Restartable):
+            try:
+                self.system.restart()
+            except SystemFault as error:
+                self.faults.append(RecordedFault(error.fault, program))
+                raise SystemLost from error
+
+
+def _has_many_roots(cluster: Cluster) -> bool:
+    """Return whether all-or-nothing restores (A26) are too slow, since they couple the roots."""
+    return any(len(r.registry_checkpoints) > MAX_ROOTS for r in cluster.resources)
+
+
+def _missing_capability(name: str, where: str) -> Fault:
+    detail = f"it is declared in `{where}`, but the adapter never provided it"
+    return Fault(FaultKind.UNSUPPORTED, name, detail, f"implement it, or remove it from `{where}`")
+
+
+def broken_rule(report: Report | None) -> RuleID | None:
+    """Return the rule that a report shows to be violated, if any."""
+    if report is None or report.kind is not VerdictKind.VIOLATES or report.violation is None:
+        return None
+    return report.violation.rule
+
+
+MAX_SAVED_PROGRAM_BYTES: Final = 2**20
+"""The maximum size of a saved program, in bytes."""
+
+
+def save_program(directory: Path, rule: RuleID, program: Program) -> None:
+    """Save the program that violates a rule, replacing any earlier one, or print a warning."""
+    with secondary_output(f"save the program that violates {rule}"):
+        make_folder(directory, "--database")
+        write_file(directory / f"{rule}.json", msgspec.json.encode(program), "--database")
+
+
+def saved_programs(directory: Path, sandbox: Sandbox = DEFAULT_SANDBOX) -> Iterator[Program]:
+    """Yield the programs saved in a directory, in rule order.
+
+    Raises:
+        UnusableInput: if a file does not contain a valid program.
+    """
+    for rule in RuleID:
+        path = directory / f"{rule}.json"
+        if path.is_file():
+            yield _load_program(path, sandbox)
+
+
+def _load_program(path: Path, sandbox: Sandbox) -> Program:
+    try:
+        with path.open("rb") as stream:
+            program = msgspec.json.decode(stream.read(MAX_SAVED_PROGRAM_BYTES), type=Program)
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+        raise _unusable(path, f"an invalid saved program ({error})") from error
+    names = ClusterNames.of(program.start.cluster)
+    errors = [fault for _, fault in header_faults(program.header)]
+    for event in program.events:
+        errors += [fault for _, fault in event_faults(event, names)]
+        names.learn(event)
+    if errors:
+        raise _unusable(path, errors[0].came)
+    sandbox.confine(program, str(path))
+    return program
+
+
+def _unusable(path: Path, came: str) -> UnusableInput:
+    allowed = "a program saved by clusckpt conform --database"
+    return UnusableInput(
+        str(path), None, came, allowed, "delete the file, or choose another --database"
+    )

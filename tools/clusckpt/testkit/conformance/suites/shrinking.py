@@ -1,0 +1,151 @@
+"""Shrink a failure by running smaller programs on the system, within a limit on resets."""
+
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from itertools import count, islice
+from typing import Final
+
+from clusckpt.files.messages import counted
+from clusckpt.files.secondary_output import secondary_output
+from clusckpt.oracle.explanation import coarse_subtraces
+from clusckpt.testkit.conformance.execution.checked_run import Execution
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.programs.reduction import shrink_program
+from clusckpt.testkit.conformance.suites.result import Finding
+from clusckpt.testkit.conformance.suites.session import RecordedFault, SystemLost, broken_rule
+from clusckpt.testkit.progress import progress_lines
+from clusckpt.testkit.systems.system import Fault, FaultKind
+from clusckpt_spec.formats.adapter import ResetParams
+
+MAX_GUESSES: Final = 4
+"""How many programs are derived from the failing trace, before calls are removed by bisection."""
+
+
+class _LimitReached(Exception):
+    """Shrinking has used up its resets, or the time of the run."""
+
+
+class Shrinker:
+    """Shrinks the failures of one run. After Ctrl-C, or if the system is lost, it runs nothing."""
+
+    def __init__(self, max_resets: int, is_late: Callable[[], bool] = lambda: False) -> None:
+        """Set the limit for each failure. With 0, a failure is only run once more."""
+        self._max_resets, self._is_late = max_resets, is_late
+        self.interrupted = self.lost = False
+
+    def shrunk(self, finding: Finding, run: Callable[[Program], Execution]) -> Finding:
+        """Return a finding with the smallest program found, and whether it is reproducible.
+
+        Args:
+            finding: the failure as it first occurred.
+            run: resets the system and executes a program.
+        """
+        if self.interrupted or self.lost:
+            return replace(finding, steady=not self.lost)
+        best, other = finding, finding.counterexample[1].or_else
+        # If two rules are left open, a needless call may be all that suggests the first.
+        rules = {finding.rule, other.rule} if other else {finding.rule}
+
+        def reproduces(program: Program) -> bool:
+            nonlocal best
+            execution = run(program)
+            rule = broken_rule(execution.violation)
+            is_shorter = len(execution.trace.lines) < len(best.execution.trace.lines)
+            if rule and (rule is best.rule or (is_shorter and rule in rules)):
+                best = replace(best, rule=rule, execution=execution)
+            return best.execution is execution
+
+        still_fails = self._limited(
+            reproduces,
+            lambda: f"{best.rule}: {counted(len(best.execution.trace.lines), 'call')} left",
+        )
+        steady, is_cut_short = True, True
+        try:
+            steady = reproduces(finding.execution.program)
+            if steady and self._max_resets:
+                with secondary_output(
+                    "shrink a violation", requested=False, reraise=(SystemLost, _LimitReached)
+                ):
+                    guesses = islice(_related_programs(best), MAX_GUESSES)
+                    start = next(filter(still_fails, guesses), best.execution.program)
+                    steady = reproduces(shrink_program(start, still_fails))
+                    best = replace(best, execution=replace(best.execution, is_shrunk=steady))
+            is_cut_short = False
+        except _LimitReached:
+            pass
+        except SystemLost:
+            self.lost, steady = True, False
+        except KeyboardInterrupt:
+            self.interrupted = True
+        return replace(best, steady=steady, is_partly_shrunk=is_cut_short)
+
+    def shrunk_fault(
+        self, found: RecordedFault, run: Callable[[Program], Execution]
+    ) -> RecordedFault:
+        """Return a fault with the smallest program found that causes it."""
+        best = found
+
+        def reproduces(program: Program) -> bool:
+            nonlocal best
+            execution = run(program)
+            if execution.fault is None or _cause(execution.fault) != _cause(found.fault):
+                return False
+            best = replace(
+                best, fault=execution.fault, program=execution.program, sent=execution.sent
+            )
+            return True
+
+        still_fails = self._limited(
+            reproduces, lambda: f"a fault: {counted(len(best.program.events), 'call')} left"
+        )
+        try:
+            if (
+                found.fault.kind in _PROMPT_FAULTS
+                and not self.interrupted
+                and still_fails(found.program)
+            ):
+                shrink_program(best.program, still_fails)
+                best = replace(best, is_shrunk=True)
+        except (_LimitReached, SystemLost):
+            pass
+        except KeyboardInterrupt:
+            self.interrupted = True
+        return best
+
+    def _limited(
+        self, reproduces: Callable[[Program], bool], status: Callable[[], str]
+    ) -> Callable[[Program], bool]:
+        """Return a test that shows progress, and raises `_LimitReached` at the limit."""
+        counter, show = count(), progress_lines()
+
+        def still_fails(program: Program) -> bool:
+            if (resets := next(counter)) >= self._max_resets or self._is_late():
+                raise _LimitReached
+            show(f"shrinking {status()}, {resets} of {self._max_resets} resets")
+            return reproduces(program)
+
+        return still_fails
+
+
+_PROMPT_FAULTS: Final = (FaultKind.RAISES, FaultKind.CRASHED, FaultKind.REFUSES)
+"""The faults that are shrunk. Each attempt at a hang would take the whole timeout."""
+
+
+def _cause(fault: Fault) -> tuple[FaultKind, str, str]:
+    """The detail of a fault begins with the type of the exception, the exit status or the code."""
+    return fault.kind, fault.method, re.split("[:;]", fault.detail)[0]
+
+
+def _related_programs(finding: Finding) -> Iterator[Program]:
+    """Yield programs with only the calls that the violation seems to depend on, shortest first.
+
+    The trace suggests them without a reset, and one of them usually saves most of the bisection.
+    """
+    trace, violation = finding.counterexample
+    seen = {len(trace.lines)}
+    for header, lines in coarse_subtraces(trace.header, trace.lines, violation, trace.lines):
+        if len(lines) not in seen:
+            seen.add(len(lines))
+            start = ResetParams(header.cluster, header.registry, header.containers)
+            yield Program(start, tuple(line.event for line in lines))
