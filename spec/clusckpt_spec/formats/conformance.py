@@ -185,9 +185,9 @@ class ConformanceReport(_Part, Result, frozen=True):
     refusals: dict[str, str] = {}
     excluded_inputs: tuple[str, ...] = ()
     without_subkeys: bool = False
+    additions: tuple[str, ...] = ()
     small_histories: int = 0
     possible_histories: int = 0
-    additions: tuple[str, ...] = ()
 
     _renderer: ClassVar[str] = f"{_TEXT_MODULE}:as_text"
 
