@@ -17,11 +17,12 @@ from clusckpt.testkit.conformance.generators.awkward_data import catalogue
 from clusckpt.testkit.conformance.generators.clusters import node_names, walk_cluster
 from clusckpt.testkit.conformance.generators.histories import history_programs
 from clusckpt.testkit.systems.objects import OPERATIONS, ObjectSystem, operations_of
+from clusckpt_model.registry import value_of
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
 ROOT = "Software\\App"
-TREES = [(), (("", "a", 1),), (("", "a", 2),), (("", "b", 1),), (("\\a\\b", "a", 1),)]
+TREES = [(), (("", "a", 1),), (("", "a", 2),), (("", "b", 1), ("\\a\\b", "a", 1))]
 
 
 def entries(tree):
@@ -88,8 +89,13 @@ def missing_histories(runs, failover):
     wanted = [
         (*zip(trees, t, strict=True),) for trees in product(TREES, repeat=3) for t in transfers
     ]
-    assert len(wanted) == 500
+    assert len(wanted) == 256
     return [history for history in wanted if history not in seen]
+
+
+def missing_transfers(runs, failover):
+    seen = {(*(kind for _, kind in steps[n : n + 3]),) for steps in runs for n in range(len(steps))}
+    return {*product(("move", "restart", "capture", failover), repeat=3)} - seen
 
 
 def run_machine(system, **members):
@@ -109,8 +115,9 @@ def test_default_run_of_conform_has_every_history():
     report = clusckpt.conform(recording(runs), seed=0)
 
     assert missing_histories(runs, "failover with 2 down") == []
-    assert (report.verdict, report.programs, report.small_histories) == ("conforms", 200, 500)
-    assert "passed all 500 small histories" in str(report)
+    assert missing_transfers(runs, "failover with 2 down") == set()
+    assert (report.verdict, report.programs, report.small_histories) == ("conforms", 200, 256)
+    assert "passed all 256 small histories" in str(report)
 
 
 @pytest.mark.thorough
@@ -119,9 +126,10 @@ def test_default_run_of_the_machine_has_every_history():
     text = run_machine(recording(runs))
 
     assert missing_histories(runs, "failover with 1 down") == []
+    assert missing_transfers(runs, "failover with 1 down") == set()
     assert "100 examples" in text
-    assert "Passed all 500 small histories" in text
-    assert len(missing_histories(runs[:50], "failover with 1 down")) > 450
+    assert "Passed all 256 small histories" in text
+    assert len(missing_histories(runs[:10], "failover with 1 down")) > 240
 
 
 class _DeletedStaysDeleted(_Correct):
@@ -188,6 +196,23 @@ class _MassChangeGuard(_Correct):
         return self.last
 
 
+class _IgnoresChangeOfType(_Correct):
+    """A value whose bytes stay the same is not captured again."""
+
+    def __init__(self, cluster, registry):
+        self.last = {}
+        super().__init__(cluster, registry)
+
+    def capture(self, node, root):
+        tree = self.read_tree(node, root)
+        for name, old in self.last.get(root, {}).items():
+            new = tree[root].get(name)
+            if new is not None and value_of("", new).content == value_of("", old).content:
+                tree[root][name] = old
+        self.last = tree
+        return tree
+
+
 def programs_for(operations, nodes=3, exclusions=()):
     cluster = walk_cluster([("R1", "G1", [ROOT])], node_names(nodes), "N1")
     return history_programs(ResetParams(cluster, {"N1": {ROOT: {"v": 1}}}), operations, exclusions)
@@ -201,20 +226,21 @@ def programs_for(operations, nodes=3, exclusions=()):
         _ForgetsEarlierCrash,
         _MassDeleteGuard,
         _MassChangeGuard,
+        _IgnoresChangeOfType,
     ],
 )
 def test_fixed_programs_find(bug):
     system, rules = ObjectSystem(bug), [tolerant_rulebook(WINDOWS_OBSERVED)]
     capabilities = system.initialize()
     programs = programs_for(operations_of(capabilities))
-    likely_first = programs[-2:] if bug.__name__.startswith("_Mass") else programs
+    likely_first = programs[-3:] if bug.__name__.startswith(("_Mass", "_Ign")) else programs
 
     assert any(execute(system, capabilities, p, rules).violation for p, _ in likely_first)
 
 
 @pytest.mark.thorough
 def test_machine_on_drawn_clusters_has_two_nodes_down(monkeypatch):
-    monkeypatch.setattr("clusckpt.stateful.machine.BEFORE_HISTORIES", 0)
+    monkeypatch.setattr("clusckpt.stateful.fixed_programs.BEFORE_HISTORIES", 0)
     with pytest.raises(clusckpt.stateful.RuleBroken):
         run_machine(_ForgetsEarlierCrash, cluster=clusters(dependencies=False))
 
@@ -223,7 +249,7 @@ def test_machine_on_drawn_clusters_has_two_nodes_down(monkeypatch):
 
 @pytest.mark.parametrize(
     ("absent", "nodes", "histories"),
-    [("", 3, 500), ("join", 3, 375), ("wait", 2, 250), ("", 1, 250), ("delete_value", 2, 0)],
+    [("", 3, 256), ("join", 3, 192), ("wait", 2, 128), ("", 1, 128), ("delete_value", 2, 0)],
 )
 def test_only_offered_transfers_count(absent, nodes, histories):
     programs = programs_for([name for name in OPERATIONS if name != absent], nodes)
@@ -232,7 +258,11 @@ def test_only_offered_transfers_count(absent, nodes, histories):
 
 
 def test_large_changes_can_be_excluded():
-    assert all(entry.histories for entry in programs_for(OPERATIONS, exclusions=["large-trees"]))
+    def most_keys(exclusions):
+        programs = programs_for(OPERATIONS, exclusions=exclusions)
+        return max(len({getattr(call, "key", "") for call in p.events}) for p, _ in programs)
+
+    assert most_keys(["large-trees"]) < 10 < most_keys([])
 
 
 @pytest.mark.parametrize("retype", [int, float, lambda text: {"true": True}[text]])

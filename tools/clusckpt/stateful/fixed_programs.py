@@ -8,12 +8,16 @@ from hypothesis import settings
 from clusckpt.stateful.reduction import Case
 from clusckpt.testkit.conformance.generators.histories import HistoryProgram
 from clusckpt.testkit.hypothesis_internals import is_final_example
+from clusckpt_spec.formats.cluster import Cluster
 
 BEFORE_CATALOGUE: Final = 4
 """A bug that affects all data should show first, because a short example shrinks faster."""
 
-BEFORE_HISTORIES: Final = 50
+BEFORE_HISTORIES: Final = 65
 """After so many examples, each program of small histories takes the place of one random walk."""
+
+_BEFORE_EARLY_HISTORIES: Final = 10
+_DEFAULT_EXAMPLES: Final = 100
 
 
 @dataclass
@@ -24,6 +28,16 @@ class FixedPrograms:
     has_run_catalogue: bool = False
     histories: list[HistoryProgram] | None = None
     failed: Case | None = None
+
+    @staticmethod
+    def is_due(passed: int, cluster: Cluster) -> bool:
+        """Return whether small histories replace the walk on a cluster, after `passed` examples.
+
+        They have one root, so a full run first gives up the walks that have only one too.
+        """
+        has_one_root = sum(len(r.registry_checkpoints) for r in cluster.resources) <= 1
+        is_early = has_one_root and settings().max_examples >= _DEFAULT_EXAMPLES
+        return passed >= (_BEFORE_EARLY_HISTORIES if is_early else BEFORE_HISTORIES)
 
     def is_replay(self, swarm: bytes) -> bool:
         """Return whether the example that drew `swarm` may have failed in an earlier run."""

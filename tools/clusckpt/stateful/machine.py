@@ -28,7 +28,7 @@ from clusckpt.stateful.coverage import (
     started_examples,
 )
 from clusckpt.stateful.failures import Artifacts, Failure
-from clusckpt.stateful.fixed_programs import BEFORE_CATALOGUE, BEFORE_HISTORIES
+from clusckpt.stateful.fixed_programs import BEFORE_CATALOGUE
 from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree, large_tree
 from clusckpt.stateful.operations import Operations
 from clusckpt.stateful.printing import call_text, cluster_notes, event_text
@@ -339,7 +339,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         self._is_skipped = self._examples.is_mutation(swarm) and has_one_rule(type(self))
         # A reset would undo the work of an `@initialize` rule that could not be postponed.
         case = self._drawn_case(cluster, b"" if self._is_skipped else tree)
-        has_used_system = self._invariant_checks <= 1 and self._try_fixed_programs(self._examples)
+        has_used_system = self._invariant_checks <= 1 and self._try_fixed(self._examples, case)
         if (
             self._invariant_checks <= 1
             and not (self._failure or self._has_run_histories)
@@ -355,7 +355,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         if missing:
             self._examples.coverage.warn("capture", f"the system needs {missing}")
 
-    def _try_fixed_programs(self, examples: Examples) -> bool:
+    def _try_fixed(self, examples: Examples, drawn: Case) -> bool:
         """Run the awkward data or some small histories, if they are due. Return whether any ran."""
         fixed = examples.fixed
         if fixed.failed is not None:  # Hypothesis is replaying the failure.
@@ -373,7 +373,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         if fixed.histories is None:
             fixed.histories = self._history_programs()
             examples.coverage.histories = sum(entry.histories for entry in fixed.histories)
-        is_due = passed >= BEFORE_HISTORIES and not self._is_skipped
+        is_due = fixed.is_due(passed, drawn.cluster) and not self._is_skipped
         for _ in range(len(fixed.histories) if is_replay else min(is_due, len(fixed.histories))):
             if not self._failure:
                 program, histories = fixed.histories.pop(0)

@@ -33,7 +33,7 @@ def observe_trees(
     """
     seen, unlisted = system.observe(asked), list[SystemFault]()
     platform, registry = program.start.cluster.platform, dict(seen.registry)
-    if LIST_SUBKEYS not in capabilities.calls:
+    if LIST_SUBKEYS not in capabilities.calls or not registry:
         return seen, None
     roots = {key_path(key, view, platform) for _, key, view in named_roots(program)}
     for node, tree in seen.registry.items():

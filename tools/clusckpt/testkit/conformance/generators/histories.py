@@ -2,7 +2,8 @@
 
 Most bugs in a sequence of calls need only a return to an earlier state, such as a value that is
 deleted and then written again. A random walk seldom does that. So every default run covers each
-*small history*: three of five tiny trees in a row, once for each kind of transfer between them.
+*small history*: three of four tiny trees in a row, once for each kind of transfer between them.
+It also covers every three transfers in a row, such as a failover, a move and a restart.
 
 Histories share their calls. The trees are in the order of a de Bruijn sequence, in which each three
 occur exactly once. For two trees that is 0001011100: its windows are 000, 001, 010, 101 and so on.
@@ -10,8 +11,9 @@ occur exactly once. For two trees that is 0001011100: its windows are 000, 001, 
 
 from collections.abc import Collection, Iterator, Sequence
 from itertools import cycle, islice, product
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeVar
 
+from clusckpt.testkit.conformance.programs.near_copies import NEAR_COPIES
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.exclusions import Exclusion
 from clusckpt_model.initial import initial_state
@@ -21,8 +23,10 @@ from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenValue
 
-_HISTORIES_PER_PROGRAM: Final = 13
-"""Such a program has about as many moves as a random one, so it can take its place."""
+_T = TypeVar("_T")
+
+_STEPS_PER_PROGRAM: Final = 16
+"""Such a program costs about as much as a random one, so it can take its place."""
 
 _NEEDS: Final = {
     "failover": {"wait", "crash", "join"},
@@ -50,13 +54,13 @@ def histories_text(ran: int, possible: int) -> str:
     """Return what a pass says about the small histories."""
     if ran < possible:
         return f"only {ran} of {possible} small histories"
-    return f"all {ran} small histories: any three of five tiny trees, by each kind of transfer"
+    return f"all {ran} small histories: any three of four tiny trees, by each kind of transfer"
 
 
 def tiny_trees(one: WrittenValue, two: WrittenValue) -> list[Tree]:
     """Return trees between which a value is added, changed, renamed, or replaced by a subkey."""
     changed = {("", "a"): two} if one != two else {("", "a"): one, ("", "b"): one}
-    return [{}, {("", "a"): one}, changed, {("", "b"): one}, {("\\a\\b", "a"): one}]
+    return [{}, {("", "a"): one}, changed, {("", "b"): one, ("\\a\\b", "a"): one}]
 
 
 def _large_trees(one: WrittenValue, two: WrittenValue) -> list[Tree]:
@@ -64,6 +68,16 @@ def _large_trees(one: WrittenValue, two: WrittenValue) -> list[Tree]:
     places = [("\\Large", f"v{number}") for number in range(_LARGE)]
     places += ((f"\\Large\\k{number}", "v") for number in range(_LARGE))
     return [dict.fromkeys(places, one), dict.fromkeys(places, two), {places[0]: one}]
+
+
+def _near_trees() -> list[Tree]:
+    """Return trees between which each value changes as little as possible, and changes back."""
+    pairs = [(value, near.change(value)) for near in NEAR_COPIES for value in near.originals]
+    before, after = (
+        {("", f"v{number}"): value for number, value in enumerate(values)}
+        for values in zip(*pairs, strict=True)
+    )
+    return [before, after, before]
 
 
 def de_bruijn(size: int) -> list[int]:
@@ -85,7 +99,7 @@ def history_programs(
     exclusions: Collection[Exclusion],
     own_value: WrittenValue | None = None,
 ) -> list[HistoryProgram]:
-    """Return the programs for a cluster's first root: the small histories, then large changes.
+    """Return the programs for a cluster's first root: small histories, then other changes.
 
     With `own_value`, no other value is written.
     """
@@ -102,23 +116,37 @@ def history_programs(
         steps = (writer.step(tree, kind) for tree, kind in zip(trees, cycle(transfers)))
         return Program(start, (writer.online, *(call for step in steps for call in step)))
 
+    if not restores:
+        return []
     values = (1, 2) if own_value is None else (own_value, own_value)
     tiny, programs = tiny_trees(*values), []
     order = [tiny[number] for number in de_bruijn(len(tiny))]
-    for kind in kinds if restores else ():
-        # Only a restore shows a capture, so one comes before and after it. The cycle has an odd
-        # length, so two rounds of it put each tree at the capture once.
+    for kind in kinds:
+        # Only a restore shows a capture, so one comes before and after it. Then only every second
+        # tree begins a history, and the cycle is needed again from its second tree on.
         transfers = [restores[0], kind] if kind == "capture" else [kind]
-        for first in range(0, len(order), _HISTORIES_PER_PROGRAM):
-            count, stride = min(_HISTORIES_PER_PROGRAM, len(order) - first), len(transfers)
-            trees = [*islice(cycle(order), first * stride, (first + count - 1) * stride + 3)]
-            programs.append(HistoryProgram(program(trees, transfers), count))
+        for offset in range(stride := len(transfers)):
+            programs += (
+                HistoryProgram(program(trees, transfers), _STEPS_PER_PROGRAM // stride)
+                for trees in _pieces([*order[offset:], *order[:offset]], 3 - stride)
+            )
+    mixed = _pieces([kinds[number] for number in de_bruijn(len(kinds))], 2) if kinds[1:] else ()
+    for trees, transfers in zip(_pieces(order, 3), mixed, strict=False):
+        programs.append(HistoryProgram(program(trees, [*transfers, restores[0]])))
+    if own_value is None:
+        programs.append(HistoryProgram(program(_near_trees(), restores[:1])))
     if "large-trees" not in exclusions:
         large = _large_trees(*values)
         programs += (
             HistoryProgram(program(large, [kind])) for kind in restores if kind != "restart"
         )
     return programs
+
+
+def _pieces(items: Sequence[_T], overlap: int) -> Iterator[list[_T]]:
+    """Cut a cycle into programs. Each also has the first items of the next, to end its windows."""
+    for first in range(0, len(items), _STEPS_PER_PROGRAM):
+        yield [*islice(cycle(items), first, first + _STEPS_PER_PROGRAM + overlap)]
 
 
 class _Writer:
@@ -154,14 +182,15 @@ class _Writer:
             return
         later = self.hosts[self.hosts.index(owner) + 1 :] if owner in self.hosts else []
         self._owner = target = (later or self.hosts)[0]
+        yield from [events.NodeJoin(target)] * (target in self._down)
+        self._down.discard(target)
         if transfer == "move":
             yield events.MoveClusterGroup(self._resource.group, target)
             return
         # With only one other host up, the new owner is known. Of three nodes, two are then down.
-        yield from [events.NodeJoin(target)] * (target in self._down)
         stopped = [node for node in self.hosts if node not in {*self._down, owner, target}]
         yield from map(events.NodeCrash, (*stopped, owner))
-        self._down = {*self._down, *stopped, owner} - {target}
+        self._down |= {*stopped, owner}
 
     def _changes(self, old: Tree, new: Tree) -> Iterator[AnyEvent]:
         """Yield the calls that turn one tree into another. A subkey that loses anything goes."""
