@@ -18,7 +18,7 @@ from clusckpt.checking.descriptions import (
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.files.messages import escaped
 from clusckpt.pages.descriptions import describe_violation, or_other_rule
-from clusckpt.pages.junit import DECLARATION, replace_invalid_xml
+from clusckpt.pages.junit import add, suite_text
 from clusckpt_spec.formats.check import CheckReport, TraceReport
 
 INCONCLUSIVE: Final = ("unspecified", "undecided")
@@ -27,51 +27,35 @@ INCONCLUSIVE: Final = ("unspecified", "undecided")
 
 def junit(report: CheckReport) -> str:
     """Return a suite in which a violation is a failure, and a trace without a verdict an error."""
-    verdicts = [trace.verdict for trace in report.traces]
-    suite = ET.Element(
-        "testsuite",
-        name="clusckpt check",
-        tests=str(len(verdicts) + len(report.unreadable)),
-        failures=str(verdicts.count("violates")),
-        errors=str(sum(verdict in INCONCLUSIVE for verdict in verdicts) + len(report.unreadable)),
-        skipped="0",
-    )
+    suite = ET.Element("testsuite", name="clusckpt check")
     if report.together is not None:
         names = ", ".join(report.together.consistent_with) or "none of the readings"
-        properties = ET.SubElement(suite, "properties")
-        ET.SubElement(properties, "property", name="together consistent with", value=names)
+        add(add(suite, "properties"), "property", name="together consistent with", value=names)
     for trace in report.traces:
         _add_result(_add_case(suite, trace.trace), trace)
     for entry in report.unreadable:
-        message = replace_invalid_xml(unreadable_error(entry).message)
-        ET.SubElement(_add_case(suite, entry.trace), "error", type="unreadable", message=message)
-    ET.indent(suite)
-    return f"{DECLARATION}\n{ET.tostring(suite, encoding='unicode')}\n"
+        message = unreadable_error(entry).message
+        add(_add_case(suite, entry.trace), "error", type="unreadable", message=message)
+    return suite_text(suite)
 
 
 def _add_case(suite: ET.Element, path: str) -> ET.Element:
-    name = replace_invalid_xml(path)
-    return ET.SubElement(suite, "testcase", classname="clusckpt check", name=name)
+    return add(suite, "testcase", classname="clusckpt check", name=path)
 
 
 def _add_result(case: ET.Element, trace: TraceReport) -> None:
     deciding = deciding_report(trace)
-    details = replace_invalid_xml("\n".join(map(escaped, _details(trace))))
+    details = "\n".join(map(escaped, _details(trace)))
     if trace.verdict == "violates":
         first = deciding.violations[0]
         where = f"at {describe_line(first.line, trace.files)} ({deciding.reading})"
         message = f"{first.rule} {where}{or_other_rule(first)}: {first.got}"
         message = "; ".join((*_warnings(trace)[:1], message))
-        failure = ET.SubElement(
-            case, "failure", type=first.rule, message=replace_invalid_xml(message)
-        )
-        failure.text = details
+        add(case, "failure", details, type=first.rule, message=message)
     if trace.verdict in INCONCLUSIVE:
-        message = replace_invalid_xml(deciding.decisive or "the sources do not rule it out")
-        ET.SubElement(case, "error", type=trace.verdict, message=message).text = details
-    ET.SubElement(case, "system-out").text = replace_invalid_xml(
-        "\n".join(map(escaped, _output(trace)))
-    )
+        message = deciding.decisive or "the sources do not rule it out"
+        add(case, "error", details, type=trace.verdict, message=message)
+    add(case, "system-out", "\n".join(map(escaped, _output(trace))))
 
 
 def _warnings(trace: TraceReport) -> list[str]:
