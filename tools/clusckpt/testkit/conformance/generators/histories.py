@@ -119,7 +119,7 @@ def history_programs(
     if not restores:
         return []
     values = (1, 2) if own_value is None else (own_value, own_value)
-    tiny, programs = tiny_trees(*values), []
+    tiny, programs = tiny_trees(*values), list[HistoryProgram]()
     order = [tiny[number] for number in de_bruijn(len(tiny))]
     for kind in kinds:
         # Only a restore shows a capture, so one comes before and after it. Then only every second

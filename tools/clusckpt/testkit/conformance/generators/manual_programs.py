@@ -35,7 +35,12 @@ def select_manual_programs(
         if scenario.platform == "x64"
     ]
     programs = [*map(simplest_program, batches)]
-    tested = [_tested_rules(program, capabilities, reading) for program in programs]
+    tested = [
+        execute(
+            ModelSystem(reading), capabilities, program, [rulebook(reading)], sparing=True
+        ).tested
+        for program in programs
+    ]
     known: frozenset[RuleID] = frozenset()
     wanted = reportable_rules(rules, capabilities.observes) or frozenset(RuleID)
     # A person's time is short, so a rule that only refines another gets no program of its own.
@@ -47,10 +52,3 @@ def select_manual_programs(
             shortest = min(candidates, key=lambda index: len(programs[index].events))
             known |= tested[shortest]
             yield programs[shortest]
-
-
-def _tested_rules(
-    program: Program, capabilities: Capabilities, reading: Reading
-) -> frozenset[RuleID]:
-    system = ModelSystem(reading)
-    return execute(system, capabilities, program, [rulebook(reading)], sparing=True).tested

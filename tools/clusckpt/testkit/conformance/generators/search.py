@@ -47,8 +47,8 @@ class Batch:
 def search(batch: Batch, broken: ProgramCheck) -> None:
     """Generate and run the programs of a batch until one violates a rule.
 
-    Hypothesis's shrinker is disabled. The one in `program` knows the structure of programs, and
-    gets the same result with fewer executions.
+    Hypothesis's shrinker is disabled. The one in `programs.reduction` knows the structure of
+    programs, and gets the same result with fewer executions.
 
     Args:
         batch: the settings of the batch.
@@ -79,13 +79,12 @@ def search(batch: Batch, broken: ProgramCheck) -> None:
 
 def simplest_program(batch: Batch) -> Program:
     """Return the simplest program for the focus scenario, with minimal registries."""
-    program: Program = find(
+    return find(
         programs(batch.calls, batch.focus, plain=True),
         lambda _: True,
         settings=_settings(batch.programs),
         random=Random(batch.seed),  # noqa: S311 - as above
     )
-    return program
 
 
 def _settings(examples: int) -> settings:

@@ -11,6 +11,7 @@ from operator import attrgetter
 from pathlib import Path
 from typing import Final
 
+from msgspec import json
 from msgspec.structs import replace
 
 from clusckpt.files.atomic_write import make_folder, write_file
@@ -373,7 +374,7 @@ class _QuickRun:
     def _save_progress(self, folder: Path, case: Case, execution: Execution) -> None:
         with secondary_output(f"save the progress after {case.name}"):
             self._progress.add(case.name, execution)
-            self._progress.save(folder / PROGRESS_FILE)
+            write_file(folder / PROGRESS_FILE, json.encode(self._progress), "--artifacts")
 
     def _save_trace(self, path: Path, start: ResetParams, lines: Sequence[TraceLine]) -> None:
         with secondary_output(f"write the trace {path.name}"):

@@ -114,7 +114,7 @@ class _SearchLoop:
         self.refuted: dict[str, Finding] = {}
         self.known_rules: set[RuleID] = set()
         self.seen_programs: set[int] = set()
-        self.shortest: tuple[RuleID, Execution] | None = None
+        self._failure: tuple[RuleID, Execution] | None = None
         kinds = callable_events(session.capabilities.calls)
         self.scenarios = scenarios_for(kinds, plan.rules)
         self._operations = operations_of(session.capabilities)
@@ -142,11 +142,15 @@ class _SearchLoop:
                 self.session.faults[index] = self.shrinker.shrunk_fault(
                     found, self.session.run_for_fault
                 )
-        self._search_refutations()
+        for name, execution in self.session.refuted.items():
+            if rule := broken_rule(execution.judgement.reports[name]):
+                self.refuted[name] = self._refutation(name, rule, execution)
 
     def _search(self) -> None:
         batch = idle_batches = 0
-        self.findings += self._findings_of_saved()
+        database = self.plan.database
+        for program in saved_programs(database, self.plan.sandbox) if database else ():
+            self._run(program)
         while not self._is_over(idle_batches) and (not self.findings or self.plan.keep_going):
             # The simplest program of each scenario comes first: it gives the clearest failure.
             # After that, half of the programs are random walks.
@@ -160,9 +164,9 @@ class _SearchLoop:
                 continue
             if batch % _BATCHES_PER_SWARM == 0:
                 self.swarm.restart()
-            self.shortest, made = None, self.programs
+            made = self.programs
             search(self._batch(batch), self._check_program)
-            self.findings += self._findings_of_batch()
+            self._add_finding()
             batch += 1
             idle_batches = 0 if self.programs > made else idle_batches + 1
             if batch == min(_BATCHES_BEFORE_CATALOGUE, len(self.scenarios)) and self._can_walk:
@@ -181,7 +185,7 @@ class _SearchLoop:
         counts = self.programs, self.not_run
         for program in takewhile(lambda _: not self._must_stop, programs[:limit]):
             calls = tuple(call for call in program.events if type(call).__name__ in own.calls)
-            self.findings += self._findings_of(Program(program.start, calls))
+            self._run(Program(program.start, calls))
             self.programs, self.not_run = counts
 
     def _plain_start(self, count: int) -> ResetParams:
@@ -196,9 +200,8 @@ class _SearchLoop:
 
     def _search_histories(self) -> None:
         """Run the next program. Its histories count only if the system has made every call."""
-        (program, histories), self._latest = self._history_programs.pop(0), None
-        self.findings += self._findings_of(program)
-        made = len(self._latest.trace.lines) if self._latest else 0
+        program, histories = self._history_programs.pop(0)
+        made = len(execution.trace.lines) if (execution := self._run(program)) else 0
         self.histories_run += histories * (made == len(program.events))
         if not (made or self.histories_run) and program.start.cluster.nodes[2:]:
             self._history_programs = self._histories(2)  # It may refuse a third node.
@@ -215,46 +218,35 @@ class _SearchLoop:
         capabilities = self.session.capabilities
         start = walk_start(self._random, capabilities.nodes, capabilities.platform)
         walk = partial(random_walk, operations=self._operations, random=self._random)
-        self.findings += self._findings_of(Program(start, ()), walk)
+        self._run(Program(start, ()), walk)
 
     def _search_swarm(self) -> None:
+        if execution := self._run(self.swarm.program()):
+            self.swarm.record(execution)
+
+    def _run(self, program: Program, walk: MoreCalls | None = None) -> Execution | None:
+        """Run a program and add its finding. Return None if it was not executed."""
         self._latest = None
-        self.findings += self._findings_of(self.swarm.program())
-        self._record_pairs()
-
-    def _record_pairs(self) -> None:
-        if self._latest is not None:
-            self.swarm.record(self._latest)
-
-    def _findings_of_batch(self) -> list[Finding]:
-        """Shrink, save and return the finding of the last batch, if it had one."""
-        if self.shortest is None:
-            return []
-        rule, execution = self.shortest
-        self.known_rules.add(rule)
-        finding = self._finding(rule, execution)
-        if any(known.rule is finding.rule for known in self.findings):
-            return []  # Shrinking has shown that it is the other rule that was left open.
-        self.known_rules.add(finding.rule)
-        if self.plan.database is not None:
-            save_program(self.plan.database, finding.rule, finding.execution.program)
-        return [finding]
-
-    def _findings_of_saved(self) -> list[Finding]:
-        """Rerun the programs that earlier runs saved, and return their findings."""
-        programs = (
-            ()
-            if self.plan.database is None
-            else saved_programs(self.plan.database, self.plan.sandbox)
-        )
-        return [finding for program in programs for finding in self._findings_of(program)]
-
-    def _findings_of(self, program: Program, walk: MoreCalls | None = None) -> list[Finding]:
-        """Run a program and return its finding, unless that rule is already known to fail."""
-        self.shortest = None
         with suppress(StopSearch):
             self._check_program(program, walk)
-        return self._findings_of_batch()
+        self._add_finding()
+        return self._latest
+
+    def _add_finding(self) -> None:
+        """Shrink and save the latest program's violation, if it is of a new rule."""
+        if self._failure is None:
+            return
+        (rule, execution), self._failure = self._failure, None
+        names = tuple(reading.name for reading in self.plan.readings)
+        finding = self._shrink(
+            Finding(rule, names, execution, steady=True), self.session.run_program
+        )
+        self.known_rules |= {rule, finding.rule}
+        # Shrinking may have shown that it is the other rule that was left open.
+        if all(known.rule is not finding.rule for known in self.findings):
+            self.findings.append(finding)
+            if self.plan.database is not None:
+                save_program(self.plan.database, finding.rule, finding.execution.program)
 
     def _search_by_hand(self) -> None:
         """Run the manual programs, and show the person the progress."""
@@ -264,7 +256,7 @@ class _SearchLoop:
         for number, program in enumerate(programs, start=1):
             if isinstance(session.system, ShowsProgress):
                 session.system.start_program(number, len(programs), len(program.events))
-            self.findings += self._findings_of(program)
+            self._run(program)
             if self._must_stop:
                 return
 
@@ -276,13 +268,6 @@ class _SearchLoop:
             return Batch(calls, None, seed, BATCH_SIZE, *fixed)
         turn, index = divmod(batch, len(self.scenarios))
         return Batch(calls, self.scenarios[index], seed, BATCH_SIZE + 1 if turn else 1, *fixed)
-
-    def _search_refutations(self) -> None:
-        """Shrink the counterexample of each reading that failed while another one conformed."""
-        for name, execution in self.session.refuted.items():
-            rule = broken_rule(execution.judgement.reports[name])
-            if rule is not None:
-                self.refuted[name] = self._refutation(name, rule, execution)
 
     def _is_over(self, idle_batches: int = 0) -> bool:
         """Return whether the run must stop, or a full round of scenarios gave no new program."""
@@ -302,39 +287,27 @@ class _SearchLoop:
 
     def _check_program(self, program: Program, walk: MoreCalls | None = None) -> RuleID | None:
         """Run and count a program, and return the rule that it violates if that is new."""
-        if self.shortest is None and self._is_over():
+        if self._is_over():
             raise StopSearch
         digest = hash(msgspec.json.encode(program))
         # Each batch starts with its scenario's simplest program.
         if walk is None and digest in self.seen_programs:
             return None
-        execution = self._execute(program, walk or (lambda _: ()))
+        self._latest = execution = self._execute(program, walk or (lambda _: ()))
         self.seen_programs.add(digest)
-        self._latest = execution
         if execution.fault and execution.fault.kind is FaultKind.RAISES:
             self.ended |= not self.plan.keep_going
-        if self.shortest is None:
-            self.programs += 1
-            self.not_run += not execution.trace.lines
-            self._consecutive_not_run = (
-                0 if execution.trace.lines else self._consecutive_not_run + 1
-            )
-            self.progress(self.programs - self.not_run)
+        self.programs += 1
+        self.not_run += not execution.trace.lines
+        self._consecutive_not_run = 0 if execution.trace.lines else self._consecutive_not_run + 1
+        self.progress(self.programs - self.not_run)
         rule = broken_rule(execution.violation)
         if rule is None:
             self._note_refuted(execution)
         if rule is None or not self._matters(rule) or rule in self.known_rules:
             return None
-        if self._is_shorter(execution, rule):
-            self.shortest = rule, execution
+        self._failure = rule, execution
         return rule
-
-    def _is_shorter(self, execution: Execution, rule: RuleID) -> bool:
-        """Return whether this is the batch's first failure, or a shorter one for its rule."""
-        if self.shortest is None:
-            return True
-        known, shortest = self.shortest
-        return rule is known and len(execution.trace.lines) < len(shortest.trace.lines)
 
     def _execute(self, program: Program, more: MoreCalls) -> Execution:
         before = {*self.session.with_untried_choices}
@@ -378,27 +351,17 @@ class _SearchLoop:
             self.ended = True
             raise StopSearch
 
-    def _finding(self, rule: RuleID, execution: Execution) -> Finding:
-        names = tuple(reading.name for reading in self.plan.readings)
-        return self._shrink(rule, names, execution, self.session.run_program)
-
     def _refutation(self, name: str, rule: RuleID, execution: Execution) -> Finding:
+        """Shrink the counterexample of a reading that failed while another one conformed."""
+        finding = Finding(rule, (name,), execution, steady=True)
         is_decisive = len(self.session.refuted) == len(self.plan.readings) and not self.findings
         if self.plan.readings == PRODUCT_READINGS and not is_decisive:
-            return Finding(rule, (name,), execution, steady=True)  # Nobody asked about this one.
-        again = partial(self.session.run_under_reading, name=name)
-        return self._shrink(rule, (name,), execution, again)
+            return finding  # Nobody asked about this one.
+        return self._shrink(finding, partial(self.session.run_under_reading, name=name))
 
-    def _shrink(
-        self,
-        rule: RuleID,
-        readings: tuple[str, ...],
-        first: Execution,
-        again: Callable[[Program], Execution],
-    ) -> Finding:
-        """Shrink a failing execution, and check that the violation is reproducible.
+    def _shrink(self, finding: Finding, again: Callable[[Program], Execution]) -> Finding:
+        """Shrink a violation, and check that it is reproducible.
 
         Manual runs are never repeated. Shrinking counts against the time budget.
         """
-        finding = Finding(rule, readings, first, steady=True)
         return finding if self.plan.by_hand else self.shrinker.shrunk(finding, again)

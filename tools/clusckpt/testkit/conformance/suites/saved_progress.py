@@ -12,7 +12,6 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.testkit.conformance.execution.checked_run import Execution
@@ -57,10 +56,6 @@ class Progress(msgspec.Struct):
         self.refused[name] = dict(+execution.unsupported)
         self.refusals[name] = dict(execution.refusals)
         self.times[name] = _timestamp(datetime.now(UTC))
-
-    def save(self, path: Path) -> None:
-        """Replace the progress file."""
-        write_file(path, msgspec.json.encode(self), "--artifacts")
 
     def difference(self, new: "Progress", *, selects: bool) -> str:
         """Return why a new run is not a continuation of this one, or an empty string.

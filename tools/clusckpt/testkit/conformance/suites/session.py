@@ -224,7 +224,6 @@ class Session:
                     FaultKind.WRONG_ANSWER, "initialize", detail, f"did you mean {quoted(meant)}?"
                 )
                 yield RecordedFault(fault, self._latest)
-        for call in self.capabilities.calls:
             # Control codes are counted one by one.
             refused = sum(
                 times for name, times in self.unsupported.items() if name.split()[0] == call
