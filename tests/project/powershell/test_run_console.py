@@ -44,7 +44,6 @@ def typed(name: str, *events: AnyEvent, wildcards: bool = True) -> RunResult:
     lines = [command_line(event) for event in events]
     commands = [line.partition(": ")[2] if line.startswith("on ") else line for line in lines]
     script = "\n".join(["$ErrorActionPreference = 'Stop'", *commands])
-    # These commands pass the path as -CheckpointName, like Microsoft's Site Recovery sample.
     left = run(script, cluster, {"N1": {KEY: {"Mode": "old"}}}, wildcards=wildcards, regex=False)
 
     assert (left.status, left.errors, left.asked) == (0, "", [])

@@ -149,35 +149,31 @@ def console(answers: list[str], session: Path | None = None) -> tuple[ConsoleSys
         (
             OnlineClusterResource("{resource}\x1b[2J\u2019"),
             (
-                "Get-ClusterResource | Where-Object Name -In '{resource}\\u001b[2J\u2019\u2019' | "
-                "Start-ClusterResource"
+                "Get-ClusterResource | Where-Object Name -eq "
+                "('{resource}' + [char]27 + '[2J\u2019\u2019') | Start-ClusterResource"
             ),
         ),
         (OnlineClusterResource("it's"), "Start-ClusterResource -Name 'it''s'"),
         (FailClusterResource("R"), "Test-ClusterResourceFailure -Name 'R'"),
         (
-            ClusterResourceControl("R", DELETE, KEY),
-            (
-                "Remove-ClusterCheckpoint -ResourceName 'R' -RegistryCheckpoint "
-                r"-CheckpointName 'Software\Acme' -Force"
-            ),
+            OnlineClusterResource("a`b"),
+            "Get-ClusterResource | Where-Object Name -eq 'a`b' | Start-ClusterResource",
         ),
         (
             ClusterResourceControl("R", DELETE, f"{KEY} [1]"),
             (
-                "send the control code 'CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT' to 'R' from "
-                'your own program: {"call":"ClusterResourceControl","resource":"R",'
-                '"code":"CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT",'
-                r'"input":"Software\\Acme [1]"}'
+                "Get-ClusterCheckpoint -ResourceName 'R' -RegistryCheckpoint | "
+                r"Where-Object Name -eq 'Software\Acme [1]' | Remove-ClusterCheckpoint -Force"
             ),
         ),
         (
             ClusterResourceControl("R", DELETE_CRYPTO, "1\\P\\Box"),
             (
                 "$alike = @(Get-ClusterCheckpoint -ResourceName 'R' -CryptoCheckpoint | "
-                "Where-Object Name -EQ 'P'); "
-                "if ($alike.Count -eq 1 -and $alike[0].Key -eq 'Box') { Remove-ClusterCheckpoint "
-                "-ResourceName 'R' -CryptoCheckpoint -CheckpointName 'P' -Force } else { 'Send the "
+                "Where-Object Name -eq 'P'); "
+                "if ($alike.Count -eq 1 -and $alike[0].Key -eq 'Box') { Get-ClusterCheckpoint "
+                "-ResourceName 'R' -CryptoCheckpoint | Where-Object Name -eq 'P' | "
+                "Remove-ClusterCheckpoint -Force } else { 'Send the "
                 "control code from your own program: the cmdlet could remove other checkpoints.' }"
             ),
         ),

@@ -10,7 +10,6 @@ from clusckpt.design.plans.plan import (
     ExportKey,
     ImportKey,
     OwnerOf,
-    Placeholder,
     Plan,
     PlanStep,
     SetOwners,
@@ -20,9 +19,10 @@ from clusckpt.design.plans.plan import (
     remove_checkpoint,
     remove_crypto_checkpoint,
 )
-from clusckpt.design.plans.powershell import literal, render
+from clusckpt.design.plans.powershell import render
 from clusckpt.design.plans.replay import after_captures, key_path, successors
 from clusckpt.design.plans.verifier import Failure, Goal, Property, good_copies, verify
+from clusckpt.pages.powershell import Placeholder, literal
 
 __all__ = [
     "Action",

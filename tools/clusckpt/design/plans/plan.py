@@ -1,10 +1,11 @@
 """The plan type: steps with a reason, each an event of the model or a short sequence of them."""
 
 from dataclasses import dataclass
-from typing import Final, Self
+from typing import Final
 
 from msgspec import Struct
 
+from clusckpt.pages.powershell import Placeholder
 from clusckpt_model.names import join_path, parse_path
 from clusckpt_model.registry import canonical
 from clusckpt_spec.formats.cluster import Platform, View
@@ -15,22 +16,6 @@ ADD_REGISTRY: Final = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
 DELETE_REGISTRY: Final = "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT"
 ADD_CRYPTO: Final = "CLUSCTL_RESOURCE_ADD_CRYPTO_CHECKPOINT"
 DELETE_CRYPTO: Final = "CLUSCTL_RESOURCE_DELETE_CRYPTO_CHECKPOINT"
-
-
-class Placeholder(str):
-    """A name or value that the user must fill in. It renders as `<LABEL>`, a syntax error.
-
-    On the model it is the string `sample`, by default `<LABEL>`, which is no name of a node.
-    """
-
-    __slots__ = ("label",)
-    label: str
-
-    def __new__(cls, label: str, sample: str = "") -> Self:
-        """Create the placeholder."""
-        text = super().__new__(cls, sample or f"<{label}>")
-        text.label = label
-        return text
 
 
 class OwnerOf(str):

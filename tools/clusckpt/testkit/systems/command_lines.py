@@ -1,20 +1,20 @@
 r"""Translate events into PowerShell commands or instructions for a person to carry out.
 
-Sources: Microsoft Learn on the FailoverClusters module (Start-ClusterResource and related cmdlets,
-Test-ClusterResourceFailure, Add-ClusterCheckpoint), `reg.exe`, `icacls`, and .NET for key handles.
-
-Nothing is executed here. Names are single-quoted, so that PowerShell takes them literally. If a
-cmdlet could treat a name as a wildcard, the object is piped to it instead.
+Sources: Microsoft Learn on `reg.exe`, `icacls`, and .NET for key handles. Nothing is executed here.
 """
 
-import re
-from collections.abc import Sequence
+from contextlib import suppress
 from typing import Any, Final
 
 import msgspec
 
 from clusckpt.files.messages import escaped
-from clusckpt.pages.powershell import quoted_for_powershell
+from clusckpt.pages.powershell import (
+    cluster_command,
+    listed_checkpoints,
+    literal,
+    quoted_for_powershell,
+)
 from clusckpt_model.containers import InvalidContainer, parse_container
 from clusckpt_model.registry import value_of
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
@@ -44,11 +44,6 @@ _INSTRUCTIONS: Final[dict[type[events.Event], str]] = {
     events.CreateClusterResource: (
         "Add-ClusterResource -Name {resource} -Group {group} -ResourceType 'Generic Application'"
     ),
-    events.OnlineClusterResource: "Start-ClusterResource -Name {resource}",
-    events.OfflineClusterResource: "Stop-ClusterResource -Name {resource}",
-    events.FailClusterResource: "Test-ClusterResourceFailure -Name {resource}",
-    events.DeleteClusterResource: "Remove-ClusterResource -Name {resource} -Force",
-    events.MoveClusterGroup: "Move-ClusterGroup -Name {group}{to_node}",
     events.NodeCrash: "power off {node} without shutting it down",
     events.NodeJoin: "start {node} if it is off, then run Start-ClusterNode -Name {node}",
     events.BackupClusterDatabase: "call BackupClusterDatabase with the path {path_name}",
@@ -65,52 +60,24 @@ _INSTRUCTIONS: Final[dict[type[events.Event], str]] = {
     events.RecreateCheckpoints: "recreate the checkpoints of {resource} with the recovery tool",
     events.CaptureDelayPasses: "wait one minute without changing anything",
 }
-"""The instruction template for each event. Internal steps of the Cluster service have none."""
+"""The instruction template for each event that `cluster_command` does not write."""
 
-_CODES: Final = {
-    "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT": (
-        "Add-ClusterCheckpoint -ResourceName {resource} -RegistryCheckpoint {input}"
-    ),
-    "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT": (
-        "Remove-ClusterCheckpoint -ResourceName {resource} -RegistryCheckpoint "
-        "-CheckpointName {input} -Force"
-    ),
-    "CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS": (
-        "Get-ClusterCheckpoint -ResourceName {resource} -RegistryCheckpoint"
-    ),
-    "CLUSCTL_RESOURCE_ADD_CRYPTO_CHECKPOINT": (
-        "Add-ClusterCheckpoint -ResourceName {resource} {crypto}"
-    ),
-    "CLUSCTL_RESOURCE_DELETE_CRYPTO_CHECKPOINT": (
-        # The cmdlet identifies a container by provider only, and would remove all that match.
-        "$alike = @(Get-ClusterCheckpoint -ResourceName {resource} -CryptoCheckpoint | "
-        "Where-Object Name -EQ {provider}); "
-        "if ($alike.Count -eq 1 -and $alike[0].Key -eq {key}) {{ "
-        "Remove-ClusterCheckpoint -ResourceName {resource} -CryptoCheckpoint "
-        "-CheckpointName {provider} -Force }} "
-        "else {{ 'Send the control code from your own program: "
-        "the cmdlet could remove other checkpoints.' }}"
-    ),
-    "CLUSCTL_RESOURCE_GET_CRYPTO_CHECKPOINTS": (
-        "Get-ClusterCheckpoint -ResourceName {resource} -CryptoCheckpoint"
-    ),
-}
+_ONLY_CONTAINER: Final = (
+    # The cmdlet identifies a container by provider only, and would remove all that match.
+    "$alike = @({listed}); if ($alike.Count -eq 1 -and $alike[0].Key -eq {key}) {{ {removal} }} "
+    "else {{ 'Send the control code from your own program: "
+    "the cmdlet could remove other checkpoints.' }}"
+)
 _SEND = "send the control code {code} to {resource} from your own program: {buffers}"
 _BEYOND_CMDLETS = ("input_bytes", "host_node", "caller")
-_WILDCARD: Final = re.compile(r"[*?\[\]]")
-_SELECT_BY_NAME: Final = re.compile(
-    r"\b(?!Add-ClusterResource)(?P<cmdlet>\w+-Cluster\w+) "
-    r"-(?:Resource)?Name \{(?P<what>group|resource)\}"
-)
-"""Matches a cmdlet that selects a group or a resource by name."""
 
 _LARGE_BUFFER: Final = 4096
 """A buffer of this many bytes is treated like a cmdlet's, which fits any list."""
 
 MANUAL_CALLS: Final = (
     *(field.__name__ for field in _INSTRUCTIONS),
-    "RegSetValueEx",
-    "ClusterResourceControl",
+    *("OnlineClusterResource", "OfflineClusterResource", "FailClusterResource"),
+    *("DeleteClusterResource", "MoveClusterGroup", "RegSetValueEx", "ClusterResourceControl"),
 )
 """The names of the calls that a person can make."""
 
@@ -124,33 +91,11 @@ def command_line(event: AnyEvent) -> str:
     >>> command_line(events.OnlineClusterResource("Bob's"))
     "Start-ClusterResource -Name 'Bob''s'"
     """
+    if isinstance(event, ClusterResourceControl):
+        return escaped(_control_code_command(event))
     if isinstance(event, RegSetValueEx):
-        template = _set_value_template(event)
-    elif isinstance(event, ClusterResourceControl):
-        template = _control_code_template(event)
-    else:
-        template = _INSTRUCTIONS[type(event)]
-    names = (str(getattr(event, field, "")) for field in ("group", "resource"))
-    return escaped(without_wildcards(template, tuple(names)).format_map(_fields(event)))
-
-
-def without_wildcards(template: str, names: Sequence[str]) -> str:
-    """Rewrite a command template so that none of these names is treated as a wildcard.
-
-    >>> without_wildcards("Start-ClusterResource -Name {resource}", ["SQL"])
-    'Start-ClusterResource -Name {resource}'
-    >>> without_wildcards("Start-ClusterResource -Name {resource}", ["SQL [1]"])
-    'Get-ClusterResource | Where-Object Name -In {resource} | Start-ClusterResource'
-    """
-    if not any(map(_WILDCARD.search, names)):
-        return template
-
-    def compared(match: re.Match[str]) -> str:
-        getting = f"Get-Cluster{match['what'].title()}"
-        chosen = f"{getting} | Where-Object Name -In {{{match['what']}}}"
-        return chosen if match["cmdlet"] == getting else f"{chosen} | {match['cmdlet']}"
-
-    return _SELECT_BY_NAME.sub(compared, template)
+        return escaped(_set_value_template(event).format_map(_fields(event)))
+    return escaped(cluster_command(event) or _INSTRUCTIONS[type(event)].format_map(_fields(event)))
 
 
 def _fields(event: AnyEvent) -> dict[str, str]:
@@ -160,7 +105,7 @@ def _fields(event: AnyEvent) -> dict[str, str]:
         for name in event.__struct_fields__
         if (value := getattr(event, name)) is not None
     }
-    view, node = given.get("view", "native"), given.get("node")
+    view = given.get("view", "native")
     texts = {name: quoted_for_powershell(str(value)) for name, value in given.items()}
     return texts | {
         "path": quoted_for_powershell(f"HKLM\\{given.get('key', '')}"),
@@ -169,8 +114,6 @@ def _fields(event: AnyEvent) -> dict[str, str]:
         "base": "Default" if view == "native" else f"Registry{view}",
         "value_name": f"/v {texts['name']}" if given.get("name") else "/ve",
         "permit": "allow" if given.get("writable") else "forbid",
-        "to_node": "" if node is None else f" -Node {texts['node']}",
-        **_crypto(str(given.get("input", ""))),
     }
 
 
@@ -201,45 +144,25 @@ def _reg_file_data(value: RawValue) -> str:
     return f"hex({value_of('', value).type:x}):{','.join(pairs)}"
 
 
-def _control_code_template(event: ClusterResourceControl) -> str:
+def _control_code_command(event: ClusterResourceControl) -> str:
     """Return the cmdlet for a control code, or an instruction if no cmdlet can express the call."""
-    try:
-        name = control_code(event.code).published_name
-    except UnknownControlCode:
-        name = ""
     needs_program = any(getattr(event, field) is not None for field in _BEYOND_CMDLETS)
-    tight = event.output_null or (
-        event.output_size is not None and event.output_size < _LARGE_BUFFER
-    )
-    plain = not needs_program and not tight
-    if plain and name in _CODES and _cmdlet_can_express(name, event.input or ""):
-        return _CODES[name]
-    buffers = msgspec.json.encode(event).decode()
-    return _SEND.replace("{buffers}", buffers.replace("{", "{{").replace("}", "}}"))
+    is_small = event.output_size is not None and event.output_size < _LARGE_BUFFER
+    with suppress(UnknownControlCode, InvalidContainer):
+        if not (needs_program or is_small or event.output_null) and (command := _cmdlet(event)):
+            return command
+    return _SEND.format_map(_fields(event) | {"buffers": msgspec.json.encode(event).decode()})
 
 
-def _cmdlet_can_express(code: str, given: str) -> bool:
-    """Return whether the cmdlet for a control code can address exactly this input."""
-    if "_GET_" in code:
-        return True
-    if "_CRYPTO_" in code:
-        try:
-            container = parse_container(given)
-        except InvalidContainer:
-            return False
-        if "_ADD_" in code:
-            return True
-        given = container.provider
-    return bool(given) and ("_ADD_" in code or not _WILDCARD.search(given))
-
-
-def _crypto(given: str) -> dict[str, str]:
-    r"""Return the template arguments for a key container name, `Type\Name\Key`."""
-    try:
-        name = parse_container(given)
-    except InvalidContainer:
-        return {}
-    provider, key = quoted_for_powershell(name.provider), quoted_for_powershell(name.key)
-    named = f"-CryptoCheckpointName {provider} " if name.provider else ""
-    crypto = f"{named}-CryptoCheckpointType {name.type} -CryptoCheckpointKey {key}"
-    return {"crypto": crypto, "provider": provider, "key": key}
+def _cmdlet(event: ClusterResourceControl) -> str:
+    """Return the cmdlet that addresses exactly the input of a control code, if there is one."""
+    code, given = control_code(event.code).published_name, event.input or ""
+    container = parse_container(given) if code.endswith("_CRYPTO_CHECKPOINT") else None
+    if not ("_GET_" in code or given):
+        return ""
+    command = cluster_command(ClusterResourceControl(event.resource, code, given))
+    if container is None or "_DELETE_" not in code:
+        return command
+    listed = listed_checkpoints(event.resource, "Crypto", container.provider)
+    removal = _ONLY_CONTAINER.format(listed=listed, key=literal(container.key), removal=command)
+    return container.provider and removal

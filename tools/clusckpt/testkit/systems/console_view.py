@@ -8,8 +8,7 @@ import msgspec
 
 from clusckpt.files.key_checks import key_fault, value_fault
 from clusckpt.files.messages import listed
-from clusckpt.pages.powershell import quoted_for_powershell
-from clusckpt.testkit.systems.command_lines import without_wildcards
+from clusckpt.pages.powershell import cmdlet, listed_checkpoints, quoted_for_powershell
 from clusckpt.testkit.systems.prompts import Check
 from clusckpt.testkit.systems.reg_query import (
     PrintedKey,
@@ -99,10 +98,8 @@ def ask_observation(ask: Ask, wanted: ObserveParams, nodes: tuple[str, ...]) -> 
     {'SQL': 'Online'}
     """
     return Observation(
-        states=_ask_each(
-            ask, wanted.states, "Get-ClusterResource -Name {resource}: State", _RESOURCE_STATES
-        ),
-        owners=_ask_each(ask, wanted.owners, "Get-ClusterGroup -Name {group}: OwnerNode", nodes),
+        states=_ask_each(ask, wanted.states, "Get-ClusterResource", "State", _RESOURCE_STATES),
+        owners=_ask_each(ask, wanted.owners, "Get-ClusterGroup", "OwnerNode", nodes),
         registry={node: _ask_tree(ask, node, keys) for node, keys in wanted.registry.items()},
         containers={
             node: {
@@ -119,13 +116,12 @@ def ask_observation(ask: Ask, wanted: ObserveParams, nodes: tuple[str, ...]) -> 
 
 
 def _ask_each(
-    ask: Ask, names: Sequence[str], question: str, allowed: tuple[str, ...]
+    ask: Ask, names: Sequence[str], command: str, field: str, allowed: tuple[str, ...]
 ) -> dict[str, str]:
     """Ask one question about several names, and omit those answered with `unseen`."""
     if not names:
         return {}
-    listed = ", ".join(map(quoted_for_powershell, names))
-    shown = without_wildcards(question, names).format(resource=listed, group=listed)
+    shown = f"{cmdlet(command, 'Name', *names)}: {field}"
     order = " of each, in this order, separated by commas" if len(names) > 1 else ""
     answer = ask(f"{shown}{order}? (or {_UNSEEN})", several_of((*allowed, _UNSEEN), len(names)))
     answers = zip(names, split_answer(answer), strict=True)
@@ -219,11 +215,8 @@ def _ask_container(ask: Ask, node: str, text: str) -> str | None:
 
 
 def _ask_roots(ask: Ask, name: str) -> tuple[str, ...] | None:
-    command = without_wildcards(
-        "Get-ClusterCheckpoint -ResourceName {resource} -RegistryCheckpoint", [name]
-    )
     question = (
-        f"{command.format(resource=quoted_for_powershell(name))}: which keys are listed? "
+        f"{listed_checkpoints(name, 'Registry')}: which keys are listed? "
         'Enter a JSON list, such as ["Software\\\\Acme"]; [] if there are none (or '
         f"{_UNSEEN})"
     )
