@@ -5,9 +5,11 @@ import re
 import pytest
 from hypothesis import seed
 from hypothesis.stateful import run_state_machine_as_test
+from msgspec.structs import astuple
 
 import clusckpt
 from clusckpt.files.trace_file import parse_trace
+from clusckpt.pages.abbreviation import counted_runs
 from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.pages.descriptions import describe_mismatch
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
@@ -171,12 +173,21 @@ def test_shrinking_stops_when_it_stalls_and_still_makes_names_plain():
 
     def fails(program):
         attempts.append(program)
-        return len({(call.name, call.value) for call in program.events}) == len(calls)
+        names, values = ({getattr(c, field) for c in program.events} for field in ("name", "value"))
+        return len(names) == len(values) == len(calls)
 
     shrunk = shrink_program(program_of(calls), fails)
 
     assert len(attempts) < 100
     assert shrunk.events == tuple(RegSetValueEx("N1", ROOT, f"Name{n}", n) for n in range(1, 91))
+
+
+def test_writes_of_which_only_the_number_matters_become_a_few_runs():
+    calls = [RegSetValueEx("N1", f"{ROOT}\\a{n % 7}\\b{n}", "v", n) for n in range(60)]
+
+    shrunk = shrink_program(program_of(calls), lambda p: len({c.key for c in p.events}) == 60)
+
+    assert len([*counted_runs([*map(astuple, shrunk.events)])]) <= 4
 
 
 def test_a_run_of_calls_is_one_line_and_a_loop(oracle):

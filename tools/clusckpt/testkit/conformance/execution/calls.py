@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from functools import partial
 
 import msgspec
+from msgspec.structs import replace
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults
@@ -141,7 +142,6 @@ def set_up(system: SystemUnderTest, start: ResetParams, sandbox: Sandbox) -> Fau
 
 def _fallback_starts(start: ResetParams, capabilities: Capabilities) -> Iterator[ResetParams]:
     """Yield an initial state, then simpler versions for a system that refuses it."""
-    replace = msgspec.structs.replace
     if capabilities.nodes not in {None, len(start.cluster.nodes)}:
         return
     yield start
@@ -236,14 +236,14 @@ def _observation_after(event: AnyEvent, asked: ObserveParams) -> ObserveParams:
     if control_code(event.code).needs_all_access:
         return asked
     others = tuple(name for name in asked.checkpoints if fold(name) != fold(event.resource))
-    return msgspec.structs.replace(asked, checkpoints=others)
+    return replace(asked, checkpoints=others)
 
 
 def _with_valid_keys(
     validated: Callable[[Observation], TraceLine], seen: Observation, run: CheckedRun
 ) -> TraceLine:
     """Validate an observation, except for the keys that the run has already seen like this."""
-    replace, known = msgspec.structs.replace, run.valid_keys
+    known = run.valid_keys
     texts = {
         node: {key: msgspec.json.encode((key, values)) for key, values in tree.items()}
         for node, tree in seen.registry.items()
@@ -270,9 +270,7 @@ def _validated_line(
     Raises:
         SystemFault: if the response contains an unknown name or an invalid status.
     """
-    observed = msgspec.structs.replace(
-        seen, output=answer.output, bytes_returned=answer.bytes_returned
-    )
+    observed = replace(seen, output=answer.output, bytes_returned=answer.bytes_returned)
     fields: dict[str, object] = dict(msgspec.to_builtins(event))
     fields |= {"returned": answer.returned, "observed": observed}
     method = type(event).__name__

@@ -118,11 +118,8 @@ class Budget:
     seconds: int | None = None
 
     def __str__(self) -> str:
-        parts = [
-            f"{self.programs} programs" if self.programs is not None else "",
-            f"{self.seconds} seconds" if self.seconds is not None else "",
-        ]
-        return " and ".join(part for part in parts if part)
+        limits = {"programs": self.programs, "seconds": self.seconds}
+        return " and ".join(f"{n} {unit}" for unit, n in limits.items() if n is not None)
 
 
 DEFAULT_BUDGET: Final = Budget(programs=200)

@@ -5,13 +5,15 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from dataclasses import dataclass
 from functools import partial
 from hashlib import sha256
-from itertools import accumulate, chain, combinations, count, filterfalse, takewhile
+from itertools import accumulate, chain, combinations, count, filterfalse, groupby, takewhile
 from typing import Any, Final
 
 import msgspec
+from msgspec.structs import astuple, replace
 
 from clusckpt.files.trace_checks import header_faults
 from clusckpt.oracle.explanation import minimal_subsequence, simpler_starts
+from clusckpt.pages.abbreviation import counted_runs
 from clusckpt.testkit.conformance.programs.alphabets import is_value_name
 from clusckpt.testkit.conformance.programs.program import TEST_KEYS, Program
 from clusckpt.testkit.exclusions import is_plain, kinds_of, plain_forms
@@ -101,7 +103,8 @@ def shrink_calls(
 
 
 def _shrunk_calls(program: Program, fails: _Attempts, own_value: WrittenValue | None) -> Program:
-    program = _simplified(_with_fewer_calls(program, fails), fails, _without_detours)
+    program = _with_fewer_calls(program, fails)
+    program = _simplified(program, fails, _with_uniform_writes, _without_detours)
     plain_values = partial(_with_plain_values, own_value=own_value)
     passes = _with_shorter_keys, _with_plain_names, plain_values, _with_simpler_names
     return _simplified(program, fails, *passes, *[_with_simpler_data] * (own_value is None))
@@ -156,7 +159,6 @@ def _roots(start: ResetParams) -> tuple[tuple[str, RegistryCheckpoint], ...]:
 
 
 def _with_roots(start: ResetParams, roots: Sequence[tuple[str, RegistryCheckpoint]]) -> ResetParams:
-    replace = msgspec.structs.replace
     resources = tuple(
         replace(
             resource,
@@ -188,7 +190,30 @@ def _with_registry_items(start: ResetParams, written: Iterable[_RegistryItem]) -
         values = registry.setdefault(node, {}).setdefault(key, {})
         if name is not None:
             values[name] = start.registry[node][key][name]
-    return msgspec.structs.replace(start, registry=registry)
+    return replace(start, registry=registry)
+
+
+_MAX_RUNS_LEFT_ALONE: Final = 4
+
+
+def _with_uniform_writes(program: Program) -> Iterator[Program]:
+    """Yield variants of a program in which a long burst writes numbered values, or numbered keys.
+
+    If only the number of changes matters, no call can go, but a report can then show one loop.
+    """
+    calls = program.events
+    for is_write, group in groupby(
+        enumerate(calls), lambda item: isinstance(item[1], RegSetValueEx)
+    ):
+        indices, writes = zip(*group, strict=True)
+        if is_write and len([*counted_runs([*map(astuple, writes)])]) > _MAX_RUNS_LEFT_ALONE:
+            first, numbers = writes[0], range(1, len(writes) + 1)
+            values = [replace(first, name=f"Name{number}") for number in numbers]
+            keys = [replace(first, key=f"{first.key}\\Key{number}") for number in numbers]
+            for burst in (values, keys):
+                yield Program(
+                    program.start, (*calls[: indices[0]], *burst, *calls[indices[-1] + 1 :])
+                )
 
 
 _MAX_DETOUR: Final = 4
@@ -214,7 +239,7 @@ def _without_detours(program: Program) -> Iterator[Program]:
 
 def _with_nodes_exchanged(event: AnyEvent, first: str, second: str) -> AnyEvent:
     other = {first: second, second: first}.get(getattr(event, "node", ""))
-    return event if other is None else msgspec.structs.replace(event, node=other)
+    return event if other is None else replace(event, node=other)
 
 
 def _with_root_at_the_start(program: Program) -> Iterator[Program]:
@@ -235,7 +260,7 @@ def _rewritten(
     values: Mapping[WrittenValue, WrittenValue] | None = None,
 ) -> Program:
     """Replace keys, value names and data everywhere. Plain data of the initial state stays."""
-    replace, names, values = msgspec.structs.replace, names or {}, values or {}
+    names, values = names or {}, values or {}
     fields: dict[str, Callable[[Any], object]] = {
         **dict.fromkeys(("key", "input", "checkpoint"), key),
         "name": lambda old: names.get(old, old),

@@ -88,9 +88,10 @@ def replay_script(program: Program, capabilities: Capabilities, rule: str, name:
         name: the file name of the script, for its usage line.
     """
     asked = msgspec.to_builtins(observation_request(program, capabilities.observes))
-    hello = {"protocol": ADAPTER_PROTOCOL, "kit": "clusckpt"}
-    requests: list[object] = [["initialize", hello]]
-    requests.append(["reset", msgspec.to_builtins(program.start)])
+    requests: list[object] = [
+        ["initialize", {"protocol": ADAPTER_PROTOCOL, "kit": "clusckpt"}],
+        ["reset", msgspec.to_builtins(program.start)],
+    ]
     for index, event in enumerate(program.events):
         parameters = dict(msgspec.to_builtins(event))
         requests.append([parameters.pop("call"), parameters])

@@ -103,13 +103,14 @@ def start_of(
     registry: dict[str, WrittenTree] = {}
     # Each case is filtered alone, so that the limits on size do not depend on the other cases.
     starts = [
-        start_without((*capabilities.excluded_inputs, *predicates), _own_start(case))
+        start_without(
+            (*capabilities.excluded_inputs, *predicates),
+            ResetParams(Cluster(CLUSTER_FORMAT, (), (), case.resources), {**case.registry}),
+        )
         for case in cases
     ]
-    for start in starts:
-        for node, tree in start.registry.items():
-            if tree:
-                registry.setdefault(node, {}).update(tree)
+    for node, tree in (item for start in starts for item in start.registry.items() if item[1]):
+        registry.setdefault(node, {}).update(tree)
     groups = tuple(group for case in cases for group in case.groups)
     resources = tuple(
         replace(resource, possible_owners=owners)
@@ -120,10 +121,6 @@ def start_of(
         Cluster(CLUSTER_FORMAT, nodes, groups, resources, platform=capabilities.platform or "x64"),
         registry,
     )
-
-
-def _own_start(case: Case) -> ResetParams:
-    return ResetParams(Cluster(CLUSTER_FORMAT, (), (), case.resources), {**case.registry})
 
 
 def run_quick(
