@@ -71,13 +71,16 @@ def _large_trees(one: WrittenValue, two: WrittenValue) -> list[Tree]:
 
 
 def _near_trees() -> list[Tree]:
-    """Return trees between which each value changes as little as possible, and changes back."""
+    """Return trees between which each value changes as little as possible, and changes back.
+
+    Then the values rest during several captures, after which a journal may be compacted.
+    """
     pairs = [(value, near.change(value)) for near in NEAR_COPIES for value in near.originals]
     before, after = (
-        {("", f"v{number}"): value for number, value in enumerate(values)}
+        {("", f"v{number}" if number else ""): value for number, value in enumerate(values)}
         for values in zip(*pairs, strict=True)
     )
-    return [before, after, before]
+    return [before, after, *(before | {("", "a"): number} for number in range(6))]
 
 
 def de_bruijn(size: int) -> list[int]:
