@@ -171,7 +171,7 @@ def test_small_cluster_violates_mscs_page(start: Start) -> None:
     assert finding.rule == "CKPT-CAPTURE-ONLINE"
     assert len(finding.trace) == 3
     assert finding.got.startswith("stored copy of ")
-    assert any("Whenever anything changes on the checkpointed" in line for line in finding.story)
+    assert "   sources  clusckpt rules CKPT-CAPTURE-ONLINE" in finding.story
 
 
 def test_unsupported_calls_are_skipped() -> None:
