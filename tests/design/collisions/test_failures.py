@@ -1,14 +1,17 @@
 """Simulated node failures move groups and make the expected conflicts live."""
 
 from itertools import combinations, permutations, product
+from pathlib import Path
 from random import Random
 
 import pytest
 from hypothesis import given, settings
+from msgspec.structs import replace
 
 from clusckpt.design.collisions import Conflict, find_conflicts
 from clusckpt.design.collisions.failures import Failover, FailureSimulator, failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
+from clusckpt.files.cluster_file import load_cluster
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from tests.support.designs import colliding_clusters
 
@@ -43,6 +46,28 @@ def test_group_moves_to_first_available_preferred_owner() -> None:
     assert failures(cluster).after(["N1"]).moved == (Failover("GA", "N1", ("N3",)),)
     assert failures(cluster).after(["N1"]).live == ()
     assert [one.certain for one in failures(cluster).after(["N1", "N3"]).live] == [True]
+
+
+@pytest.mark.parametrize(
+    ("group", "resource", "kind", "targets"),
+    [
+        ("Cluster Group", "Cluster Name", "", ("N2", "N3")),
+        ("CLUSTER GROUP", "Other", "", ("N2", "N3")),
+        ("Core", "Cluster Name", "", ("N2", "N3")),
+        ("Core", "Witness", "File Share Witness", ("N2", "N3")),
+        ("Cluster Group 2", "SQL Cluster Name", "Network Name", ("N2",)),
+    ],
+)
+def test_cluster_group_ignores_its_preferred_owners(group, resource, kind, targets) -> None:
+    sample = load_cluster(Path(__file__).parents[2] / "data/literals/cluster-group.yaml")
+    member = replace(sample.resources[0], name=resource, group=group, type=kind)
+    groups = replace(sample.groups[0], name=group), sample.groups[1]
+    cluster = replace(sample, groups=groups, resources=(member, sample.resources[1]))
+    found = failures(cluster).after(["N1"])
+
+    assert found.moved == (Failover(group, "N1", targets),)
+    assert [live.certain for live in found.live] == [False] * ("N3" in targets)
+    assert bool(found.avoided) == ("N3" not in targets)
 
 
 def test_group_without_another_owner_does_not_move() -> None:

@@ -6,7 +6,8 @@ when one is on a node that receives those of the other.
 The sources disagree on where a group goes, so every node that one of them allows is a target.
 Console help says that the most preferred owner wins. KB299631 says that it is the next available
 node in a circular list: the preferred owners, then the other nodes by ID. A design does not show
-the IDs. Without preferred owners, the target is random.
+the IDs. Without preferred owners, the target is random. KB299631 exempts the Cluster Group from
+its list, so that group may go to any possible owner.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -16,6 +17,12 @@ from clusckpt.design.collisions.hosts import ANYWHERE, hosts_of_groups
 from clusckpt.design.collisions.pairs import Conflict
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, Group
+
+_CLUSTER_GROUP = fold("Cluster Group")
+_CORE_RESOURCES = frozenset(
+    map(fold, ("Cluster Name", "Cluster IP Address", "File Share Witness", "Cloud Witness"))
+)
+"""The names and types of resources that identify the Cluster Group if it has another name."""
 
 
 def failures_until_live(conflict: Conflict, owners: Mapping[Folded, Folded]) -> int:
@@ -75,6 +82,11 @@ class FailureSimulator:
         self._nodes = {fold(node): node for node in cluster.nodes}
         self._hosts, self._groups = hosts_of_groups(cluster), cluster.groups
         self._involved = [group for group in cluster.groups if fold(group.name) in involved]
+        self._core_groups = {_CLUSTER_GROUP} | {
+            fold(resource.group)
+            for resource in cluster.resources
+            if not _CORE_RESOURCES.isdisjoint((fold(resource.name), fold(resource.type)))
+        }
 
     def after(self, failed: Iterable[str], *, every_group: bool = True) -> Failure:
         """Return the result of a failure. Without `every_group`, only groups in conflict move."""
@@ -107,7 +119,7 @@ class FailureSimulator:
             return (self._nodes[owner],)
         hosts = self._hosts.get(fold(group.name), ANYWHERE.hosts)
         targets = [node for node in self._nodes if node not in down and hosts.may_include(node)]
-        if owner and hosts.known:
+        if owner and hosts.known and fold(group.name) not in self._core_groups:
             listed = [*map(fold, group.preferred_owners)]
             later = listed[listed.index(owner) :] if owner in listed else []
             best, following = ([n for n in part if n in targets][:1] for part in (listed, later))
