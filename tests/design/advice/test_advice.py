@@ -35,6 +35,7 @@ EXAMPLES = {
     "read-on-other-nodes": set(),
     "service-root-key": {"uncovered-key"},  # Exchange, which also needs its record of backups
     "shared-branch": set(),
+    "shared-key-file": set(),
     "sibling-key-missing": set(),
     "two-names": set(),
     "uncovered-key": set(),

@@ -1,8 +1,8 @@
 """Warnings and notes about practices that caused problems in published reports.
 
 Unlike collisions, advice does not follow from a proof. `definitions` has the types, `catalog`,
-`coverage` and `mistakes` list the advice, and `matching` finds where it applies. Start with
-`definitions`.
+`coverage`, `mistakes` and `providers` list the advice, and `matching` finds where it applies. Start
+with `definitions`.
 """
 
 from clusckpt.design.advice.catalog import ALL_ADVICE

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from itertools import accumulate
 from typing import Final
 
-from clusckpt.design.advice import coverage, mistakes
+from clusckpt.design.advice import coverage, mistakes, providers
 from clusckpt.design.advice.definitions import Advice, Place, example_design
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.repairs.new_names import INSTANCES, KEY_PROVIDERS
@@ -367,6 +367,7 @@ ALL_ADVICE: Final = (
     READ_ON_OTHER_NODES,
     SERVICE_ROOT_KEY,
     SHARED_BRANCH,
+    providers.SHARED_KEY_FILE,
     coverage.SIBLING_KEY_MISSING,
     TWO_NAMES,
     UNCOVERED_KEY,
