@@ -176,12 +176,22 @@ _BLOCK = re.compile(r"(?:(?!\s-f)[^{])*?[\s:]\{")
 """Arguments with a block, and without -FilePath before it."""
 _BLOCK_IN_VARIABLE = re.compile(r"-(?:scriptblock|process)[ :]++[$(]")
 _RUNS_BLOCK = frozenset({"invoke-command", "start-job", "foreach", "foreach-object"})
-_PROPERTIES = frozenset(
-    "name id state ownernode ownernodes ownergroup resourcetype grouptype clusterobject cluster "  # noqa: SIM905
-    "description displayname fullname nodename status value count length path priority "
-    "dependencyexpression resource quorumresource sharedvolumeinfo address".split()
-)
-"""What `ForEach-Object` may read by name. Any other name may be that of a method."""
+_PROPERTY_NAME = r"""(?P<quote>['"]?)
+    (?: name | id | state | owner(?:nodes?|group) | (?:resource|group|quorum)?type | clusterobject
+      | cluster | description | (?:display|full|node|base|computer|machine|friendly)name | status
+      | value | key | count | length | path | priority | dependencyexpression | (?:quorum)?resource
+      | sharedvolumeinfo | (?:ip)?address | addressmask | node | network | role | metric | domain
+      | antiaffinityclassnames | autofailbacktype | failover(?:period|threshold) | defaultowner
+      | failbackwindow(?:start|end) | persistentstate | iscore(?:group|resource) | characteristics
+      | restart(?:action|delay|period|threshold) | (?:pending|deadlock)timeout | separatemonitor
+      | (?:is|looks)alivepollinterval | retryperiodonfailure | maintenancemode | statusinformation
+      | (?:node|dynamic)weight | (?:node)?drain(?:status|target) | (?:major|minor)?version
+      | buildnumber | size | driveletter | extension | starttype | lastwritetime | message
+    )(?P=quote)"""
+"""What ForEach may read by name. Any other name may be that of a method, which it would call."""
+_MEMBER_NAME = re.compile(rf"(?:-m\w*+[\s:]++)?{_PROPERTY_NAME}", re.VERBOSE)
+READS_PROPERTY: Final = re.compile(rf"\.foreac[h_]\(\s*+{_PROPERTY_NAME}\s*+\)", re.VERBOSE)
+"""The method, also as it is respelled for the parser. A second argument would set the property."""
 _IMPORTS = frozenset({"import-module", "using", "add-type"})
 _IMPORT = re.compile(
     r"""namespace[ ].* | -assemblyname[ ][^-]*+    # these load no code of the user
@@ -308,10 +318,7 @@ def _is_harmless(name: str, arguments: str, *, near_database: bool) -> bool:
     if name in _RUNS_BLOCK:  # the code in the block is classified on its own
         is_loop = name == "foreach" and re.match(r"\(\$\w++ in ", arguments)
         has_block = _BLOCK.match(f" {arguments}") and not _BLOCK_IN_VARIABLE.search(arguments)
-        return (
-            bool(is_loop or has_block)
-            or arguments.removeprefix("-membername ").strip("'\"") in _PROPERTIES
-        )
+        return bool(is_loop or has_block or _MEMBER_NAME.fullmatch(arguments))
     if name in _IMPORTS:
         named = _IMPORT.fullmatch(arguments)
         return named is not None and {*re.findall(r"[\w.-]++", named["modules"] or "")} <= modules
@@ -386,7 +393,7 @@ def effects_in(line: str, *, is_command: bool) -> dict[str, Effect]:
 
     Unless the line `is_command`, only the words that look like cmdlets or scripts are commands.
     """
-    line = line.lower().strip()
+    line = READS_PROPERTY.sub("", line.lower().strip())
     if len(line) > _MAX_LINE:
         return {line: Effect.CHECKPOINTS}
     code = "" if line.startswith("#") else _STRING.sub(lambda m: "'" * len(m[0]), line)

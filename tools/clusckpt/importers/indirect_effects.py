@@ -4,6 +4,7 @@ All names and arguments are in lower case, and aliases are resolved.
 """
 
 import re
+from collections.abc import Iterator
 
 _WORD = re.compile(r""""[^"]*+"|'[^']*+'|[^\s,]++""")
 _CONTROLS_SERVICE = re.compile(r"(?:start|stop|restart|suspend|resume|set)-service|stop-process")
@@ -22,15 +23,46 @@ _RUNS_CODE = re.compile(
     re.VERBOSE,
 )
 """A script, a program that runs one, or an installer."""
-_AUTOSTART = re.compile(
-    r"""\\run(?:once|onceex|services)?(?![\w.-]) | \brunonce\b | \\winlogon\b.*(?:shell|userinit)
+_AUTOSTART_KEY = re.compile(
+    r"""(?:currentversion|policies\\explorer|microsoft\\windows\\\S{1,200})\\run(?![\w.-])
+    | [\\'"]run(?:once(?:ex)?|services(?:once)?)(?![\w.-])
+    | windows\\currentversion\\(?:r\w*+)?[*?\[]              # a wildcard can match Run
     | \\active[ ]setup\\ | image[ ]file[ ]execution | \\command[ ]processor | \\taskcache\b
-    | \\shell\\\w++\\command | \b(?:bootexecute|imagepath|servicedll|failurecommand|appinit_dlls)\b
-    | \\startup\b | ['"](?:common)?startup['"]\) | \\setup\\scripts | \\system32\\tasks
-    | \\group[ ]?policy\\.*scripts | \$profile\b | profile\.ps1""",
+    | \\shell\\\w++\\command | \\programs\\startup\b | \\system32\\tasks
+    | \\group[ ]?policy\\.*scripts""",
     re.VERBOSE,
 )
 """The keys and folders from which Windows starts programs."""
+_AUTOSTART = re.compile(
+    _AUTOSTART_KEY.pattern
+    + r"""| \\run(?![\w.-]) | \brunonce\b | \\winlogon\b.*(?:shell|userinit)
+    | \b(?:bootexecute|imagepath|servicedll|failurecommand|appinit_dlls)\b
+    | \\startup\b | ['"](?:common)?startup['"]\) | \\setup\\scripts | \$profile\b | profile\.ps1""",
+    re.VERBOSE,
+)
+"""The same, with the names that are suspicious only in the target of a write."""
+_SETS_VALUE = r"\A(?=(?s:.*?)(?:(?:set|new)-item|\bsp\s|\breg\S{0,5}\s++add\b|setvalue))(?s:.*?)"
+_LAST_PARTS = {
+    r"(?<!nt\\)(?:currentversion|policies\\explorer)(?!\\?\w)": (
+        "run(?:once(?:ex)?|services(?:once)?)?"
+    ),
+    rf"{_SETS_VALUE}\bwinlogon\b": "shell|userinit",
+    rf"{_SETS_VALUE}\\(?:services|session manager|currentversion\\windows)\b": (
+        "bootexecute|imagepath|servicedll|failurecommand|appinit_dlls"
+    ),
+}
+"""Common words that complete an autostart key or value, by what the script must also contain."""
+_QUOTED = r"""'[^'\n]*+'|"(?:`.|[^"\n])*+\""""
+_COMMENT = r"(?<![^\s;({])(?:<\#(?s:.*?)(?:\#>|\Z)|\#.*)"
+_BATCH_COMMENT = r"(?:^|&)[ \t@]*+(?:rem\b|::).*"
+_LITERAL = re.compile(rf"""{_QUOTED}|[^\s'",;=()|&]++""")
+_PLAIN_ARGUMENTS = r"""[ \t](?:'[^'\n]*+'|"(?:(?!\$\()[^"\n])*+"|[^'"\n;|&(){}\#])*+"""
+_CANNOT_WRITE = rf"""(?:^|(?<=[;({{&]))[ \t@]*+    # the result does not lead to the key,
+    (?: test-path | remove-item\w*+ | get-itempropertyvalue | write-(?:host|verbose|warning)
+      | \w++-clustercheckpoint | reg(?:\.exe)?[ ]++(?:delete|export) ){_PLAIN_ARGUMENTS}
+    | (?:^|;[ ]*+)(?:get-itemproperty|gp|reg(?:\.exe)?[ ]++query)    # or is only printed
+      (?![^;\n]*\s-(?:ov|outv)){_PLAIN_ARGUMENTS}(?=[;\#]|$)(?!\s*+\|)"""
+"""A command that neither writes to the key in its arguments nor passes it to another command."""
 _WRITES_VALUE = re.compile(r"(?:set|new)-itemproperty|set-item|reg|set-gp\w*registryvalue")
 _WRITES_FILE = re.compile(
     r"(?:new|copy|move|rename)-item\w*|(?:set|add)-content|sc|out-file|tee-object|xcopy|robocopy"
@@ -87,6 +119,32 @@ def runs_code_later(name: str, arguments: str) -> bool:
         return bool(_AUTOSTART.search(arguments) or _RUNS_CODE.search(arguments))
     target = arguments if _WRITES_FILE.fullmatch(name) else arguments.partition(">")[2]
     return _AUTOSTART.search(target) is not None
+
+
+def lines_with_autostart_key(code: str, *, is_batch: bool) -> Iterator[int]:
+    r"""Yield the number of each line of a script with a literal that names an autostart key.
+
+    A literal can reach a write through a parameter, a pipeline or a table. The review does not
+    follow those, so the position of the literal does not matter.
+
+    >>> [*lines_with_autostart_key("cls\nsave currentversion/run", is_batch=False)]
+    [2]
+    """
+    comment = _BATCH_COMMENT if is_batch else _COMMENT
+    # Strings are matched too, because nothing inside them is a comment or a command.
+    code = re.sub(
+        rf"(?mx)({_QUOTED})|{comment}|{_CANNOT_WRITE}",
+        lambda found: found[1] or "\n" * found[0].count("\n"),
+        code,
+    )
+    # Undo escapes and concatenation. PowerShell also accepts slashes and repeated separators.
+    code = re.sub(r"[\\/]++", r"\\", re.sub(r"""[`^]|['"] *+\+ *+['"]""", "", code))
+    words = "|".join(word for start, word in _LAST_PARTS.items() if re.search(start, code))
+    last_part = re.compile(rf"(?:(?:[$%!{{.][^\\]*+)?\\)?(?:{words or '(?!)'})\\?")
+    for number, line in enumerate(code.split("\n"), 1):
+        literals = (literal.strip("'\"}") for literal in _LITERAL.findall(line))
+        if _AUTOSTART_KEY.search(line) or any(map(last_part.fullmatch, literals)):
+            yield number
 
 
 def _service_runs_code(name: str, arguments: str) -> bool:

@@ -8,11 +8,14 @@ import re
 from dataclasses import replace
 from typing import Final
 
-from clusckpt.importers.effects import names_database
+from clusckpt.importers.backstop import excerpt
+from clusckpt.importers.effects import Effect, names_database
 from clusckpt.importers.facts import Action, Facts, ScriptNotes, Unread
+from clusckpt.importers.indirect_effects import lines_with_autostart_key
 from clusckpt.importers.powershell.edits import CHANGES_CHECKPOINT
 from clusckpt.importers.reader import FileContents
 from clusckpt.importers.script_detection import language_by_name
+from clusckpt.importers.scripts.source import source_in
 
 _ACCEPTS = re.compile(
     r"""(?:"[^"]*+"|'[^']*+'|[^"'\#])*?  # the code, whose strings are no comments
@@ -26,6 +29,9 @@ _CHANGES_OWNERS = re.compile(
     | (?:add|remove)(?:cluster)?resourcenode | change(?:cluster)?resourcegroup
     | possibleownernodes\.(?:add|remove)                                 # COM and the C API""",
     re.IGNORECASE | re.VERBOSE,
+)
+_NAMES_AUTOSTART: Final = (
+    "the line names a place from which Windows starts programs, which may change checkpoints"
 )
 _CONTINUES: Final = ("`", "^", "|", ",")
 _OTHER_TOOLS: Final = {
@@ -43,9 +49,13 @@ def other_tool(text: str) -> str:
 
 
 def with_notes(facts: Facts, contents: FileContents, *, is_batch: bool) -> Facts:
-    """Return the facts of a script with its `ScriptNotes`."""
+    """Return the facts of a script with its `ScriptNotes`, and a report for each autostart key."""
     comment = "& rem" if is_batch or language_by_name(contents) == "batch" else "#"
     accepted, visible, statement = set[int](), set[int](), dict[int, str]()
+    all_code = "\n".join(source_in(contents).code).lower()
+    autostart = {*lines_with_autostart_key(all_code, is_batch=is_batch)}
+    reported = {part.line for part in facts.unread if part.effect is Effect.LATER_CODE}
+    unread = [*facts.unread]
     for number, line in enumerate([*contents.text.split("\n"), ""], 1):
         statement[number] = line
         if line.rstrip().endswith(_CONTINUES):
@@ -55,7 +65,14 @@ def with_notes(facts: Facts, contents: FileContents, *, is_batch: bool) -> Facts
             visible.update(statement)
         elif "clusckpt" in line.lower() and _ACCEPTS.match(line):
             accepted.update(statement)
+        if reported.isdisjoint(statement):
+            unread += (
+                Unread(at, excerpt(text.strip()), _NAMES_AUTOSTART, effect=Effect.LATER_CODE)
+                for at, text in statement.items()
+                if at in autostart
+            )
         statement = {}
+    facts = replace(facts, unread=tuple(sorted(unread, key=lambda part: part.line or 0)))
     if block := _CONFIGURATION.search(contents.text):
         # Several configurations get one report too, which covers the lines between them.
         *_, last_block = _CONFIGURATION.finditer(contents.text)

@@ -10,7 +10,13 @@ import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from clusckpt.importers.effects import Effect, effect_of, effect_of_assignment, effect_of_method
+from clusckpt.importers.effects import (
+    READS_PROPERTY,
+    Effect,
+    effect_of,
+    effect_of_assignment,
+    effect_of_method,
+)
 from clusckpt.importers.indirect_effects import names_other_service, runs_code_later
 from clusckpt.importers.powershell.syntax import (
     Script,
@@ -53,6 +59,7 @@ _EXPRESSION = re.compile(
 )
 """What the grammar takes for a command, but runs nothing, or only a block of the script."""
 _BLOCK = re.compile(r"\{.*\}", re.DOTALL)
+_CALLS_ON_ITEMS = re.compile(r"""\.foreac[h_]\(\s*+['"](\w++)['"]""")
 _WRITES_ITEM = re.compile(r"set-item\w*")
 _SERVICE = re.compile(r"[\s(]*+(?:get-service|gsv)\b([^|)]*+)\)?", re.IGNORECASE)
 _VARIABLE_OR_SPLAT = re.compile(rf"{VARIABLE}|(?<!\S)@\w++")
@@ -113,6 +120,13 @@ def member_effects(script: Script, variables: Variables) -> Iterator[tuple[Node,
             first, *rest = map(source_of, parts_of(node))
             if not rest or rest[-1].lstrip("( \n").startswith("{"):
                 continue  # .ForEach or .Where with a block, whose code is checked on its own
+            if READS_PROPERTY.fullmatch(call := "".join(rest).lower()):
+                continue
+            # A list that the script creates is plain, but its items need not be.
+            method = _CALLS_ON_ITEMS.match(call)
+            if method and "collections" in _expanded(first, variables).lower():
+                yield node, effect_of_method(method[1])
+                continue
             receiver, effect = first, effect_of_method(rest[-2] if rest[1:] else "")
             waits = effect is Effect.STARTS and re.match(r"(?i)\$host\b|\[.*console\]", receiver)
             if waits or (
