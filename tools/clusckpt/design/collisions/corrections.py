@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from itertools import accumulate
 
 from clusckpt.design.collisions.hosts import Reach, reach_of_resources, with_current_owners
-from clusckpt.design.collisions.links import follow_links
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.files.doubtful_keys import ANY, Doubt, doubt_about
+from clusckpt.files.registry_links import follow_links
 from clusckpt.files.written_keys import are_plain
 from clusckpt_model.names import SEPARATOR, InvalidPath, fold, join_path, parse_path
 from clusckpt_spec.formats.cluster import Cluster, Platform, RegistryCheckpoint, Resource
