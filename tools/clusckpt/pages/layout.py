@@ -131,7 +131,9 @@ def _heading(diagram: Diagram, place: Place) -> tuple[str, ...]:
     numbers = _numbers(diagram, place.root, alone=place.kind == "copy")
     given = escaped(diagram.roots[place.root]).rstrip("\\").rsplit("\\", 1)[-1]
     (short,) = wrap_text(given, COLUMN, 1, HEADING_SIZE)
-    return f"key{'s' * (len(numbers) > 1)} {', '.join(numbers)}", short
+    noun, listed = place.root.noun + "s" * (len(numbers) > 1), ", ".join(numbers)
+    # "container" leaves no room for a number in a column.
+    return (f"{noun} {listed}", short) if place.root.noun == "key" else (noun, listed, short)
 
 
 def _numbers(diagram: Diagram, shown: Root, *, alone: bool) -> list[str]:

@@ -8,7 +8,14 @@ from typing import Final, Literal
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.registry import RegistryKey, describe_key
 from clusckpt_model.rules.capture import local_copy
-from clusckpt_model.state import CheckpointName, ClusterState, Container, Copy, NoTree
+from clusckpt_model.state import (
+    CheckpointKind,
+    CheckpointName,
+    ClusterState,
+    Container,
+    Copy,
+    NoTree,
+)
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats.trace import Header, TraceLine
 
@@ -92,6 +99,11 @@ class Root:
 
     resource: Folded
     name: CheckpointName
+
+    @property
+    def noun(self) -> str:
+        """What the headings and the legend call it."""
+        return "container" if self.name.kind is CheckpointKind.CRYPTO else "key"
 
 
 @dataclass(frozen=True, slots=True)
@@ -244,7 +256,8 @@ def describe_contents(content: Copy) -> Iterator[str]:
     if isinstance(content, NoTree):
         yield "the key does not exist"
     elif isinstance(content, Container):
-        yield f"keys {content.keys}" + ("" if content.exportable else " (cannot be exported)")
+        note = "" if content.exportable else " (cannot be exported)"
+        yield f'container with "{content.keys}"{note}'
     else:
         lines = list(_describe_keys(content, "", MAX_LEGEND_KEYS + 1))
         yield from (lines[:MAX_LEGEND_KEYS] or ["the key, without values"])
