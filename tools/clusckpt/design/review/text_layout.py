@@ -1,10 +1,14 @@
 """Lines, lists and tables for terminal reports. Text wraps, and is never read as markup."""
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
 from typing import TypeVar
 
-from rich.console import RenderableType
+from rich.cells import cell_len
+from rich.console import Console, ConsoleOptions, RenderableType
 from rich.padding import Padding
+from rich.segment import Segment
 from rich.table import Table
 from rich.text import Text
 
@@ -108,6 +112,32 @@ def table(*columns: str) -> Table:
     return grid
 
 
+@dataclass(frozen=True, slots=True)
+class KeyTable:
+    """A table of keys. If it is too wide, each cell gets its own line, so that keys stay whole.
+
+    A cell is a sequence of items, which then get a line each too.
+    """
+
+    columns: Sequence[str]
+    rows: Sequence[Sequence[Sequence[str]]]
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Table]:
+        """Yield the layout that fits the width."""
+        grid = table(*self.columns)
+        for row in self.rows:
+            grid.add_row(*(plain("; ".join(cell)) for cell in row))
+        roomy = options.update_width(options.max_width + 1)
+        if console.measure(grid, options=roomy).maximum > options.max_width:
+            grid = table("", "")
+            grid.show_header, grid.columns[0].no_wrap = False, True
+            for row in self.rows:
+                for column, cell in zip(self.columns, row, strict=True):
+                    for index, item in enumerate(cell):
+                        grid.add_row(plain("" if index else column, "dim"), plain(item))
+        yield grid
+
+
 def indented(part: RenderableType, by: int = 2) -> Padding:
     """Add a left margin."""
     return Padding(part, (0, 0, 0, by), expand=False)
@@ -118,6 +148,27 @@ def command_line(text: str, indent: int = 0) -> Text:
     return Text(" " * indent + escaped(text), no_wrap=True, overflow="ignore")
 
 
+KEY_PART = re.compile(r"[^\s\\]+\\*|\\+")
+"""A word, or a part of a key up to its backslash: the text that a line break should not split."""
+
+
+class _KeyText(Text):
+    """Text in which a key that is longer than a line breaks after a backslash."""
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterable[Segment]:
+        def broken(word: re.Match[str]) -> str:
+            lines = [""]
+            for part in KEY_PART.findall(word[0]):
+                if lines[-1] and cell_len(lines[-1] + part) > options.max_width:
+                    lines.append("")
+                lines[-1] += part
+            return "\n".join(lines)
+
+        text = self.copy()
+        text.plain = re.sub(r"\S+", broken, self.plain)
+        return text.__rich_console__(console, options)
+
+
 def plain(text: str, style: str = "", *, lines: bool = False) -> Text:
     r"""Return text without markup, with control characters escaped. `lines` keeps line breaks.
 
@@ -125,4 +176,4 @@ def plain(text: str, style: str = "", *, lines: bool = False) -> Text:
     '[red]\\u001b[0m'
     """
     shown = "\n".join(map(escaped, text.split("\n"))) if lines else escaped(text)
-    return Text(shown, style=style, overflow="fold")
+    return _KeyText(shown, style=style, overflow="fold")
