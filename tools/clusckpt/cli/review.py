@@ -328,7 +328,9 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
         ReviewFormat.HTML: lambda: page(
             document, given.cluster, reviewed.options.rules, given.hashes
         ),
-        ReviewFormat.MARKDOWN: lambda: markdown(document, given.cluster, given.hashes),
+        ReviewFormat.MARKDOWN: lambda: markdown(
+            document, given.cluster, given.hashes, reviewed.options.rules
+        ),
         ReviewFormat.SARIF: lambda: sarif(document, find_origins(given)),
         ReviewFormat.SVG: lambda: svg(document, given.cluster),
         ReviewFormat.DOT: lambda: dot(document, given.cluster),

@@ -1,6 +1,7 @@
 """The printed HTML report is complete, and its counts add up."""
 
 import base64
+import hashlib
 import json
 import re
 import subprocess
@@ -30,8 +31,15 @@ def report():
         return run("review", DESIGN, "--format", "html").stdout
 
 
+def printed_text(browser, pdf):
+    """Print the open page, and return its text with a form feed after each page."""
+    pdf.write_bytes(base64.b64decode(browser.print_page()))
+    command = [program("pdftotext"), pdf, "-"]
+    return subprocess.run(command, capture_output=True, encoding="utf-8", check=True).stdout  # noqa: S603
+
+
 @pytest.mark.parametrize("state", ["as opened", "filtered", "without scripts"])
-def test_the_printout_has_every_witness_and_no_empty_page(tmp_path, report, document, state):
+def test_the_printout_has_every_finding_and_no_empty_page(tmp_path, report, document, state):
     """Collapsed and filtered findings are printed too."""
     html, pdf = tmp_path / "review.html", tmp_path / "review.pdf"
     scripts = re.compile("<script>.*?</script>", re.DOTALL)
@@ -40,16 +48,37 @@ def test_the_printout_has_every_witness_and_no_empty_page(tmp_path, report, docu
         browser.get(html.as_uri())
         if state == "filtered":
             browser.find_element("name", "text").send_keys("Fax")
-        pdf.write_bytes(base64.b64decode(browser.print_page()))
-    command = [program("pdftotext"), pdf, "-"]
-    text = subprocess.run(command, capture_output=True, encoding="utf-8", check=True).stdout  # noqa: S603
+        text = printed_text(browser, pdf)
     findings, body = document["findings"], text.partition("What was reviewed")[0]
 
     assert "Map of shared keys" in body
     assert min(len(page.split()) for page in text.split("\f")[:-1]) > 15
-    assert text.count("A run that loses data") == sum("witness" in each for each in findings) >= 6
+    assert text.count("executed a run") == sum("witness" in each for each in findings) >= 6
+    assert "Initial state" not in text
     assert [body.count(finding["fingerprint"]) for finding in findings] == [2] * len(findings)
     assert f"Reviewed on 2023-11-14 with clusckpt {metadata.version('clusckpt')}." in text
+
+
+def test_the_printout_can_be_signed(tmp_path):
+    """Each page has its number, and the last one identifies what is approved."""
+    design, html = DESIGN.parents[1] / "record/production.yaml", tmp_path / "review.html"
+    html.write_text(run("review", design, "--format", "html").stdout, "utf-8")
+    with chromium() as browser:
+        browser.get(html.as_uri())
+        text = printed_text(browser, tmp_path / "review.pdf")
+    pages = text.split("\f")[:-1]
+    signed = pages[-1].partition("Approval")[2]
+
+    assert all(f"Page {n} of {len(pages)}" in page for n, page in enumerate(pages, 1))
+    assert "PRD-CL01" in signed
+    assert "can lose data after one node fails" in signed
+    assert hashlib.sha256(design.read_bytes()).hexdigest() in signed
+    assert "signature" in signed
+    assert "Current owner" in text
+    # No part of a key, and no name of a node, is split between lines.
+    assert text.count("SQLServerAgent") == 2
+    assert "CertSvc" in text
+    assert not re.search(r"PRD-?\n|PRDN", text)
 
 
 def test_the_counts_add_up(report, document):

@@ -16,6 +16,7 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.review import (
     Failover,
     FailoverChange,
+    Finding,
     NotKnown,
     ReviewDocument,
     Severity,
@@ -50,24 +51,34 @@ MAX_NAMES: Final = 8
 """The maximum number of names that are listed individually."""
 
 
-def group_notes(review: ReviewDocument, cluster: Cluster | None) -> dict[str, str]:
-    """Return a note for each resource whose group can lose a key, which the resource may use."""
-    resources = cluster.resources if cluster else ()
-    undecided = {root.resource for pair in review.undecided for root in pair.roots}
-    losing = {
+MAY_READ: Final = "Still at risk if they read a key or container that their group can lose"
+READING_MEANS: Final = "A reading is an interpretation of the published checkpointing rules."
+
+_WITHOUT_SETTINGS: Final = frozenset(
+    map(fold, ("Physical Disk", "Storage Pool", "IP Address", "IPv6 Address"))
+)
+"""Resource types that run no application, and so read no application's keys."""
+
+
+def possible_readers(review: ReviewDocument, cluster: Cluster | None) -> list[str]:
+    """Return the resources without a collision whose group can lose a key that they may use."""
+    resources, free = cluster.resources if cluster else (), set(review.free)
+    losing = {root.resource for pair in review.undecided for root in pair.roots} | {
         name for finding in review.findings if finding.conflicts for name in finding.resources
     }
-    problems = {
-        fold(resource.group): problem
-        for problem, names in (("an undecided pair", undecided), ("a finding", losing))
+    groups = {fold(resource.group) for resource in resources if resource.name in losing}
+    return [
+        resource.name
         for resource in resources
-        if resource.name in names
-    }
-    return {
-        resource.name: f"(its group has {problem}, which matters if it reads that key)"
-        for resource in resources
-        if (problem := problems.get(fold(resource.group)))
-    }
+        if resource.name in free
+        and fold(resource.group) in groups
+        and fold(resource.type) not in _WITHOUT_SETTINGS
+    ]
+
+
+def is_about_container(finding: Finding) -> bool:
+    """Return whether the resources of a finding share a key container, not a registry key."""
+    return (finding.conflicts or finding.apart)[0].roots[0].kind == "crypto"
 
 
 def not_known_names(review: ReviewDocument) -> tuple[str, ...]:

@@ -12,6 +12,7 @@ from rich.console import Console, Group, RenderableType
 from clusckpt.design.review.comparison import comparison_sections
 from clusckpt.design.review.descriptions import (
     MAX_NAMES,
+    MAY_READ,
     NEXT_FAILOVER,
     NO_COLLISION,
     NOT_CAPTURED,
@@ -22,18 +23,22 @@ from clusckpt.design.review.descriptions import (
     collection_commands,
     failover_text,
     failovers_by_urgency,
-    group_notes,
+    is_about_container,
     join_names,
     missing_text,
     natural_key,
     next_steps,
     not_known_names,
     one_of,
+    possible_readers,
 )
 from clusckpt.design.review.evidence import alerts
+from clusckpt.design.review.placements import Placements
 from clusckpt.design.review.text_layout import (
+    KEY_PART,
     MAX_LINES,
     MAX_SMALL_REVIEW,
+    KeyTable,
     command_line,
     detailed_findings,
     indented,
@@ -80,7 +85,7 @@ def witness_text(witness: Witness) -> RenderableType:
     """Render a witness as a table, and highlight the last step as the data loss."""
     grid = table("step", "call", "status", "what changed")
     # A fixed width keeps the table from breaking a call in the middle of a word.
-    lengths = [len(word) for step in witness.steps for word in step.call.split()]
+    lengths = [len(word) for step in witness.steps for word in KEY_PART.findall(step.call)]
     width = min(max(lengths, default=0), MAX_CALL_WIDTH)
     # A longer word must break, but not just before its closing quote and parenthesis.
     while any(length > width and length % width in {1, 2} for length in lengths):
@@ -130,15 +135,19 @@ def show_review(console: Console, review: ReviewDocument, cluster: Cluster | Non
 
 
 def review_text(review: ReviewDocument, cluster: Cluster | None = None) -> RenderableType:
-    """Render the whole review. With `cluster`, mark the resources whose group can lose a key."""
+    """Render the whole review. With `cluster`, add what depends on the members of each group."""
     new = [finding for finding in review.findings if finding.accepted is None]
     detailed = detailed_findings(new)
+    separated = any(not finding.conflicts for finding in detailed)
+    placements = Placements(cluster) if cluster and separated else None
     parts: list[RenderableType] = [plain(_headline(review), "bold")]
     parts += section("Errors", review.errors)
     for title, lines in comparison_sections(review):
         parts += section(title, lines)
     for number, finding in enumerate(detailed, 1):
         parts += ["", *_finding(finding, number, review)]
+        if placements and not finding.conflicts:
+            parts += section("Kept apart", placements.sentences(finding.resources), indent=2)
     others = new[len(detailed) :]
     parts += section("More findings", map(_finding_line, others[:MAX_LINES]))
     parts += map(indented, omitted_note(len(others) - MAX_LINES))
@@ -148,9 +157,9 @@ def review_text(review: ReviewDocument, cluster: Cluster | None = None) -> Rende
     parts += _evidence(review)
     parts += _not_known(review)
     parts += _closing_sections(review)
-    notes = group_notes(review, cluster)
-    free = (f"{name} {notes[name]}" if name in notes else name for name in review.free)
-    parts += section(NO_COLLISION, free)
+    readers = possible_readers(review, cluster)
+    remark = [f"{MAY_READ}: {abbreviated_list(readers)}."] if readers else []
+    parts += section(NO_COLLISION, review.free, remark)
     rules = {finding.rule: f'{finding.rule}: "{finding.sentence}"' for finding in new}
     parts += section("Rules", rules.values())
     if is_long(review):
@@ -205,7 +214,8 @@ def _finding_line(finding: Finding) -> str:
 
 def _finding(finding: Finding, number: int, review: ReviewDocument) -> Iterator[RenderableType]:
     subject = _names_or_count(finding.resources, "resource", limit=MAX_NAMES)
-    yield plain(f"Finding {number}: {subject} share a key", STYLES[finding.severity])
+    shared = "key container" if is_about_container(finding) else "key"
+    yield plain(f"Finding {number}: {subject} share a {shared}", STYLES[finding.severity])
     yield indented(plain(f"{SEVERITY_TEXT[finding.severity]} (fingerprint {finding.fingerprint})"))
     yield from (_small_finding if len(finding.resources) <= MAX_NAMES else _large_finding)(finding)
     if finding.repair is not None:
@@ -225,11 +235,9 @@ def _witness_advice(review: ReviewDocument) -> str:
 
 def _small_finding(finding: Finding) -> Iterator[RenderableType]:
     """Render a finding with few resources: the shared keys, and when data is lost."""
-    keys = table("key", "checkpointed by", "common nodes")
+    kind = "container" if is_about_container(finding) else "key"
     rows = tuple(_by_key(finding))
-    for row in visible_items(rows):
-        keys.add_row(*map(plain, row))
-    yield indented(keys)
+    yield indented(KeyTable((kind, "checkpointed by", "common nodes"), visible_items(rows)))
     yield from map(indented, overflow_note(rows))
     yield from section("Data is lost", _loss_conditions(finding), indent=2)
 
@@ -261,7 +269,7 @@ def _loss_conditions(finding: Finding) -> Iterator[str]:
             yield from dict.fromkeys(pair.live for pair in pairs if pair.live)
 
 
-def _by_key(finding: Finding) -> Iterator[tuple[str, str, str]]:
+def _by_key(finding: Finding) -> Iterator[tuple[list[str], ...]]:
     """Yield each contested key with the checkpoints that cover it and their common nodes."""
     keys: dict[str, tuple[dict[str, None], dict[str, None]]] = {}
     for pair in finding.conflicts or finding.apart:
@@ -270,7 +278,7 @@ def _by_key(finding: Finding) -> Iterator[tuple[str, str, str]]:
         nodes |= dict.fromkeys(pair.nodes)
     for key, (holders, nodes) in keys.items():
         met = [node for node in finding.nodes if node in nodes]
-        yield key, "; ".join(sorted(holders, key=natural_key)), abbreviated_list(met) or "none"
+        yield [key], sorted(holders, key=natural_key), [abbreviated_list(met) or "none"]
 
 
 def _holder(root: Root, key: str) -> str:
@@ -291,16 +299,14 @@ def _repair(repair: Repair) -> Iterator[RenderableType]:
         return
     fewest = "fewest changes" if repair.fewest else "not proved minimal"
     yield plain(f"Repair ({fewest}, checked by reviewing the changed design):")
-    changes = table("resource", "before", "after")
+    rows = []
     for change in visible_items(repair.names, MAX_NAMES):
         view = _in_view(change.view)
-        changes.add_row(
-            *map(plain, (change.resource, f'"{change.before}"{view}', f'"{change.after}"{view}'))
-        )
+        rows.append([[change.resource], [f'"{change.before}"{view}'], [f'"{change.after}"{view}']])
     for owners in visible_items(repair.owners, MAX_NAMES):
-        lists = (f"possible owners {', '.join(names)}" for names in (owners.before, owners.after))
-        changes.add_row(*map(plain, (owners.resource, *lists)))
-    yield changes
+        lists = ([f"possible owners {', '.join(names)}"] for names in (owners.before, owners.after))
+        rows.append([[owners.resource], *lists])
+    yield KeyTable(("resource", "before", "after"), rows)
     yield from overflow_note(repair.names or repair.owners, MAX_NAMES)
     yield from section("Impact", repair.costs, indent=2)
     yield from section("Alternatives", repair.choices, indent=2)
@@ -416,9 +422,11 @@ def _evidence(review: ReviewDocument) -> Iterator[RenderableType]:
             )
         if not restore.whole:
             yield indented(plain("Part of the registry export could not be read."))
-        grid = table("key", "value", "current value", "after the restore")
-        for change in visible_items(restore.changes):
-            grid.add_row(*map(plain, (change.key, change.value, change.now, change.then)))
+        changes = visible_items(restore.changes)
+        grid = KeyTable(
+            ("key", "value", "current value", "after the restore"),
+            [([change.key], [change.value], [change.now], [change.then]) for change in changes],
+        )
         yield indented(
             grid if restore.changes else plain("nothing: the export matches the stored copy")
         )

@@ -11,19 +11,22 @@ from typing import Final
 from clusckpt.design.review.comparison import comparison_sections
 from clusckpt.design.review.descriptions import (
     MAX_NAMES,
+    MAY_READ,
     NEXT_FAILOVER,
     NO_COLLISION,
+    READING_MEANS,
     SEVERITY_TEXT,
     change_sentence,
     checkpoint_lines,
     collection_commands,
     failover_text,
     failovers_by_urgency,
-    group_notes,
     missing_text,
+    possible_readers,
 )
 from clusckpt.design.review.formats.record import Record
 from clusckpt.design.review.formats.summary import SYMBOLS, open_findings, summary_of
+from clusckpt.design.review.placements import Placement, Placements
 from clusckpt.design.review.text import PREFERENCE_NOTE, failure_row
 from clusckpt.design.review.text_layout import (
     detailed_findings,
@@ -33,8 +36,10 @@ from clusckpt.design.review.text_layout import (
     visible_items,
 )
 from clusckpt.files.messages import escaped, shortened
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, ReviewDocument
+from clusckpt_spec.readings import READINGS
 
 MAX_CHARACTERS: Final = 60_000
 MAX_CHANGES: Final = 5
@@ -44,9 +49,12 @@ MAX_LISTED: Final = 20
 
 
 def markdown(
-    review: ReviewDocument, cluster: Cluster | None = None, hashes: Mapping[str, str] | None = None
+    review: ReviewDocument,
+    cluster: Cluster | None = None,
+    hashes: Mapping[str, str] | None = None,
+    rules: Rulebook | None = None,
 ) -> str:
-    """Render a review as Markdown.
+    """Render a review as Markdown. With `cluster`, end with the record of what was reviewed.
 
     >>> print(markdown(ReviewDocument("clusckpt-review/1", "C", ("c.yaml",), "mscs-page", 0)))
     # Checkpoint review of `C`
@@ -58,7 +66,7 @@ def markdown(
     if cluster is not None:
         lines += [""] * bool(lines[-1])
         room = MAX_CHARACTERS - len("\n".join(lines))
-        for line in _record(review, cluster, hashes or {}):
+        for line in _record(review, cluster, hashes or {}, rules):
             if (room := room - len(line) - 1) < 0:
                 lines.append("- The rest does not fit in a comment; use `--format html`.")
                 break
@@ -66,14 +74,28 @@ def markdown(
     return "\n".join(lines).rstrip("\n") + "\n"
 
 
-def _record(review: ReviewDocument, cluster: Cluster, hashes: Mapping[str, str]) -> Iterator[str]:
+def _record(
+    review: ReviewDocument, cluster: Cluster, hashes: Mapping[str, str], rules: Rulebook | None
+) -> Iterator[str]:
+    placements = Placements(cluster, replicates=bool(rules and rules.spreads_copies))
     yield from ("## What was reviewed", "")
     yield from (f"- Input {code(file)}, SHA-256 `{digest}`" for file, digest in hashes.items())
-    for row in Record(review).rows(cluster):
+    if reading := rules.reading if rules else READINGS.get(review.reading):
+        yield f"- Reading {code(reading.name)}: {code(reading.summary)} {READING_MEANS}"
+    for row in Record(review).rows(cluster, placements):
         yield (
-            f"- {SYMBOLS[row.results[0].verdict]} {code(row.resource)}: {code(row.checkpoint)}, "
-            f"possible owners {code(row.owners)}: {'; '.join(text for _, text in row.results)}"
+            f"- {SYMBOLS[row.results[0].verdict]} {code(row.resource)} in {code(row.group)}: "
+            f"{code(row.checkpoint)}, can run on {_placement(row.placement)}: "
+            f"{'; '.join(text for _, text in row.results)}"
         )
+    for group, owner, placement in placements.of_groups():
+        yield f"- Group {code(group)}: owner {code(owner)}, can run on {_placement(placement)}"
+
+
+def _placement(placement: Placement) -> str:
+    nodes, limits, copies = placement
+    quoted = Placement(code(nodes), tuple(map(code, limits)), copies and code(copies))
+    return quoted.nodes + quoted.reasons
 
 
 def code(text: str) -> str:
@@ -148,11 +170,12 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
         ),
         checkpoint_lines(review.unreadable),
     )
-    notes, record = group_notes(review, cluster), Record(review)
-    for name in filter(record.warnings, review.free):
-        notes[name] = f"(warning: {'; '.join(record.warnings(name))}) {notes.get(name, '')}".strip()
-    free = (f"{code(name)} {notes[name]}" if name in notes else code(name) for name in review.free)
+    record = Record(review)
+    warnings = ((name, "; ".join(record.warnings(name))) for name in review.free)
+    free = (code(name) + (titles and f" (warning: {titles})") for name, titles in warnings)
     yield from _section(NO_COLLISION, free)
+    if readers := possible_readers(review, cluster):
+        yield from (f"{MAY_READ}: {_names(readers)}.", "")
     if is_long(review):
         yield from (
             "For the complete lists, run:",

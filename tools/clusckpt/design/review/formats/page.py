@@ -8,6 +8,7 @@ A witness includes everything in the two groups, so its diagram is reduced to th
 
 from collections import Counter
 from collections.abc import Iterator, Mapping
+from hashlib import sha256
 from importlib import metadata
 from itertools import islice
 from typing import Final
@@ -15,15 +16,18 @@ from typing import Final
 import msgspec
 
 from clusckpt.design.review.descriptions import (
+    MAY_READ,
     NO_COLLISION,
     NO_COLLISION_MEANS,
     NOT_CAPTURED,
+    READING_MEANS,
     SEVERITY_TEXT,
     collection_commands,
     failover_text,
     failovers_by_urgency,
-    group_notes,
+    is_about_container,
     not_known_names,
+    possible_readers,
 )
 from clusckpt.design.review.evidence import ALERTS
 from clusckpt.design.review.formats.design_map import design_map
@@ -31,6 +35,7 @@ from clusckpt.design.review.formats.record import Record
 from clusckpt.design.review.formats.summary import SYMBOLS, summary_of, without_finding
 from clusckpt.design.review.formats.svg import STYLE as MAP_STYLE
 from clusckpt.design.review.formats.svg import picture_of
+from clusckpt.design.review.placements import Placements
 from clusckpt.design.review.text import PREFERENCE_NOTE, failure_row
 from clusckpt.files.messages import escaped
 from clusckpt.files.trace_file import parse_trace
@@ -105,7 +110,10 @@ MAX_FINDINGS: Final = 500
 """Limit on the findings in the report. It counts the others and names a format that lists them."""
 
 MAX_ROWS: Final = 2_000
-"""Limit on the checkpoints in the list of what was reviewed."""
+"""Limit on the checkpoints, and on the groups, in the record of what was reviewed."""
+
+MAX_SIGNED_INPUTS: Final = 5
+"""Limit on the hashes beside the signature, which must fit on one page. More are combined."""
 
 LIBRARY: Final = "cytoscape-3.35.1.min.js"
 
@@ -125,6 +133,7 @@ def page(
         hashes: the SHA-256 of each input.
     """
     shown, record = review.findings[:MAX_FINDINGS], Record(review)
+    placements = Placements(cluster, replicates=rules.spreads_copies)
     return render_template(
         "review.html.j2",
         folder="design/review/formats",
@@ -135,7 +144,9 @@ def page(
         version=metadata.version("clusckpt"),
         date=report_date(),
         free=without_finding(review),
-        exposed=group_notes(review, cluster),
+        readers=possible_readers(review, cluster),
+        may_read=MAY_READ,
+        is_about_container=is_about_container,
         findings=[(finding, witness_figure(finding, rules)) for finding in shown],
         picture=picture_of(review, cluster),
         map=msgspec.to_builtins(design_map(review, cluster, shown), str_keys=True)
@@ -150,7 +161,12 @@ def page(
         rule=rule,
         hashes=hashes,
         record=record,
-        rows=[*islice(record.rows(cluster), MAX_ROWS + 1)],
+        signed_hashes=_signed_hashes(hashes or {}),
+        reading=rules.reading,
+        reading_means=READING_MEANS,
+        placements=placements,
+        groups=[*islice(placements.of_groups(), MAX_ROWS + 1)],
+        rows=[*islice(record.rows(cluster, placements), MAX_ROWS + 1)],
         max_rows=MAX_ROWS,
         failure_row=lambda failure: map(escaped, failure_row(failure)),
         preference_note=PREFERENCE_NOTE,
@@ -158,6 +174,15 @@ def page(
         failovers=[(move, failover_text(move)) for move in failovers_by_urgency(review)],
         no_collision_means=NO_COLLISION_MEANS,
     )
+
+
+def _signed_hashes(hashes: Mapping[str, str]) -> Mapping[str, str]:
+    """Return the hashes of the inputs, or one hash of them all if there are too many."""
+    if len(hashes) <= MAX_SIGNED_INPUTS:
+        return hashes
+    lines = "".join(f"{digest}\n" for digest in hashes.values())
+    label = f"the {len(hashes)} input hashes, in the order listed, each followed by a line feed"
+    return {label: sha256(lines.encode()).hexdigest()}
 
 
 def _contents(review: ReviewDocument) -> Iterator[tuple[str, str, int | None]]:

@@ -9,7 +9,8 @@ from clusckpt.design.collisions.roots import entries_of
 from clusckpt.design.review.descriptions import SEVERITY_TEXT
 from clusckpt.design.review.document import MAX_CONFLICTS
 from clusckpt.design.review.formats.summary import SYMBOLS, Verdict
-from clusckpt_spec.formats.cluster import Cluster, Resource
+from clusckpt.design.review.placements import Placement, Placements
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import ReviewDocument
 
 
@@ -21,11 +22,12 @@ class Result(NamedTuple):
 
 
 class Row(NamedTuple):
-    """A checkpoint with its results, worst first."""
+    """A checkpoint with the nodes that decide its results, and those results, worst first."""
 
     resource: str
+    group: str
     checkpoint: str
-    owners: str
+    placement: Placement
     results: list[Result]
 
 
@@ -67,10 +69,10 @@ class Record:
         """Return the titles of the warnings about a resource."""
         return [*dict.fromkeys(result.text for _, result in self._warnings.get(resource, ()))]
 
-    def rows(self, cluster: Cluster) -> Iterator[Row]:
+    def rows(self, cluster: Cluster, placements: Placements) -> Iterator[Row]:
         """Yield each checkpoint, and after those of a resource its other warnings."""
         for resource in cluster.resources:
-            name, owners = resource.name, _owners(resource)
+            name, nodes = resource.name, placements.of_resource(resource.name)
             others = warnings = self._warnings.get(name, [])
             for entry in entries_of(resource):
                 key = entry if isinstance(entry, str) else entry.key
@@ -79,17 +81,13 @@ class Record:
                 others = [item for item in others if item not in own]
                 results = {*self._collisions(name, key), *(result for _, result in own)}
                 ranked = sorted(results, key=lambda r: ([*SYMBOLS].index(r.verdict), r.text))
-                yield Row(name, key if "native" in view else f"{key} ({view})", owners, ranked)
-            yield from (Row(name, place, owners, [result]) for place, result in others)
+                shown = key if "native" in view else f"{key} ({view})"
+                yield Row(name, resource.group, shown, nodes, ranked)
+            yield from (
+                Row(name, resource.group, place, nodes, [result]) for place, result in others
+            )
 
     def _collisions(self, resource: str, key: str) -> list[Result]:
         found = self._results.get((resource, key)) or self._results.get((resource, None))
         is_free = resource in self._free or self._is_complete
         return found or [_FREE if is_free else Result("undecided", "not proved")]
-
-
-def _owners(resource: Resource) -> str:
-    if resource.possible_owners is None:
-        return "not known"
-    more = ["perhaps others"] * ("possible_owners" in resource.not_known)
-    return ", ".join((*resource.possible_owners, *more)) or "none"

@@ -9,6 +9,7 @@ from clusckpt.design.review.descriptions import (
     NO_COLLISION,
     SEVERITY_TEXT,
     change_sentence,
+    is_about_container,
     join_names,
     not_known_names,
 )
@@ -166,8 +167,7 @@ def _describe_findings(new: tuple[Finding, ...]) -> str:
 
 def kind_of(finding: Finding) -> str:
     """Return what the resources of a finding share: "registry key" or "key container"."""
-    pair = (*finding.conflicts, *finding.apart)[0]
-    return "registry key" if pair.roots[0].kind == "registry" else "key container"
+    return "key container" if is_about_container(finding) else "registry key"
 
 
 def _repairs(new: tuple[Finding, ...]) -> Iterator[str]:
@@ -180,7 +180,8 @@ def _repairs(new: tuple[Finding, ...]) -> Iterator[str]:
     owners = [name for repair in repairs for name in repair.owners]
     changes = []
     if len(names) == 1:
-        changes.append(f"give {shortened(names[0].resource)} its own {kind_of(new[0])}")
+        kind = "key container" if names[0].kind == "crypto" else "registry key"
+        changes.append(f"give {shortened(names[0].resource)} its own {kind}")
     elif names:
         changes.append(f"rename {len(names)} checkpoints")
     if owners:

@@ -14,6 +14,18 @@
     }
   });
 
+  // A browser breaks a long key inside a word, and a node's name at its hyphen. The hints against
+  // both are added here, so that a search of the file still finds each name.
+  for (const name of document.querySelectorAll("main bdi")) {
+    const parts = name.textContent.split(/(\\|(?<!\S)\w{1,10}-\w{1,8}(?![\w\\-]))/);
+    if (parts.length === 1) continue;
+    name.replaceChildren(...parts.flatMap((part, index) => {
+      if (index % 2 === 0) return [part];
+      if (part === "\\") return [part, document.createElement("wbr")];
+      return [Object.assign(document.createElement("span"), { className: "whole", textContent: part })];
+    }));
+  }
+
   const map = JSON.parse(document.getElementById("map-data").textContent);
   const section = document.getElementById("map");
   if (!section) return;

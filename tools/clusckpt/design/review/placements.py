@@ -1,0 +1,98 @@
+"""Describe the nodes on which a resource can run, and the members of its group that limit them.
+
+A collision is decided by these nodes, not by the resource's own possible owners, so a report that
+showed only the latter would seem to contradict its verdict.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from clusckpt.design.collisions.hosts import (
+    ANYWHERE,
+    Hosts,
+    hosts_of_groups,
+    hosts_of_resources,
+    possible_owners,
+)
+from clusckpt.design.review.descriptions import abbreviated_list
+from clusckpt_model.names import Folded, fold
+from clusckpt_spec.formats.cluster import Cluster
+
+
+class Placement(NamedTuple):
+    """The nodes of a resource or group, and the members that limit them, with their own nodes.
+
+    `copies` has the nodes to which a reading replicates the resource's data, if they differ.
+    """
+
+    nodes: str
+    limits: tuple[str, ...]
+    copies: str = ""
+
+    @property
+    def reasons(self) -> str:
+        """What follows the nodes in a sentence, or an empty string."""
+        limits = f", limited by {'; '.join(self.limits)}" if self.limits else ""
+        return limits + (f"; its copies reach {self.copies}" if self.copies else "")
+
+
+class Placements:
+    """The placements of the resources and groups of a design."""
+
+    def __init__(self, cluster: Cluster, *, replicates: bool = False) -> None:
+        """Index a design, for a reading that replicates copies to possible owners or does not."""
+        self._cluster, self._replicates = cluster, replicates
+        self._nodes = {fold(node): node for node in cluster.nodes}
+        self._resources = {resource.name: resource for resource in cluster.resources}
+        self._hosts, self._group_hosts = hosts_of_resources(cluster), hosts_of_groups(cluster)
+        self._members: dict[Folded, dict[Hosts, list[str]]] = defaultdict(dict)
+        """The members of each group, by their possible owners."""
+        for resource in cluster.resources:
+            members = self._members[fold(resource.group)]
+            members.setdefault(possible_owners(resource), []).append(resource.name)
+
+    def of_resource(self, name: str) -> Placement:
+        """Return where a resource can run, with the members that exclude one of its own nodes."""
+        resource, hosts = self._resources[name], self._hosts[fold(name)]
+        own, group = possible_owners(resource), self._group_hosts[fold(resource.group)]
+        allowed = {node for node in self._nodes if own.may_include(node)}
+        limits = [*self._limits(resource.group, allowed)]
+        if own.known and len(allowed) < len(self._nodes):
+            limits.insert(0, "its own possible owners")
+        nodes = self._text(hosts)
+        if here := [node for node in hosts.at_least if not group.may_include(node)]:
+            nodes += f" ({self._nodes.get(here[0], here[0])} only until its group moves)"
+        copies = self._text(own) if self._replicates and own != hosts else ""
+        return Placement(nodes, tuple(limits), copies)
+
+    def sentences(self, resources: Iterable[str]) -> Iterator[str]:
+        """Yield a sentence on where each of some resources can run."""
+        for name in resources:
+            placement = self.of_resource(name)
+            yield f"{name} can run on {placement.nodes}{placement.reasons}"
+
+    def of_groups(self) -> Iterator[tuple[str, str, Placement]]:
+        """Yield each group with its current owner and the nodes that it can move to."""
+        for group in self._cluster.groups:
+            hosts = self._group_hosts.get(fold(group.name))
+            nodes = self._text(hosts or ANYWHERE.hosts)
+            limits = tuple(self._limits(group.name, set(self._nodes)))
+            yield group.name, group.owner or "not known", Placement(nodes, limits)
+
+    def _limits(self, group: str, allowed: set[Folded]) -> Iterator[str]:
+        """Yield the members of a group that exclude one of some nodes, or may do so."""
+        for owners, names in self._members[fold(group)].items():
+            if not allowed <= owners.at_least:
+                nodes = self._text(owners, "not known", "none")
+                yield f"{abbreviated_list(names)} (possible owners {nodes})"
+
+    def _text(self, hosts: Hosts, unknown: str = "unknown nodes", empty: str = "no node") -> str:
+        """List the certain nodes in the cluster's order, and then the uncertain ones."""
+        certain, uncertain = (
+            ", ".join(name for node, name in self._nodes.items() if node in nodes)
+            for nodes in (hosts.at_least, (hosts.at_most or frozenset()) - hosts.at_least)
+        )
+        if hosts.at_most is None:
+            return f"{certain}, perhaps others" if certain else unknown
+        return ", ".join(filter(None, (certain, uncertain and f"perhaps {uncertain}"))) or empty
