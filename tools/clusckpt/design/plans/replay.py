@@ -53,6 +53,7 @@ def successors(
         StepRefused: the event cannot complete, or can fail, in one of the states.
     """
     after: set[ClusterState] = set()
+    errors: set[str] = set()
     for state in states:
         finished = [
             outcome
@@ -60,10 +61,10 @@ def successors(
             if outcome.status is not Status.ERROR_IO_PENDING
             and not any(entry.state in _PENDING for entry in outcome.state.resources.values())
         ]
-        errors = {outcome.status.name for outcome in finished} - {Status.ERROR_SUCCESS.name}
-        if errors or not finished:
-            raise StepRefused(", ".join(sorted(errors)) or "it cannot complete")
+        errors |= {outcome.status.name for outcome in finished} or {"it cannot complete"}
         after.update(outcome.state for outcome in finished)
+    if errors := errors - {Status.ERROR_SUCCESS.name}:
+        raise StepRefused(", ".join(sorted(errors)))
     return after
 
 

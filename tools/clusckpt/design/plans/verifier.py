@@ -6,6 +6,7 @@ Crashes and failovers during the plan are not explored.
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
+from math import inf
 
 from clusckpt.design.plans.plan import Plan, PlanStep
 from clusckpt.design.plans.replay import (
@@ -107,7 +108,9 @@ def verify(
     goals: Sequence[Goal],
     rules: Rulebook = WINDOWS_OBSERVED_RULES,
 ) -> Failure | None:
-    """Return the first failure of a plan, or None if it is verified from every start state.
+    """Return the earliest failure of a plan, or None if it is verified from every start state.
+
+    The result does not depend on the order of the states, which varies with the hash seed.
 
     Raises:
         ValueError: there is no start state, so nothing would be verified.
@@ -116,10 +119,13 @@ def verify(
     if not states:
         message = "a plan needs at least one start state"
         raise ValueError(message)
-    try:
-        return next((found for state in states if (found := _run(plan, state, goals, rules))), None)
-    except TooManyStates:
-        return Failure(Property.DECIDED, None, "too many states are possible")
+    failures: list[Failure] = []
+    for state in states:
+        try:
+            failures += _failures(plan, state, goals, rules)
+        except TooManyStates:
+            failures.append(Failure(Property.DECIDED, None, "too many states are possible"))
+    return min(failures, key=lambda f: (f.step or inf, f.violated, f.detail), default=None)
 
 
 def good_copies(state: ClusterState, goal: Goal) -> tuple[frozenset[str], frozenset[str]]:
@@ -152,31 +158,40 @@ def _has_good_copy(run: Run, goal: Goal) -> bool:
     return in_files or backed_up or any(good_copies(run.state, goal))
 
 
-def _run(plan: Plan, start: ClusterState, goals: Sequence[Goal], rules: Rulebook) -> Failure | None:
+def _failures(
+    plan: Plan, start: ClusterState, goals: Sequence[Goal], rules: Rulebook
+) -> list[Failure]:
+    """Return all failures of the first step that has any, or else those at the end of the plan."""
     keys = [key_path(k) for goal in goals if isinstance(goal.good, RegistryKey) for k in goal.keys]
     runs = with_captures([Run(start)], keys, rules)
     for number, step in enumerate(plan, 1):
         after: set[Run] = set()
+        failures = []
         for run in runs:
             try:
                 results = _results(run, step, rules)
             except StepRefused as error:
-                return Failure(Property.RUNS, number, f"the step can fail: {error}")
+                failures.append(Failure(Property.RUNS, number, f"the step can fail: {error}"))
+                continue
             # A loss by a capture that was due anyway is not the step's doing.
-            for goal in goals:
-                if _has_good_copy(run, goal) and not all(_has_good_copy(r, goal) for r in results):
-                    return _lost(number, goal)
+            failures += [
+                _lost(number, goal)
+                for goal in goals
+                if _has_good_copy(run, goal) and not _always_has_good_copy(results, goal)
+            ]
             after |= results
+        if failures:
+            return failures
         runs = with_captures(after, keys, rules)
         for goal in goals:
             safe = _always_has_good_copy(after, goal) and _is_stable(start, goal, keys, rules)
             if safe and not _always_has_good_copy(runs, goal):
-                return _lost(number, goal)
+                return [_lost(number, goal)]
     ends = (
         _lost_checkpoint(plan, start, state) or _check_end(start, state, goals, rules)
         for state in {run.state for run in runs}
     )
-    return min(filter(None, ends), key=str, default=None)
+    return [*filter(None, ends)]
 
 
 def _lost_checkpoint(plan: Plan, start: ClusterState, end: ClusterState) -> Failure | None:
