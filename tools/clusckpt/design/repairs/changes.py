@@ -4,11 +4,14 @@ The search is a weighted minimum hitting set problem, which z3 solves exactly. I
 step count, not by time, so that a design gets the same repair on every machine.
 
 A group moves as a unit, so removing a node from one resource removes it from the whole group. A
-repair removes as few nodes as possible and leaves each group two, so that it can still fail over.
+repair removes as few nodes as possible. A group that loses one keeps two to which it can move, so
+that it can still fail over; the possible owners of all its members, such as disks, decide which.
 """
 
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import groupby
+from operator import itemgetter
 from typing import TypeVar
 
 import msgspec
@@ -176,9 +179,7 @@ def narrower_owners(
     costs = {
         removal: OWNER_COST if owners.get(removal[0]) == removal[1] else 1 for removal in candidates
     }
-    removed = cheapest_changes(
-        demands, costs, list(_removal_limits(cluster, conflicts, candidates))
-    )
+    removed = cheapest_changes(demands, costs, list(_removal_limits(hosts, owners, candidates)))
     return None if removed is None else tuple(_narrowed(cluster, conflicts, removed))
 
 
@@ -189,22 +190,16 @@ def too_few_nodes(hosts: Mapping[Folded, Hosts], conflict: Conflict) -> bool:
 
 
 def _removal_limits(
-    cluster: Cluster, conflicts: Iterable[Conflict], candidates: Iterable[RemovedOwner]
+    hosts: Mapping[Folded, Hosts], owners: Mapping[Folded, Folded], ordered: Iterable[RemovedOwner]
 ) -> Iterator[tuple[list[RemovedOwner], int]]:
-    """Yield how many nodes each group can lose, given its hosts and each resource's owners."""
-    affected = {name for conflict in conflicts for name in conflict.resources}
-    lists = [(group, hosts.at_least) for group, hosts in hosts_of_groups(cluster).items()]
-    lists += [
-        (fold(resource.group), frozenset(map(fold, resource.possible_owners or ())))
-        for resource in cluster.resources
-        if resource.name in affected
-    ]
-    for group, nodes in lists:
-        removable = [
-            removal for removal in candidates if removal[0] == group and removal[1] in nodes
-        ]
-        if removable:
-            yield removable, max(len(nodes) - MIN_NODES, 0)
+    """Yield the removals that take a node from each group, and how many of them it can afford."""
+    for group, removals in groupby(ordered, itemgetter(0)):
+        nodes = hosts[group].at_least
+        # A group on a node that one of its members excludes has to move if its lists change.
+        stays = nodes and owners.get(group) in {*nodes, None}
+        can_change = stays or len(nodes) >= MIN_NODES
+        if limited := [removal for removal in removals if removal[1] in nodes or not can_change]:
+            yield limited, max(len(nodes) - MIN_NODES, 0)
 
 
 def _narrowed(

@@ -13,11 +13,17 @@ correction will persist.
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
+from itertools import permutations
 from typing import Final
 
 from clusckpt.design import plans
 from clusckpt.design.collisions import CheckpointedRoot, Conflict
-from clusckpt.design.collisions.hosts import Hosts, hosts_of_groups, owners_of_groups
+from clusckpt.design.collisions.hosts import (
+    Hosts,
+    hosts_of_groups,
+    hosts_of_resources,
+    owners_of_groups,
+)
 from clusckpt.design.collisions.roots import Root, canonical_root, checkpoint_of
 from clusckpt.design.collisions.witness_setup import MARKER_VALUE, marker_of
 from clusckpt.design.plans import OwnerOf, PlanStep, physical_key
@@ -53,8 +59,9 @@ def scopes(conflict: Conflict) -> set[Hashable]:
 class DesignIndex:
     """Lookup tables for a design, built once for all of its repairs."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        """Index the resources of a design."""
+    def __init__(self, cluster: Cluster, conflicts: Sequence[Conflict] = ()) -> None:
+        """Index the resources of a design, and the conflicts of all its findings."""
+        self._conflicts = conflicts
         self.cluster = cluster
         self.owners = owners_of_groups(cluster)
         self.resources = {fold(resource.name): resource for resource in cluster.resources}
@@ -67,6 +74,30 @@ class DesignIndex:
     def hosts(self) -> Mapping[Folded, Hosts]:
         """The nodes to which each group can move."""
         return hosts_of_groups(self.cluster)
+
+    @cached_property
+    def resource_hosts(self) -> Mapping[Folded, Hosts]:
+        """The nodes on which each resource can be online."""
+        return hosts_of_resources(self.cluster)
+
+    @cached_property
+    def rivals(self) -> Mapping[Folded, set[Folded]]:
+        """The groups with which each group has a conflict in any finding."""
+        return _rivals(self._conflicts)
+
+    def kept_hosts(self, narrowed: Iterable[NarrowedOwners]) -> dict[str, list[str]]:
+        """Return the nodes to which each changed group can still move.
+
+        The changed resources of a group lose the same nodes, so any of them gives the result.
+        """
+        return {
+            change.group: [
+                node
+                for node in change.after
+                if self.hosts[fold(change.group)].may_include(fold(node))
+            ]
+            for change in {fold(change.group): change for change in narrowed}.values()
+        }
 
     def dependents(self, name: str) -> list[str]:
         """Return the resources that go offline with a resource, the nearest first."""
@@ -390,31 +421,32 @@ def narrowing_plan(
     yield from _online_checks(doubtful)
 
 
+def _rivals(conflicts: Iterable[Conflict]) -> dict[Folded, set[Folded]]:
+    rivals: dict[Folded, set[Folded]] = {}
+    for conflict in conflicts:
+        for own, other in permutations((conflict.first, conflict.second)):
+            rivals.setdefault(fold(own.group), set()).add(fold(other.group))
+    return rivals
+
+
 def _moves(
     index: DesignIndex, narrowed: Iterable[NarrowedOwners], conflicts: Sequence[Conflict]
 ) -> Iterator[ScopedStep]:
     """Yield the moves, groups with a free node first: joining a rival overwrites its key."""
-    places = placement(index, conflicts)
-    kept: dict[str, list[str]] = {}
-    for change in narrowed:
-        hosts = index.hosts[fold(change.group)].at_least
-        nodes = kept.get(change.group, change.after)
-        kept[change.group] = [n for n in nodes if n in change.after and fold(n) in hosts]
-    rivals: dict[Folded, set[Folded]] = {group: set() for group in places}
-    for conflict in conflicts:
-        first, second = fold(conflict.first.group), fold(conflict.second.group)
-        rivals[first].add(second)
-        rivals[second].add(first)
+    places, kept = placement(index, conflicts), index.kept_hosts(narrowed)
+    rivals = _rivals(conflicts)
 
     def free(group: str) -> list[str]:
         taken = {places[rival] for rival in rivals[fold(group)]}
-        return [node for node in kept[group] if fold(node) not in taken]
+        # The move also restores the group's keys from other findings, which no replay includes.
+        avoided = {index.owners.get(rival) for rival in index.rivals.get(fold(group), ())}
+        nodes = (node for node in kept[group] if fold(node) not in taken)
+        return sorted(nodes, key=lambda node: fold(node) in avoided)
 
     waiting = [
         group
         for group, nodes in kept.items()
-        if nodes
-        and (fold(group) not in index.owners or places[fold(group)] not in map(fold, nodes))
+        if fold(group) not in index.owners or places[fold(group)] not in map(fold, nodes)
     ]
     while waiting:
         # If no group has a free node, the replay rejects the plan.

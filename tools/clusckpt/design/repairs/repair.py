@@ -8,12 +8,7 @@ from typing import Final
 import msgspec
 
 from clusckpt.design.collisions import Analysis, Cause, ModelBug, find_conflicts
-from clusckpt.design.collisions.hosts import (
-    Hosts,
-    dependency_closures,
-    hosts_of_groups,
-    owners_of_groups,
-)
+from clusckpt.design.collisions.hosts import Hosts, dependency_closures, hosts_of_groups
 from clusckpt.design.plans import Plan
 from clusckpt.design.repairs.alternatives import choices, names_or_count, one_checkpoint
 from clusckpt.design.repairs.changes import (
@@ -94,15 +89,16 @@ def repair_design(
     )
     if not analysis.causes:
         return ()
-    repairs = _with_plans(cluster, analysis.causes, first(cluster, analysis.causes))
+    design = DesignIndex(cluster, analysis.conflicts)
+    repairs = _with_plans(design, analysis.causes, first(cluster, analysis.causes))
     by_owners = (
         list(repairs)
         if strategy is RepairStrategy.OWNERS
-        else _owners_as_alternative(cluster, analysis, repairs)
+        else _owners_as_alternative(design, analysis, repairs)
     )
     refused = [index for index, repair in enumerate(repairs) if repair.refusal]
     causes = [analysis.causes[index] for index in refused]
-    others = _with_plans(cluster, causes, second(cluster, causes)) if causes else []
+    others = _with_plans(design, causes, second(cluster, causes)) if causes else []
     for index, other in zip(refused, others, strict=True):
         refusal = f"{repairs[index].refusal}; {other.refusal}" if other.refusal else ""
         instead = () if other.renamed else choices(analysis.causes[index], parted=not refusal)
@@ -117,13 +113,13 @@ def repair_design(
 
 
 def _owners_as_alternative(
-    cluster: Cluster, analysis: Analysis, repairs: Iterable[Repair]
+    design: DesignIndex, analysis: Analysis, repairs: Iterable[Repair]
 ) -> Sequence[Repair | None]:
     """Return what the strategy `OWNERS` gives for each cause, or None if it is not tried."""
     removals = sum(len(conflict.nodes) for conflict in analysis.conflicts)
     if removals > MAX_REMOVALS_TRIED or not any(repair.renamed for repair in repairs):
         return [None] * len(analysis.causes)
-    return _with_plans(cluster, analysis.causes, _by_owners(cluster, analysis.causes))
+    return _with_plans(design, analysis.causes, _by_owners(design.cluster, analysis.causes))
 
 
 def repaired_cluster(cluster: Cluster, repairs: Iterable[Repair]) -> Cluster:
@@ -137,19 +133,18 @@ def repaired_cluster(cluster: Cluster, repairs: Iterable[Repair]) -> Cluster:
 
 
 def _with_plans(
-    cluster: Cluster, causes: Sequence[Cause], repairs: Sequence[Repair]
+    design: DesignIndex, causes: Sequence[Cause], repairs: Sequence[Repair]
 ) -> list[Repair]:
     """Attach a plan to each repair, or reject the repair if the replay of its plan fails."""
-    design_index = DesignIndex(cluster)
 
     def planned(cause: Cause, repair: Repair) -> Repair:
         if repair.refusal:
             return repair
         if repair.renamed:
-            steps = list(renaming_plan(design_index, repair.renamed, cause.conflicts))
+            steps = list(renaming_plan(design, repair.renamed, cause.conflicts))
         else:
-            steps = list(narrowing_plan(design_index, repair.narrowed, cause.conflicts))
-        if violated := violation(design_index, steps, cause.conflicts, repair.renamed):
+            steps = list(narrowing_plan(design, repair.narrowed, cause.conflicts))
+        if violated := violation(design, steps, cause.conflicts, repair.renamed):
             what = "new names" if repair.renamed else "restricted possible owners"
             return Repair(refusal=f"with {what}, replay on the model does not show that {violated}")
         return replace(repair, plan=tuple(step for _, step in steps))
@@ -202,7 +197,10 @@ def _separate(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
     separated, narrowed = causes, _narrowed(cluster, causes)
     if narrowed is None:
         separated, narrowed = [], ()
-        for cause in causes if 1 < len(causes) <= MAX_CAUSES_TRIED else ():
+        tried = causes if 1 < len(causes) <= MAX_CAUSES_TRIED else []
+        # Causes that new names cannot repair get the nodes first, because they have no fallback.
+        with_names = zip(tried, _by_names(cluster, tried), strict=True)
+        for cause, _ in sorted(with_names, key=lambda pair: not pair[1].refusal):
             more = _narrowed(cluster, [*separated, cause])
             if more is not None:
                 separated, narrowed = [*separated, cause], more
@@ -281,11 +279,12 @@ def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
             if refusal
             else "To restrict possible owners instead, use --repair owners."
         )
-    owners = owners_of_groups(cluster) if repair.narrowed else {}
-    for group, remaining in {change.group: change.after for change in repair.narrowed}.items():
-        if (owner := owners.get(fold(group))) and owner not in map(fold, remaining):
-            yield f"{group} must move first, and is offline during the move."
-        yield f"{group} has fewer nodes to fail over to: {names_or_count(remaining, 'nodes')}."
+    if repair.narrowed:
+        index = DesignIndex(cluster)
+        for group, kept in index.kept_hosts(repair.narrowed).items():
+            if (owner := index.owners.get(fold(group))) and owner not in map(fold, kept):
+                yield f"{group} must move first, and is offline during the move."
+            yield f"{group} has fewer nodes to fail over to: {names_or_count(kept, 'nodes')}."
 
 
 def _describe_downtime(cluster: Cluster, offline: dict[Folded, str]) -> str:

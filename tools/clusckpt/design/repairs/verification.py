@@ -1,7 +1,8 @@
 """Verify the plan of a repair by replay on the reference model, one conflict at a time.
 
 Each replay has the two resources of a conflict, their two roots, their dependents, and the plan
-steps that act on these. All resources start online. After the plan, the replay tries to make the
+steps that act on these. A replay of new possible owners also has the limits that the other members
+of each group impose. The resources start online. After the plan, the replay tries to make the
 two collide again. Conflicts that differ only in names are replayed once.
 
 Manual steps are assumed to be done correctly: a check of the data writes the correct data.
@@ -55,6 +56,8 @@ from clusckpt_spec.formats.values import WrittenTree
 _NODES: Final = ("N1", "N2")
 """The nodes on which renames are verified. A rename must work wherever the groups can go."""
 
+_ADDED: Final = "\0"
+"""The prefix of a node or resource that a replay adds, so that it has no name from the design."""
 
 MAX_DEPENDENTS: Final = 8
 """Limit on the dependents of a resource that are replayed, nearest first.
@@ -149,15 +152,25 @@ def _on_own_nodes(
     places: Mapping[Folded, Folded],
 ) -> Cluster:
     """Return a cluster with the current owners, the move targets and up to two shared nodes."""
-    owners = {data.entry.group: places[fold(data.entry.group)] for data in pair}
+    owners = {}
+    for data in pair:
+        group, place = data.entry.group, places[fold(data.entry.group)]
+        # A resource that cannot run on its group's node writes nothing there. It starts on a node
+        # of its own, because the replay needs its data.
+        can_run = place in index.resource_hosts[fold(data.entry.resource)].at_least
+        owners[group] = place if can_run else _ADDED + group
     moves = (step.action for step in plan if isinstance(step.action, events.MoveClusterGroup))
     targets = (fold(move.node) for move in moves if move.node)
     nodes = tuple(dict.fromkeys((*owners.values(), *targets, *map(fold, conflict.nodes[:2]))))
-    resources = []
-    for resource in _resources(index, pair):
-        hosts = index.hosts[fold(resource.group)].at_least | {places[fold(resource.group)]}
-        possible = tuple(node for node in nodes if node in hosts)
-        resources.append(structs.replace(resource, possible_owners=possible))
+    resources = [
+        structs.replace(resource, possible_owners=nodes) for resource in _resources(index, pair)
+    ]
+    for group in owners:
+        # One member carries the present limits of the group, such as those of its disks. They must
+        # still apply after the plan replaces the list of the other member.
+        hosts = tuple(node for node in nodes if node in index.hosts[fold(group)].at_least)
+        if hosts != nodes:
+            resources.append(Resource(_ADDED + group, group, possible_owners=hosts))
     groups = tuple(starmap(Group, owners.items()))
     return Cluster(CLUSTER_FORMAT, nodes, groups, (*resources,), platform=index.cluster.platform)
 
@@ -245,8 +258,8 @@ def _start_states(cluster: Cluster, first: ResourceData, last: ResourceData) -> 
         if key[0] == fold(last.entry.resource):
             copies = copies.insert(key, copy)
     states = {replace(start, copies=copies) for start in (state, other)}
-    names = (first.entry.resource, last.entry.resource, *(r.name for r in cluster.resources))
-    for name in dict.fromkeys(names):
+    members = (r.name for r in cluster.resources if not r.name.startswith(_ADDED))
+    for name in dict.fromkeys((first.entry.resource, last.entry.resource, *members)):
         states = successors(states, events.OnlineClusterResource(name))
     return successors(states, events.CaptureDelayPasses())
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from itertools import groupby
 from typing import Final
 
-from clusckpt.design.collisions.hosts import hosts_of_groups
+from clusckpt.design.collisions.hosts import hosts_of_groups, possible_owners
 from clusckpt.design.plans import physical_key
 from clusckpt.design.repairs import NarrowedOwners, RenamedRoot
 from clusckpt.design.repairs.changes import changed_cluster
@@ -120,8 +120,9 @@ class ScriptPlans:
         keep = {
             change.resource: change.before if undo else change.after for change in work.narrowed
         }
-        names = dict.fromkeys([*(change.resource for change in work.renamed), *keep])
         hosts = self._hosts[fold(group.name)].at_least if keep and not undo else frozenset()
+        limiting = self._limiting_members(group, keep) if hosts else ()
+        names = dict.fromkeys([*(change.resource for change in work.renamed), *keep, *limiting])
         nodes = [node for node in self._cluster.nodes if fold(node) in hosts]
         steps = self._undo_steps(work, keep) if undo else _with_move(work.steps, nodes)
         identity = repr((group.name, work.renamed, work.narrowed)).encode()
@@ -138,6 +139,16 @@ class ScriptPlans:
             "Steps": Calls([*_calls(steps)]),
             "Checks": [] if undo else work.checks,
         }
+
+    def _limiting_members(self, group: Group, keep: Mapping[str, Sequence[str]]) -> list[str]:
+        """Return the members that exclude a node in a new list. The repair relies on them."""
+        listed = {fold(node) for nodes in keep.values() for node in nodes}
+        return [
+            member.name
+            for member in self._cluster.resources
+            if fold(member.group) == fold(group.name)
+            and not all(map(possible_owners(member).may_include, listed))
+        ]
 
     def _keys(self, change: RenamedRoot) -> tuple[str, str]:
         if change.kind is CheckpointKind.CRYPTO:
