@@ -7,6 +7,7 @@ An answer that is undone may already have been used. The caller therefore restar
 earlier answers are replayed without prompting.
 """
 
+import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import IO, Final, NoReturn
@@ -36,8 +37,9 @@ _REWORDED: Final = {
     "its keys? As a list": "which keys are listed? Enter a JSON list",
     "with a program of yours": "from your own program",
     "others could go as well": "the cmdlet could remove other checkpoints",
+    "Where-Object Name -EQ ": "Where-Object Name -eq ",
 }
-"""Phrases in the questions of version 0.2.0, and their current wording.
+"""Phrases in the questions of earlier versions, and their current wording.
 
 Session files store the text of each question, so rewording a question needs an entry here.
 """
@@ -227,7 +229,11 @@ def _reworded(question: str) -> str:
     """Return a question from an older session file in its current wording."""
     for old, new in _REWORDED.items():
         question = question.replace(old, new)
-    return question
+    return re.sub(
+        r"Remove-ClusterCheckpoint (-ResourceName .+?) -CheckpointName (.+?) -Force",
+        r"Get-ClusterCheckpoint \1 | Where-Object Name -eq \2 | Remove-ClusterCheckpoint -Force",
+        question,
+    )
 
 
 def _load_session(session: Path | None) -> Iterator[SavedAnswer]:
