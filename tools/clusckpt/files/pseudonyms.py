@@ -360,7 +360,8 @@ class Pseudonyms:
     def _group(self, name: str) -> str:
         if name.startswith(UNKNOWN_GROUP):
             return UNKNOWN_GROUP + self.of("groups", name)
-        return self.of("groups", name)
+        # Every cluster has this group, and a failover treats it differently.
+        return name if fold(name) == fold("Cluster Group") else self.of("groups", name)
 
 
 _PATTERNS: Final[Mapping[str, str]] = {
