@@ -150,13 +150,13 @@ def test_reg_query_without_command_is_assumed_complete(tmp_path):
     assert "could not be read completely" not in text
 
 
-@pytest.mark.parametrize(("resource", "status"), [("Stock ", 3), ("Ledger", 0)])
-def test_a_truncated_key_is_covered_only_by_a_list_that_has_it(tmp_path, resource, status):
-    """The design lists this key for Ledger, and no key for Stock."""
+@pytest.mark.parametrize("resource", ["Stock ", "Ledger"])
+def test_a_design_does_not_cover_a_truncated_key(tmp_path, resource):
+    """The design lists a key with this start for Ledger, but the cluster may have another."""
     paste = tmp_path / "paste.txt"
     paste.write_text(f"Resource Name\n-------- ----\n{resource}   SOFTWARE\\Birch\\Le...\n")
 
-    assert run("review", BIRCH, paste).returncode == status
+    assert run("review", BIRCH, paste).returncode == 3
 
 
 def test_registry_output_that_matches_nothing_is_read_but_not_used():

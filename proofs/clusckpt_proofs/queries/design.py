@@ -16,11 +16,11 @@ from clusckpt.design.collisions.hosts import (
     hosts_of_resources,
     possible_owners,
 )
-from clusckpt.design.collisions.links import follow_links, with_links_resolved
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import did_you_mean, quoted
+from clusckpt.files.registry_links import follow_links, with_links_resolved
 from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, join_path, parse_path
 from clusckpt_proofs.queries.bounded import MAX_SIZE

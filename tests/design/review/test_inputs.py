@@ -93,11 +93,12 @@ def test_truncated_rows_in_published_tables_are_reported() -> None:
     assert given.cluster.resources[0].registry_checkpoints == (
         RegistryCheckpoint(r"software\clusname"),
     )
-    assert given.cluster.resources[0].crypto_checkpoints == ()
+    assert given.cluster.resources[0].crypto_checkpoints == (
+        r"1\Microsoft Base Cryptographic Provider v1.0\Crypto",  # from its command
+    )
     assert [(one.line, one.reason) for one in given.unreadable] == [
         (5, 'the Name is truncated: "Microsoft Enhanced Cryptog..."' + WHOLE),
         (11, 'the Name is truncated: "Microsoft Enhanced Cryptog..."' + WHOLE),
-        (21, 'the Name is truncated: "Microsoft Base Cryptograph..."' + WHOLE),
     ]
 
 

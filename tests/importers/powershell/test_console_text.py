@@ -59,6 +59,7 @@ def test_microsoft_example_is_read_except_truncated_rows() -> None:
         ResourceFacts(
             "Cluster Name",
             registry_checkpoints=(RegistryCheckpoint(r"software\clusname"),),
+            crypto_checkpoints=(r"1\Microsoft Base Cryptographic Provider v1.0\Crypto",),
             views_known=False,
             whole=REGISTRY_ONLY,
         ),
@@ -67,7 +68,6 @@ def test_microsoft_example_is_read_except_truncated_rows() -> None:
     assert [(entry.line, entry.reason) for entry in facts.unread] == [
         (5, 'the Name is truncated: "Microsoft Enhanced Cryptog..."' + WHOLE),
         (11, 'the Name is truncated: "Microsoft Enhanced Cryptog..."' + WHOLE),
-        (21, 'the Name is truncated: "Microsoft Base Cryptograph..."' + WHOLE),
     ]
 
 
@@ -78,7 +78,6 @@ def test_unicode_ellipsis_marks_truncation() -> None:
     assert [line for line, _ in unread(published.replace("...", "\N{HORIZONTAL ELLIPSIS}  "))] == [
         5,
         11,
-        21,
     ]
 
 

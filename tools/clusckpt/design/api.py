@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from clusckpt.design import collisions
-from clusckpt.design.collisions.links import with_links_resolved
 from clusckpt.design.repairs import RepairStrategy
 from clusckpt.design.review import ReviewOptions, document_of, read_design, review_design
 from clusckpt.design.review.inputs import ReviewInput, design_of
@@ -18,6 +17,7 @@ from clusckpt.files.conversion import plain, to_struct
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import format_value
+from clusckpt.files.registry_links import with_links_resolved
 from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.importers.native_formats import facts_of_cluster
 from clusckpt.oracle.api import named_reading, require_iterable

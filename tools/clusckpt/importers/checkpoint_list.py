@@ -1,18 +1,22 @@
 """The checkpoint list of one resource, built from a file that does not show registry views."""
 
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 
+from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.key_checks import crypto_fault
 from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import NO_KINDS, Action, Change, Kinds, ResourceFacts
 from clusckpt.importers.reader import reject_fault
-from clusckpt_model.names import Folded, fold
+from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 Checkpoint = RegistryCheckpoint | str
 r"""A registry checkpoint, or a crypto checkpoint as the string `Type\Name\Key`."""
+
+_ELLIPSIS = re.compile(r"\.{3}|\N{HORIZONTAL ELLIPSIS}")
 
 
 def parse_checkpoint(written: str, kind: CheckpointKind) -> Checkpoint:
@@ -91,6 +95,28 @@ def resources_after(changes: Iterable[Change]) -> tuple[ResourceFacts, ...]:
 def is_same(first: Checkpoint, second: Checkpoint) -> bool:
     """Return whether two checkpoints have the same name, whatever their views."""
     return _identity(first) == _identity(second)
+
+
+def could_show(cells: Iterable[str], resource: str, checkpoint: Checkpoint) -> bool:
+    r"""Return whether each cell of a damaged row is a part of a checkpoint, or is cut from one.
+
+    >>> could_show(["Ma...", "Acme Prov...", "Seal"], "Mail", r"1\Acme Provider\Seal")
+    True
+    >>> could_show(["Ma...", "Acme Prov...", "Seal"], "Mail", r"1\Acme Provider\Sealant")
+    False
+    """
+    name = checkpoint if isinstance(checkpoint, str) else checkpoint.key
+    # In a row that is out of line, one space may be all that follows the resource.
+    parts = [resource, name, f"{resource} {name}"]
+    parts += name.split(SEPARATOR, 2) if isinstance(checkpoint, str) else ()
+    pieces = (_ELLIPSIS.split(fold(without_hive(cell))) for cell in cells)
+    return all(
+        any(
+            part.startswith(start) and part.endswith(rest[-1]) if rest else part == start
+            for part in map(fold, parts)
+        )
+        for start, *rest in pieces
+    )
 
 
 def _identity(checkpoint: Checkpoint) -> tuple[type, Folded]:

@@ -110,10 +110,11 @@ def _read_with(reader: Reader, contents: FileContents, readers: tuple[Reader, ..
             return script
         if _suffix(contents) in _GUIDES and mentions_checkpoint(contents.text):
             return _report_mentions(contents, readers)
+        unread = refusal.unread or (Unread(refusal.line, "", refusal.description),)
         if reader is not powershell.PRINTED or not names_checkpoint_subject(contents.text):
+            refusal.unread = unread if "get-cluster" in contents.text.lower() else refusal.unread
             raise
         # A damaged paste must not end the review of the other files.
-        unread = refusal.unread or (Unread(refusal.line, "", refusal.description),)
         facts = Facts(unread=tuple(replace(part, decides=True, kinds=NO_KINDS) for part in unread))
     if reader is SCRIPT or (reader is CLUSTER_EXE and not contents.has_prompt):
         facts = with_notes(facts, contents, is_batch=reader is CLUSTER_EXE)

@@ -32,8 +32,9 @@ class Unread:
 
     `decides` is true if the part blocks a clean verdict; it is false if the part cannot affect
     whether checkpoints collide. If the part may list checkpoints, `kinds` holds their possible
-    kinds and `resource` their resource (empty if unknown). A complete list of those checkpoints
-    from elsewhere then makes up for it. For a command, `effect` is what it can change.
+    kinds and `resource` their resource (empty if unknown). A complete list that the cluster
+    gave elsewhere then makes up for it, if it has a checkpoint that fits the `cells` of the row.
+    `effect` is what a command can change, or what a row would have shown.
     """
 
     line: int | None
@@ -44,6 +45,7 @@ class Unread:
     kinds: Kinds = field(default=NO_KINDS, compare=False)
     effect: Effect = field(default=Effect.CHECKPOINTS, compare=False)
     next_step: str = field(default="", compare=False)
+    cells: tuple[str, ...] = field(default=(), compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -279,6 +281,7 @@ class Facts:
     each word that was read as Windows-1252.
 
     `changes` are those of a script, in order. If there are any, `resources` only summarizes them.
+    `is_design` is true if the file says what someone believes, and not what the cluster reported.
     """
 
     cluster: str = ""
@@ -299,3 +302,4 @@ class Facts:
     changes: tuple[Change, ...] = field(default=(), compare=False)
     script: ScriptNotes | None = field(default=None, compare=False)
     guessed_words: tuple[tuple[bytes, int], ...] = field(default=(), compare=False)
+    is_design: bool = field(default=False, compare=False)

@@ -1,11 +1,9 @@
 """Registry links in the analysis of a design. `clusckpt.files.registry_links` defines them."""
 
-from clusckpt.files.registry_links import class_keys, follow_links, spelled_as, with_links_resolved
+from clusckpt.files.registry_links import class_keys, spelled_as
 from clusckpt_model.names import parse_path
 from clusckpt_model.registry import canonical
 from clusckpt_spec.formats.cluster import Cluster
-
-__all__ = ["as_listed", "follow_links", "with_links_resolved"]
 
 
 def as_listed(key: str, cluster: Cluster) -> str:

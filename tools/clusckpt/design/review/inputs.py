@@ -14,13 +14,13 @@ from msgspec.structs import replace
 
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.collisions.corrections import PossibleCollision, possible_collisions
-from clusckpt.design.collisions.links import with_links_resolved
 from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.review.changes import Uncounted
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed, quoted
+from clusckpt.files.registry_links import with_links_resolved
 from clusckpt.files.source_text import opened
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.code_pages import with_misread_names
@@ -28,6 +28,7 @@ from clusckpt.importers.detection import read_facts
 from clusckpt.importers.facts import ALL_KINDS, ExportedKey, Facts, NodeRegistry, Unread
 from clusckpt.importers.hives.pending_restores import change_rows, predict_restores
 from clusckpt.importers.node_registries import exported_registries
+from clusckpt.importers.reader import NoUsableData
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Overwritten, Restore
@@ -109,16 +110,19 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
     files: dict[str, Facts] = {}
     refused: list[UnusableInput] = []
     for path in map(Path, paths):
-        if not path.is_dir():
-            files[str(path)] = read_facts(path)
-            continue
-        contents = sorted(file for file in path.rglob("*") if file.is_file())
+        is_folder = path.is_dir()
+        contents = (
+            sorted(file for file in path.rglob("*") if file.is_file()) if is_folder else [path]
+        )
         if not contents:
             raise empty_folder(str(path), "check the folder name")
         for file in contents:
             try:
                 files[str(file)] = read_facts(file)
             except UnusableInput as error:
+                # Output that is cut beyond use must not hide the findings in the other files.
+                if not (is_folder or (isinstance(error, NoUsableData) and error.unread)):
+                    raise
                 refused.append(error)
     hashes = {path: _sha256(path) for path in files}
     return dataclasses.replace(design_of(files, refused), hashes=hashes)

@@ -4,19 +4,17 @@ Missing information is never invented. A resource without a known group gets a p
 Possible owners that no file gives stay unknown, and so does any list that no file gives in full.
 """
 
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
-from functools import cached_property
 from itertools import groupby
 
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
-from clusckpt.design.collisions.links import with_links_resolved
 from clusckpt.design.review.changes import ChangeApplier, Uncounted
+from clusckpt.design.review.damaged_rows import ClusterOutput
 from clusckpt.design.review.partial_objects import PartialGroup, PartialObject, PartialResource
-from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.messages import quoted
+from clusckpt.files.registry_links import with_links_resolved
 from clusckpt.importers.effects import Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
@@ -29,7 +27,6 @@ from clusckpt.importers.facts import (
     Unread,
 )
 from clusckpt.importers.powershell.columns import LIST_OWNERS
-from clusckpt.importers.powershell.outputs import text_before_key
 from clusckpt.importers.reader import SCRIPT_SUFFIXES
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
@@ -51,12 +48,6 @@ WHOSE = (
 
 ListedKey = tuple[Folded, Folded]
 """A resource and one of its keys that is listed without a registry view (A12)."""
-
-_KEY_FRAGMENT = re.compile(r"(?<![\w:\\-])([\w:-]*+\\[\w\\-]*+)(  )?")
-"""A part of a path, up to a space, a dot or a quote, and the end of its cell if that follows."""
-_TRUNCATED_CELL = re.compile(
-    r"(?:^|  |\|)((?:(?!  )[^|\\]){1,260}?)(?:\.{3}|\N{HORIZONTAL ELLIPSIS})"
-)
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,13 +97,12 @@ class DesignMerger:
             self._add(path, replace(facts, resources=()) if facts.changes else facts)
         if "name" in self.cluster.disputed:
             self.whole = NO_KINDS  # all that one cluster has says nothing of another
-        self._files = files
+        self._files, self._output = files, ClusterOutput(all_facts)
         self._edits_checkpoints = any(c.checkpoint or c.kinds for f in all_facts for c in f.changes)
         self.unreadable[:0] = [
             entry
             for path, facts in files.items()
-            for part in facts.unread
-            if not self._is_covered_elsewhere(part)
+            for part in self._output.open_parts(facts)
             for entry in self._unless_accepted(path, part)
         ]
         self.every_resource = any(self._has_every_resource(facts) for facts in all_facts)
@@ -245,32 +235,6 @@ class DesignMerger:
         self.unreadable += (Unreadable(path, None, "", dispute) for dispute in known.disputes)
         known.disputes.clear()
 
-    def _is_covered_elsewhere(self, unread: Unread) -> bool:
-        """Return whether other complete lists cover the checkpoints that could not be read.
-
-        A list does not cover a damaged line that contradicts it, by showing part of another key or
-        of another resource name.
-        """
-        resource = self.resources.get(fold(unread.resource))
-        whole = self.whole | (resource.whole if resource else NO_KINDS)
-        if not unread.kinds or not unread.kinds <= whole:
-            return False
-        found = _KEY_FRAGMENT.findall(f"{unread.text}  ")
-        fragments = [fold(without_hive(word)) + "\n" * bool(end) for word, end in found]
-        names = [fold(resource.name)] if resource else self._listed_texts
-        return any(
-            all(fragment in self._listed_texts[name] for fragment in fragments)
-            and (resource or _could_be_row_of(unread.text, name))
-            for name in names
-        )
-
-    @cached_property
-    def _listed_texts(self) -> dict[Folded, str]:
-        return {
-            name: fold("\n".join([*(key.key for key in listed.keys()), *listed.containers(), ""]))  # noqa: SIM118 - not a dict
-            for name, listed in self.resources.items()
-        }
-
     def _has_every_resource(self, facts: Facts) -> bool:
         """Return whether a file claims to list all resources and no other file names more."""
         named = {
@@ -311,15 +275,26 @@ class DesignMerger:
             only_groups = names
         for owner_list in owners:
             name = fold(owner_list.name)
-            if owner_list.unclear:
-                self.unclear_owners[name] = path, owner_list.unclear
+            if owner_list.unclear or not (name in only_resources or name in only_groups):
+                self.unclear_owners[name] = path, (reason := owner_list.unclear or WHOSE)
+                if name not in only_groups and self._may_widen_design(owner_list):
+                    self.unreadable.append(
+                        Unreadable(path, None, owner_list.name, reason, moves=True)
+                    )
             elif name in only_resources:
                 self.resources[name].learn("possible owners", owner_list.nodes)
-            elif name in only_groups:
+            else:
                 group = self.groups.setdefault(name, PartialGroup(owner_list.name))
                 group.learn("preferred owners", owner_list.nodes)
-            else:
-                self.unclear_owners[name] = path, WHOSE
+
+    def _may_widen_design(self, row: OwnerList) -> bool:
+        """Return whether a row that is not used may show an owner that a design leaves out."""
+        resource = self.resources.get(fold(row.name))
+        designed = (
+            resource and self._output.relies_on_design and resource.get_list("possible owners")
+        )
+        nodes = self.cluster.get_list("nodes") if row.unclear else row.nodes
+        return bool(designed and {*map(fold, nodes or ())} - {*map(fold, designed)})
 
     def _resource(self, resource: PartialResource) -> Resource:
         return Resource(
@@ -421,13 +396,6 @@ class DesignMerger:
 
 def _only_resource(part: Unread) -> str:
     return part.resource if part.kinds else ""
-
-
-def _could_be_row_of(text: str, name: Folded) -> bool:
-    """Return whether a damaged row shows a resource name, or the start of it before an ellipsis."""
-    starts = (fold(cell.strip()) for cell in _TRUNCATED_CELL.findall(text))
-    cells = (*re.split(r"  |\|", text), text_before_key(text))
-    return name in (fold(cell.strip()) for cell in cells) or any(map(name.startswith, starts))
 
 
 def _group(group: PartialGroup) -> Group:

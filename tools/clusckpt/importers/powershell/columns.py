@@ -155,8 +155,11 @@ def cell_value(cell: str) -> str | LostValue:
         if written.endswith("}")
         else f"with {PRINT_IN_FULL}"
     )
-    return LostValue(f"is truncated: {quoted(written)}; print it {again}")
+    return LostValue(f"is truncated: {quoted(written)}; print it {again}", written)
 
+
+_CONSOLE_WIDTHS: Final = (79, 80, 119, 120)
+"""The default widths of a console, with and without the column that PowerShell leaves free."""
 
 COLUMN_LIMIT = 100
 """The maximum number of columns in a table. The cmdlets print four."""
@@ -222,6 +225,11 @@ class Columns:
             _runs_over(line, starts) or any(shifted),
             "the columns do not line up with the dashed line",
         )
+        # Windows PowerShell shortens the last column to fit, and has no room for "..." in three
+        # characters. Of the names that are read, only Key is that short.
+        is_full = len(line.rstrip()) == len(line) == self.ends[-1]
+        if is_full and self.names[-1] == "key" and len(line) in _CONSOLE_WIDTHS:
+            cut["key"] += "..."
         return {name: cell.strip(" ") for name, cell in cut.items()}
 
     def unclear_row(self, number: int, line: str, reason: str) -> CmdletObject:

@@ -16,6 +16,7 @@ from clusckpt.importers.effects import named_effects
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT, is_structured, strip_colours
 from clusckpt.importers.powershell.columns import (
+    PRINT_IN_FULL,
     Columns,
     is_dashed,
 )
@@ -76,6 +77,12 @@ _TRIMMED = re.compile(
     r"^[ |]*+Resource[ |]++Name(?:[ |]++Type)?(?:[ |]++Key)?[ |\r]*+\n\s*+\S",
     re.MULTILINE | re.IGNORECASE,
 )
+_CUT_HEADER = re.compile(
+    r"^(?:Resource(?: ++N\w{0,3}(?: ++T\w{0,3}(?: ++Ke?)?)?)?|ClusterObject(?: ++O\w{0,8})?)"
+    r"[ \r]*+\n *+(?:-|[a-z]{1,9}[ \r]*+$)",
+    re.MULTILINE,
+)
+"""A header whose last columns did not fit, above its dashes or the rest of a wrapped name."""
 _PROPERTIES = re.compile(
     r"\| *+(?:select(?:-object)?|format-\w++|f[lt]) [\w ,*-]*+(?=\||$)", re.IGNORECASE
 )
@@ -98,6 +105,7 @@ def _recognises(contents: FileContents) -> bool:
     return not is_structured(text) and bool(
         has_table_or_list(text)
         or _TRIMMED.search(text)
+        or _CUT_HEADER.search(text)
         or _has_only_rows(text)
         or _shows_change(text)
     )
@@ -189,6 +197,8 @@ class _ConsoleParser:
             self._begin_table(number, line, re.sub(r"[^\s|]", "-", line))
         elif self._columns is not None and not self._after_gap:
             self._read_row(self._columns, number, line)
+        elif _CUT_HEADER.match(f"{line}\n{below}"):
+            self._report(number, line, f"columns are missing; print it with {PRINT_IN_FULL}")
         else:
             self._read_after_gap(number, line)
 

@@ -61,7 +61,8 @@ def _recognises(contents: FileContents) -> bool:
     """Accept a known header, unless dashes follow it as in a printed table."""
     header = _find_header(contents.text)
     return header is not None and (
-        header.delimiter in ",;" or not contents.text.startswith("--", header.end)
+        (header.delimiter in ",;" and len(header.names) > 1)
+        or not contents.text.startswith("--", header.end)
     )
 
 

@@ -14,6 +14,7 @@ from typing import Final
 
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.backstop import Backstop, mentions_checkpoint
+from clusckpt.importers.checkpoint_list import could_show
 from clusckpt.importers.effects import NOT_KNOWN, Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
@@ -21,7 +22,7 @@ from clusckpt.importers.facts import (
     Facts,
     Unread,
 )
-from clusckpt.importers.powershell.checkpoints import WMI_LIST_PROPERTIES, is_checkpoint
+from clusckpt.importers.powershell.checkpoints import WMI_LIST_PROPERTIES, cells_of, is_checkpoint
 from clusckpt.importers.powershell.cluster_identity import ClusterIdentity
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS
 from clusckpt.importers.powershell.commands import ParsedCommand, unapplied_commands
@@ -172,11 +173,12 @@ class _FactsBuilder:
         for command in self._commands:
             self._changed |= command.changes
             edit = command.edit
-            if edit is None or (edit.adds and shown):
+            # The output never replaces a command that names its checkpoint: it may be cut.
+            if edit is None or (edit.adds and shown and edit.checkpoint is None):
                 continue
             if edit.checkpoint is None:
                 self._report_uncertain_edit(edit, "but the file does not show which one")
-            elif self._output.failed or (
+            elif (self._output.failed and not (edit.adds and shown)) or (
                 not edit.adds and (edit.skippable or self._output.in_script)
             ):
                 self._report_uncertain_edit(edit, "but its output does not show that it succeeded")
@@ -261,14 +263,25 @@ class _FactsBuilder:
             self._inventory.add(kind, name, obj, self._output)
         except UnclearInput as unclear:
             kinds = possible_kinds(obj)
-            shown.mark_lost(name, kinds)
-            kinds = kinds if kind == "checkpoint" else NO_KINDS
-            if kinds:
+            if kind != "checkpoint":
+                shown.mark_lost(name, kinds)
+                self._inventory.report(obj, str(unclear), name, is_placement=True)
+            elif not self._repeats_addition(cells_of(obj)):
+                shown.mark_lost(name, kinds)
                 self._inventory.checkpoints.mark_lost(name, kinds)
-            if kinds and _is_wrapped(obj):  # the key is in the file, and may contradict other lists
-                self._inventory.report(obj, str(unclear), name, decides=True)
-            else:
-                self._inventory.report(obj, str(unclear), name, kinds)
+                # The key of a wrapped row is in the file, and may contradict other lists.
+                kinds = NO_KINDS if _is_wrapped(obj) else kinds
+                self._inventory.report(
+                    obj, str(unclear), name, kinds, decides=True, cells=cells_of(obj)
+                )
+
+    def _repeats_addition(self, cells: tuple[str, ...]) -> bool:
+        """Return whether a damaged row is the echo of a command that names its checkpoint."""
+        edits = (command.edit for command in self._commands if command.edit)
+        return all(command.changes for command in self._commands) and any(
+            edit.adds and edit.checkpoint and could_show(cells, edit.resource, edit.checkpoint)
+            for edit in edits
+        )
 
     def _kind_from_command(self, obj: CmdletObject) -> ObjectKind | None:
         """Infer an object's kind from its command, if all its properties are generic."""

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
 from clusckpt.files.messages import quoted
+from clusckpt.importers.effects import Effect
 from clusckpt.importers.facts import (
     NO_KINDS,
     GroupFacts,
@@ -87,7 +88,7 @@ class Inventory:
                 self.owner_lists.append(OwnerList(name, (), table, str(unclear)))
             return
         if nodes is None:
-            self.report(obj, "the object has no OwnerNodes")
+            self.report(obj, "the object has no OwnerNodes", is_placement=True)
             return
         match owned_kind(obj, commands):
             case "group":
@@ -148,7 +149,7 @@ class Inventory:
         try:
             return read(obj, name)
         except UnclearInput as unclear:
-            self.report(obj, str(unclear))
+            self.report(obj, str(unclear), is_placement=name not in {"Id", "ResourceType"})
             return None
 
     def report(
@@ -159,11 +160,20 @@ class Inventory:
         kinds: Kinds = NO_KINDS,
         *,
         decides: bool = False,
+        is_placement: bool = False,
+        cells: tuple[str, ...] = (),
     ) -> None:
-        """Report an unreadable object. It blocks a clean verdict if it may hold checkpoints."""
+        """Report an unreadable object. It blocks a clean verdict if it may hold checkpoints.
+
+        With `is_placement`, the lost part shows where resources can run.
+        """
         lists = not obj.properties.keys().isdisjoint(map(str.lower, WMI_LIST_PROPERTIES.values()))
         decides |= bool(kinds) or lists
-        self.unread.append(Unread(obj.line, obj.display_text(), reason, decides, resource, kinds))
+        effect = Effect.PLACEMENT if is_placement and not decides else Effect.CHECKPOINTS
+        text = obj.display_text()
+        self.unread.append(
+            Unread(obj.line, text, reason, decides, resource, kinds, effect, "", cells)
+        )
 
 
 def _latest(entries: list[_Entry], *fields: str) -> list[_Entry]:

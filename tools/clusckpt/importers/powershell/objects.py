@@ -15,7 +15,7 @@ Source: the FailoverClusters module reference, Set-ClusterResourceDependency.
 
 import re
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import accumulate
 from typing import Literal
 
@@ -32,9 +32,13 @@ _BETWEEN_NAMES = re.compile(r"\s*[,;|]\s*|\s+")
 
 @dataclass(frozen=True, slots=True)
 class LostValue:
-    """A property value that is incomplete. `reason` continues a sentence such as "the Name …"."""
+    """A property value that is incomplete. `reason` continues a sentence such as "the Name …".
+
+    `shown` is what is left of a truncated value, with its ellipsis.
+    """
 
     reason: str
+    shown: str = field(default="", compare=False)
 
 
 WRAPPED = LostValue("spans several lines")

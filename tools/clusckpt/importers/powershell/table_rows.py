@@ -45,7 +45,7 @@ class RowParser:
                     _mark_previous_unclear(rows, columns, number)
                 rows.append(columns.unclear_row(number, line, str(unclear)))
             return
-        missing = empty_required_column(cells)
+        missing = empty_required_column(cells) or _missing_start(rows, number, cells)
         if _is_comment(line):
             if missing is None:
                 rows.append(columns.unclear_row(number, line, "the line may be a comment or a row"))
@@ -90,6 +90,20 @@ def row_with_resource(line: str) -> dict[str, object] | None:
     """Split a checkpoint row by its contents. Return None unless it includes the resource."""
     row = checkpoint_row(line)
     return row if row and "resource" in row else None
+
+
+def _missing_start(rows: list[CmdletObject], number: int, cells: dict[str, str]) -> str | None:
+    """Return what a checkpoint row lacks if all its cells may be wrapped from the line above."""
+    if (*cells,) not in CHECKPOINT_COLUMNS or not rows or rows[-1].line != number - 1:
+        return None
+    above, name = rows[-1].properties, cell_value(cells["name"])
+    has_type = str(above.get("type")).isdecimal()
+    if cells.get("key") or cells.get("type"):
+        return "Type" if has_type and not cells["type"] else None
+    # Without the column Key, a name that has no backslash may be a provider.
+    is_key = isinstance(name, str) and ("key" in cells or "\\" in name)
+    is_rest = is_key and not is_checkpoint(cells["name"])
+    return "whole Name" if is_rest and (has_type or is_checkpoint(str(above.get("name")))) else None
 
 
 def _mark_previous_unclear(rows: list[CmdletObject], columns: Columns, number: int) -> None:
