@@ -112,7 +112,9 @@ def _read_with(reader: Reader, contents: FileContents, readers: tuple[Reader, ..
             return _report_mentions(contents, readers)
         unread = refusal.unread or (Unread(refusal.line, "", refusal.description),)
         if reader is not powershell.PRINTED or not names_checkpoint_subject(contents.text):
-            refusal.unread = unread if "get-cluster" in contents.text.lower() else refusal.unread
+            # Only printed output can be cut. `read_design` then goes on with the other files.
+            is_output = refusal.unread or "get-cluster" in contents.text.lower()
+            refusal.unread = unread if reader is powershell.PRINTED and is_output else ()
             raise
         # A damaged paste must not end the review of the other files.
         facts = Facts(unread=tuple(replace(part, decides=True, kinds=NO_KINDS) for part in unread))

@@ -112,15 +112,14 @@ def history_programs(
     keeps_a_value, is_alone = "empty-keys" in exclusions, not _Writer(start).hosts[1:]
     kinds = [kind for kind, needed in _NEEDS.items() if needed <= {*operations}]
     kinds = [kind for kind in kinds if not (is_alone and kind in {"failover", "move"})]
-    restores = [kind for kind in kinds if kind != "capture"]
+    if not (restores := [kind for kind in kinds if kind != "capture"]):
+        return []
 
     def program(trees: Sequence[Tree], transfers: Sequence[str]) -> Program:
         writer = _Writer(start, keeps_a_value=keeps_a_value, can_wait="wait" in operations)
         steps = (writer.step(tree, kind) for tree, kind in zip(trees, cycle(transfers)))
         return Program(start, (writer.online, *(call for step in steps for call in step)))
 
-    if not restores:
-        return []
     values = (1, 2) if own_value is None else (own_value, own_value)
     tiny, programs = tiny_trees(*values), list[HistoryProgram]()
     order = [tiny[number] for number in de_bruijn(len(tiny))]

@@ -262,12 +262,11 @@ class _SearchLoop:
 
     def _batch(self, batch: int) -> Batch:
         """Return a batch's settings. Scenarios take turns, each with its simplest program first."""
-        calls, seed = self.session.capabilities.calls, self.plan.seed + batch
-        fixed = self.session.capabilities.nodes, self.session.capabilities.platform
-        if not self.scenarios:
-            return Batch(calls, None, seed, BATCH_SIZE, *fixed)
-        turn, index = divmod(batch, len(self.scenarios))
-        return Batch(calls, self.scenarios[index], seed, BATCH_SIZE + 1 if turn else 1, *fixed)
+        own, focus, size = self.session.capabilities, None, BATCH_SIZE
+        if self.scenarios:
+            turn, index = divmod(batch, len(self.scenarios))
+            focus, size = self.scenarios[index], BATCH_SIZE + 1 if turn else 1
+        return Batch(own.calls, focus, self.plan.seed + batch, size, own.nodes, own.platform)
 
     def _is_over(self, idle_batches: int = 0) -> bool:
         """Return whether the run must stop, or a full round of scenarios gave no new program."""

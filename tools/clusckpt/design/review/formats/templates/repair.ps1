@@ -364,7 +364,9 @@ function Get-Difference {
 # What the cluster shows as unfinished. Works on any node.
 function Get-Remaining {
     Get-Pending | ForEach-Object { "$($_.Resource) does not checkpoint $($_.To) in place of $($_.Old)" }
-    $offline = @(Get-Offline @(Get-Renamed)) + @($Plan.Resources | ForEach-Object { $_.Name } | Where-Object { -not (Test-Online $_) })
+    # A member that only limits the owners may be offline on purpose.
+    $changed = @($Plan.Resources | Where-Object { $_.Keep -or @(Get-Renamed) -contains $_.Name })
+    $offline = @(Get-Offline @(Get-Renamed)) + @($changed | ForEach-Object { $_.Name } | Where-Object { -not (Test-Online $_) })
     $offline | Select-Object -Unique | ForEach-Object { "$_ is not online" }
     Get-GroupMember | Where-Object { "$($_.State)" -eq 'Failed' } | ForEach-Object { "$($_.Name) has failed" }
     foreach ($resource in $Plan.Resources | Where-Object { $_.Keep }) {
