@@ -1,6 +1,6 @@
 """Prove the specification with Z3, and check that the proofs are not vacuous.
 
-Start reading at `obligation`, then `unbounded` and `engine`. Other packages may use the names in
+Start reading at `proving`, then `examples` and `engine`. Other packages may use the names in
 `__all__`. They are imported lazily, so that `recheck` can check certificates without loading the
 engine.
 """
@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from clusckpt_proofs.engine import PROVED_READINGS, obligations, prove
-    from clusckpt_proofs.obligation import Kind, Obligation, Result, Verdict
+    from clusckpt_proofs.proving.obligation import Kind, Obligation, Result, Verdict
     from clusckpt_proofs.queries import check_invariant
 
 __all__ = [
@@ -29,10 +29,10 @@ _ORIGINS = {
     "obligations": "engine",
     "prove": "engine",
     "check_invariant": "queries",
-    "Kind": "obligation",
-    "Obligation": "obligation",
-    "Result": "obligation",
-    "Verdict": "obligation",
+    "Kind": "proving.obligation",
+    "Obligation": "proving.obligation",
+    "Result": "proving.obligation",
+    "Verdict": "proving.obligation",
 }
 
 

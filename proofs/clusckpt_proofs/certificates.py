@@ -16,9 +16,9 @@ import z3
 
 from clusckpt.files.atomic_write import write_file
 from clusckpt_proofs import smtlib
-from clusckpt_proofs.batches import Batch
 from clusckpt_proofs.engine import PROVED_READINGS, ProgressCallback, map_batches
-from clusckpt_proofs.obligation import Answer, Obligation, Result, Verdict
+from clusckpt_proofs.proving.batches import Batch
+from clusckpt_proofs.proving.obligation import Answer, Obligation, Result, Verdict
 from clusckpt_proofs.recheck.expectation import fingerprint
 from clusckpt_proofs.recheck.records import (
     CERTIFICATES_FORMAT,

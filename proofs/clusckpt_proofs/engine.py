@@ -5,15 +5,15 @@ from dataclasses import dataclass
 from functools import lru_cache, partial
 from typing import TypeVar
 
-from clusckpt_proofs.batches import discharge_all, plan_batches
-from clusckpt_proofs.counterexamples import counterexample_obligations
-from clusckpt_proofs.liveness import progress_obligations
-from clusckpt_proofs.obligation import CLAUSE_ERRORS, Kind, Obligation, Verdict, failure
-from clusckpt_proofs.premises import needed_obligations
-from clusckpt_proofs.rule_checks import rule_checks
-from clusckpt_proofs.schedules import schedule_obligations
-from clusckpt_proofs.unbounded import step_theorem_obligations, unbounded_obligations
-from clusckpt_proofs.witnesses import witness_obligations
+from clusckpt_proofs.examples.counterexamples import counterexample_obligations
+from clusckpt_proofs.examples.premises import needed_obligations
+from clusckpt_proofs.examples.rule_checks import rule_checks
+from clusckpt_proofs.examples.witnesses import witness_obligations
+from clusckpt_proofs.proving.batches import discharge_all, plan_batches
+from clusckpt_proofs.proving.liveness import progress_obligations
+from clusckpt_proofs.proving.obligation import CLAUSE_ERRORS, Kind, Obligation, Verdict, failure
+from clusckpt_proofs.proving.schedules import schedule_obligations
+from clusckpt_proofs.proving.unbounded import step_theorem_obligations, unbounded_obligations
 from clusckpt_spec.readings import READINGS, Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.calls import CALLS

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from clusckpt_proofs.decode import differences, element_name, instance_name
-from clusckpt_proofs.obligation import Obligation, Result
+from clusckpt_proofs.proving.decode import differences, element_name, instance_name
+from clusckpt_proofs.proving.obligation import Obligation, Result
 from clusckpt_proofs.recheck.execution import Execution, execute, find_named
 from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run, Stuck
 from clusckpt_spec.register import RULES

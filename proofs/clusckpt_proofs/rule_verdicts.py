@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from clusckpt_proofs.engine import obligations
-from clusckpt_proofs.obligation import Kind
-from clusckpt_proofs.rule_checks import THEOREM
+from clusckpt_proofs.examples.rule_checks import THEOREM
+from clusckpt_proofs.proving.obligation import Kind
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RULES, RuleID
 from clusckpt_spec.system import survival

@@ -15,7 +15,7 @@ from clusckpt.explain.facts import QUESTIONS, STATEMENTS
 from clusckpt.files.errors import UnusableInput
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import SystemFault
-from clusckpt_proofs.obligation import Kind
+from clusckpt_proofs.proving.obligation import Kind
 from clusckpt_spec.formats.events import NodeCrash
 from tests.support.commands import run
 

@@ -180,7 +180,7 @@ def test_certificates_are_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
 def test_unknown_proof_result_writes_no_manifest(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("clusckpt_proofs.unbounded.TIMEOUT_MILLISECONDS", 100)
+    monkeypatch.setattr("clusckpt_proofs.proving.unbounded.TIMEOUT_MILLISECONDS", 100)
 
     def one_only(*_: object) -> list[Obligation]:
         return [undecided()]

@@ -3,9 +3,10 @@
 import pytest
 from z3 import Bool, Not
 
-from clusckpt_proofs import Kind, Obligation, Result, obligations, unbounded
-from clusckpt_proofs.batches import Batch, discharge_all, plan_batches
-from clusckpt_proofs.unbounded import proof, unbounded_obligations
+from clusckpt_proofs import Kind, Obligation, Result, obligations
+from clusckpt_proofs.proving import unbounded
+from clusckpt_proofs.proving.batches import Batch, discharge_all, plan_batches
+from clusckpt_proofs.proving.unbounded import proof, unbounded_obligations
 from clusckpt_spec.readings import KB174070, MSCS_PAGE
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.calls import CALLS

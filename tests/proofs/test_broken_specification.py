@@ -7,11 +7,14 @@ import pytest
 import z3
 
 from clusckpt_proofs import Kind, Obligation, Result, engine, obligations, prove
-from clusckpt_proofs.batches import Batch
-from clusckpt_proofs.counterexamples import counterexample_obligations, counterexample_traces
+from clusckpt_proofs.examples.counterexamples import (
+    counterexample_obligations,
+    counterexample_traces,
+)
 from clusckpt_proofs.explanation import explain_obligation
 from clusckpt_proofs.mutation.substitution import substituted
-from clusckpt_proofs.obligation import Answer
+from clusckpt_proofs.proving.batches import Batch
+from clusckpt_proofs.proving.obligation import Answer
 from clusckpt_proofs.rule_verdicts import Truth, rule_verdicts
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID

@@ -6,7 +6,7 @@ import pytest
 
 from clusckpt_proofs import Kind, Obligation, Result, engine
 from clusckpt_proofs.certificates import NoEvidence, certify
-from clusckpt_proofs.obligation import Answer
+from clusckpt_proofs.proving.obligation import Answer
 from clusckpt_proofs.recheck.directory import load
 from clusckpt_spec.readings import KB174070, MSCS_PAGE
 from clusckpt_spec.register import RuleID

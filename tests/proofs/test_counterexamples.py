@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt_model.rules import rulebook
-from clusckpt_proofs.counterexamples import (
+from clusckpt_proofs.examples.counterexamples import (
     RUNS,
     counterexample_obligations,
     counterexample_traces,
@@ -12,7 +12,7 @@ from clusckpt_proofs.counterexamples import (
     is_applicable,
     is_guaranteed,
 )
-from clusckpt_proofs.obligation import Result
+from clusckpt_proofs.proving.obligation import Result
 from clusckpt_spec.readings import KB174070, LIVE_PAIR, MSCS_PAGE, READINGS, Reading
 from clusckpt_spec.readings import WINDOWS_OBSERVED as OBSERVED
 from clusckpt_spec.system.calls import CALLS

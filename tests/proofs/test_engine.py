@@ -6,8 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt_proofs import PROVED_READINGS, Kind, Result, Verdict, obligations, prove, unbounded
-from clusckpt_proofs.unbounded import unbounded_obligations
+from clusckpt_proofs import PROVED_READINGS, Kind, Result, Verdict, obligations, prove
+from clusckpt_proofs.proving import unbounded
+from clusckpt_proofs.proving.unbounded import unbounded_obligations
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS

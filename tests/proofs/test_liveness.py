@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 import z3
 
-from clusckpt_proofs.liveness import progress_obligations, wf1_obligations
-from clusckpt_proofs.obligation import Kind, Result
-from clusckpt_proofs.witness_run import N1, OLD, R2, UNRELATED, checkpoint_program, run
+from clusckpt_proofs.examples.witness_run import N1, OLD, R2, UNRELATED, checkpoint_program, run
+from clusckpt_proofs.proving.liveness import progress_obligations, wf1_obligations
+from clusckpt_proofs.proving.obligation import Kind, Result
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.system.calls import CALLS

@@ -4,10 +4,10 @@ import pytest
 from z3 import Solver
 
 from clusckpt_proofs import Result
-from clusckpt_proofs import premises as needed
-from clusckpt_proofs.decode import Counterexample, decode
-from clusckpt_proofs.obligation import Answer
-from clusckpt_proofs.premises import FiniteSystem, needed_obligations
+from clusckpt_proofs.examples import premises as needed
+from clusckpt_proofs.examples.premises import FiniteSystem, needed_obligations
+from clusckpt_proofs.proving.decode import Counterexample, decode
+from clusckpt_proofs.proving.obligation import Answer
 from clusckpt_proofs.smtlib import text
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.register import RuleID

@@ -10,6 +10,7 @@ from z3 import And, Implies, Not
 from clusckpt import replay, rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs import check_invariant
+from clusckpt_proofs.proving.unbounded import after_action, check_unsat
 from clusckpt_proofs.queries import (
     OFFLINE,
     ONLINE,
@@ -23,7 +24,6 @@ from clusckpt_proofs.queries import (
 from clusckpt_proofs.queries.design import load_design
 from clusckpt_proofs.queries.design_system import for_designs
 from clusckpt_proofs.queries.without import excluded_actions, specification_without
-from clusckpt_proofs.unbounded import after_action, check_unsat
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import unbounded

@@ -5,9 +5,9 @@ import pytest
 import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs import check_invariant
-from clusckpt_proofs.broken_clusters import KEY, N1, NEW, OLD, R1, SUBKEY
+from clusckpt_proofs.examples.broken_clusters import KEY, N1, NEW, OLD, R1, SUBKEY
+from clusckpt_proofs.examples.rule_checks import Execution
 from clusckpt_proofs.queries import invariant, load_queries
-from clusckpt_proofs.rule_checks import Execution
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.system.seven_rules import setting_survives
 from clusckpt_spec.system.survival import delayed_guarantee

@@ -8,13 +8,13 @@ import z3
 from z3 import And, Implies
 
 from clusckpt_proofs import check_invariant
+from clusckpt_proofs.proving.unbounded import check_unsat
 from clusckpt_proofs.queries import ONLINE, ONLINE_PENDING, Bounds, load_queries, step_property
 from clusckpt_proofs.queries.without import (
     LEMMAS,
     only_nested_copies_disagree,
     specification_without,
 )
-from clusckpt_proofs.unbounded import check_unsat
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import unbounded

@@ -3,10 +3,10 @@
 import pytest
 import z3
 
-from clusckpt_proofs.obligation import Kind, Result
-from clusckpt_proofs.schedules import schedule_obligations
-from clusckpt_proofs.unbounded import check_unsat
-from clusckpt_proofs.witness_run import run
+from clusckpt_proofs.examples.witness_run import run
+from clusckpt_proofs.proving.obligation import Kind, Result
+from clusckpt_proofs.proving.schedules import schedule_obligations
+from clusckpt_proofs.proving.unbounded import check_unsat
 from clusckpt_spec.readings import LIVE_PAIR, MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS, conflict

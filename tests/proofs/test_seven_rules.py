@@ -8,7 +8,8 @@ import pytest
 from z3 import And, Exists, If
 
 import clusckpt
-from clusckpt_proofs.broken_clusters import (
+from clusckpt_proofs.engine import check_rule_formulas
+from clusckpt_proofs.examples.broken_clusters import (
     ADDED,
     BROKEN_CLUSTERS,
     DATABASE_RESTORE,
@@ -29,10 +30,9 @@ from clusckpt_proofs.broken_clusters import (
     sets,
     start,
 )
-from clusckpt_proofs.engine import check_rule_formulas
-from clusckpt_proofs.obligation import Result
+from clusckpt_proofs.examples.rule_checks import Execution
+from clusckpt_proofs.proving.obligation import Result
 from clusckpt_proofs.queries import check_invariant, load_queries
-from clusckpt_proofs.rule_checks import Execution
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.system.rule_theorems import OURS, PAGE, PUBLISHED
 from clusckpt_spec.system.state import NEVER, State, above, online

@@ -6,13 +6,13 @@ from itertools import product
 import pytest
 import z3
 
-from clusckpt_proofs.small_witness_runs import (
+from clusckpt_proofs.examples.small_witness_runs import (
     container_program,
     container_witness_run,
     list_program,
     list_witness_run,
 )
-from clusckpt_proofs.witness_run import Schedule, run
+from clusckpt_proofs.examples.witness_run import Schedule, run
 from clusckpt_spec.readings import READINGS, Reading
 from clusckpt_spec.system.compiler import Concrete, Program
 from clusckpt_spec.system.containers import CONTAINERS

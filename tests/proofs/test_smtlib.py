@@ -3,9 +3,9 @@
 import pytest
 import z3
 
+from clusckpt_proofs.proving.unbounded import unbounded_obligations
 from clusckpt_proofs.recheck.solvers import unsafe_reason
 from clusckpt_proofs.smtlib import text
-from clusckpt_proofs.unbounded import unbounded_obligations
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS

@@ -5,7 +5,8 @@ from pathlib import Path
 
 from z3 import And, Implies, Not
 
-from clusckpt_proofs.decode import argument_names, differences
+from clusckpt_proofs.examples.witness_run import checkpoint_program, checkpoint_witness_run, run
+from clusckpt_proofs.proving.decode import argument_names, differences
 from clusckpt_proofs.queries import (
     DELETED,
     Bounds,
@@ -17,7 +18,6 @@ from clusckpt_proofs.queries import (
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.building import SYMBOLS
 from clusckpt_proofs.queries.replay import SENTENCES, describe
-from clusckpt_proofs.witness_run import checkpoint_program, checkpoint_witness_run, run
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import Role

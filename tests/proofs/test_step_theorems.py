@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 import z3
 
-from clusckpt_proofs.obligation import Result
-from clusckpt_proofs.unbounded import check_unsat, step_theorem_obligations
+from clusckpt_proofs.proving.obligation import Result
+from clusckpt_proofs.proving.unbounded import check_unsat, step_theorem_obligations
 from clusckpt_spec.readings import LIVE_PAIR, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.actions.ownership import join
 from clusckpt_spec.system.checkpoints import CHECKPOINTS

@@ -4,7 +4,7 @@ import networkx as nx
 import pytest
 import z3
 
-from clusckpt_proofs.stratification import quantifier_edges, sort_graph
+from clusckpt_proofs.proving.stratification import quantifier_edges, sort_graph
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, Reading
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS

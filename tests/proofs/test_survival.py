@@ -4,7 +4,7 @@ import pytest
 import z3
 
 from clusckpt_proofs import Result, obligations
-from clusckpt_proofs.broken_clusters import (
+from clusckpt_proofs.examples.broken_clusters import (
     KEY,
     N1,
     N2,
@@ -20,9 +20,9 @@ from clusckpt_proofs.broken_clusters import (
     sets,
     start,
 )
-from clusckpt_proofs.rule_checks import Execution, rule_checks
+from clusckpt_proofs.examples.rule_checks import Execution, rule_checks
+from clusckpt_proofs.proving.unbounded import check_unsat
 from clusckpt_proofs.rule_verdicts import rule_verdicts
-from clusckpt_proofs.unbounded import check_unsat
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.system import survival
 from clusckpt_spec.system.checkpoints import CHECKPOINTS

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 import z3
 
-from clusckpt_proofs.broken_clusters import (
+from clusckpt_proofs.examples.broken_clusters import (
     ADDED,
     INSTANCES,
     KEY,
@@ -16,9 +16,9 @@ from clusckpt_proofs.broken_clusters import (
     sets,
     start,
 )
-from clusckpt_proofs.liveness import termination_obligations
-from clusckpt_proofs.obligation import Result
-from clusckpt_proofs.rule_checks import Execution
+from clusckpt_proofs.examples.rule_checks import Execution
+from clusckpt_proofs.proving.liveness import termination_obligations
+from clusckpt_proofs.proving.obligation import Result
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 from clusckpt_spec.system.state import NEVER
 from clusckpt_spec.system.symbols import Scope, enumerated, unbounded

@@ -6,9 +6,9 @@ import pytest
 from z3 import BoolVal
 
 from clusckpt_proofs import Result
-from clusckpt_proofs.decode import differences, instance_name
-from clusckpt_proofs.witness_run import checkpoint_program, checkpoint_witness_run, run
-from clusckpt_proofs.witnesses import witness_obligations
+from clusckpt_proofs.examples.witness_run import checkpoint_program, checkpoint_witness_run, run
+from clusckpt_proofs.examples.witnesses import witness_obligations
+from clusckpt_proofs.proving.decode import differences, instance_name
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, Reading
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS

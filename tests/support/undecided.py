@@ -5,8 +5,8 @@ Do not use a shorter timeout: Z3 may miss it and run forever.
 
 import z3
 
-from clusckpt_proofs.obligation import Kind, Obligation
-from clusckpt_proofs.unbounded import proof
+from clusckpt_proofs.proving.obligation import Kind, Obligation
+from clusckpt_proofs.proving.unbounded import proof
 from clusckpt_spec.register import RuleID
 
 

@@ -12,7 +12,7 @@ from clusckpt_proofs.mutation.equivalence import equivalent
 from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.mutants import Mutant
 from clusckpt_proofs.mutation.obligations import Prover
-from clusckpt_proofs.obligation import Kind, Result, Verdict
+from clusckpt_proofs.proving.obligation import Kind, Result, Verdict
 
 _UNDECIDED = "no difference was found, but equivalence was not proved"
 

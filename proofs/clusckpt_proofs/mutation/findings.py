@@ -3,13 +3,13 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from clusckpt_proofs.decode import element_name
 from clusckpt_proofs.finite.clause import Clause, function_names
 from clusckpt_proofs.finite.instance import Case, argument_tuples, rows, sizes
 from clusckpt_proofs.finite.interpretation import Interpretation
 from clusckpt_proofs.mutation.classification import Classification, Fate
 from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.tasks import Task, classifier_for, select_mutants
+from clusckpt_proofs.proving.decode import element_name
 from clusckpt_spec.system.compiler import Table
 from clusckpt_spec.system.symbols import Declaration, Role, declarations, mutable_symbols
 from clusckpt_spec.system.terms import Term

@@ -12,13 +12,13 @@ from typing import cast
 
 import z3
 
-from clusckpt_proofs.batches import discharge_all
-from clusckpt_proofs.decode import Counterexample
 from clusckpt_proofs.engine import GENERATORS, Generator, generate_obligations, page_checks
 from clusckpt_proofs.finite.clause import FREE, Clause, function_names, straight_line
 from clusckpt_proofs.mutation.mutants import Mutant
 from clusckpt_proofs.mutation.substitution import source_clause, substituted
-from clusckpt_proofs.obligation import Kind, Obligation, Result, Verdict
+from clusckpt_proofs.proving.batches import discharge_all
+from clusckpt_proofs.proving.decode import Counterexample
+from clusckpt_proofs.proving.obligation import Kind, Obligation, Result, Verdict
 from clusckpt_proofs.recheck.execution import find_named, scope_of
 from clusckpt_proofs.recheck.records import Breaks, Run
 from clusckpt_spec.readings import Reading

@@ -8,7 +8,7 @@ from operator import eq
 
 import z3
 
-from clusckpt_proofs.counterexamples import counterexample_program
+from clusckpt_proofs.examples.counterexamples import counterexample_program
 from clusckpt_proofs.finite.clause import Clause, Definition
 from clusckpt_proofs.finite.evaluation import Node, Reader
 from clusckpt_spec.system.clause import Action, Transition

@@ -9,13 +9,13 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from hashlib import sha256
 
+from clusckpt_proofs.examples.witnesses import WitnessRun
 from clusckpt_proofs.finite.instance import Case, FiniteInstance
 from clusckpt_proofs.mutation.classification import Classifier
 from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.mutants import Mutant, mutants
 from clusckpt_proofs.mutation.obligations import Prover
 from clusckpt_proofs.recheck.expectation import SPECIFICATIONS
-from clusckpt_proofs.witnesses import WitnessRun
 from clusckpt_spec.readings import READINGS, Reading
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.symbols import Scope, declarations, unbounded

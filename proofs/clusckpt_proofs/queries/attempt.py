@@ -12,6 +12,7 @@ from typing import Final
 
 import z3
 
+from clusckpt_proofs.proving.stratification import sort_cycle
 from clusckpt_proofs.queries.bounded import Bounds, Constraints, FiniteRun, Search, encoding_for
 from clusckpt_proofs.queries.effort import Effort
 from clusckpt_proofs.queries.formulas import (
@@ -26,7 +27,6 @@ from clusckpt_proofs.queries.query import Query
 from clusckpt_proofs.queries.replay import describe, trace_of, violates
 from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
 from clusckpt_proofs.queries.search import default_scopes
-from clusckpt_proofs.stratification import sort_cycle
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.symbols import Scope

@@ -8,10 +8,10 @@ from typing import Final, NamedTuple
 
 import z3
 
+from clusckpt_proofs.proving.unbounded import after_action
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.effort import Effort
 from clusckpt_proofs.queries.formulas import in_next_state, is_finite
-from clusckpt_proofs.unbounded import after_action
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term

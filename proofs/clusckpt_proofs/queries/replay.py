@@ -12,13 +12,13 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle.api import checked_header
 from clusckpt_proofs.agreement.scope import VALUE_NAME, FiniteScope
 from clusckpt_proofs.agreement.traces import replay_on_model
-from clusckpt_proofs.decode import argument_names, differences, instance_name
+from clusckpt_proofs.examples.witness_run import run as execute
 from clusckpt_proofs.explanation import facts
 from clusckpt_proofs.finite.evaluation import Reader
 from clusckpt_proofs.finite.instance import Case, rows, sizes
+from clusckpt_proofs.proving.decode import argument_names, differences, instance_name
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.building import NEXT, SYMBOLS
-from clusckpt_proofs.witness_run import run as execute
 from clusckpt_spec.formats.cluster import Group
 from clusckpt_spec.formats.events import AnyEvent, RegSetKeySecurity
 from clusckpt_spec.formats.trace import Header, Trace

@@ -5,7 +5,7 @@ from itertools import product
 
 import pytest
 
-from clusckpt_proofs.witness_run import DEADLOCK, call_program, run
+from clusckpt_proofs.examples.witness_run import DEADLOCK, call_program, run
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.compiler import Concrete, Program

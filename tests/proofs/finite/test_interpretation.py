@@ -5,11 +5,16 @@ from typing import Any
 import pytest
 import z3
 
+from clusckpt_proofs.examples.witness_run import (
+    SCOPE,
+    checkpoint_program,
+    checkpoint_witness_run,
+    run,
+)
 from clusckpt_proofs.finite.evaluation import Reader
 from clusckpt_proofs.finite.instance import argument_tuples
 from clusckpt_proofs.finite.interpretation import Interpretation
 from clusckpt_proofs.mutation.tasks import Task, classifier_for, plan_tasks
-from clusckpt_proofs.witness_run import SCOPE, checkpoint_program, checkpoint_witness_run, run
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.symbols import Declaration

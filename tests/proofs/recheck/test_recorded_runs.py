@@ -6,10 +6,10 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from clusckpt_proofs.premises import needed_obligations
+from clusckpt_proofs.examples.premises import needed_obligations
+from clusckpt_proofs.examples.witnesses import witness_obligations
 from clusckpt_proofs.recheck.execution import execution_fault
 from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run, RunStep, Stuck
-from clusckpt_proofs.witnesses import witness_obligations
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.lists import LISTS

@@ -7,9 +7,9 @@ import pytest
 from jsonschema import Draft202012Validator, ValidationError
 
 from clusckpt_proofs.certificates import encode_manifest
+from clusckpt_proofs.examples.witnesses import witness_obligations
 from clusckpt_proofs.recheck.records import File, Manifest, Solver
 from clusckpt_proofs.recheck.schema import SCHEMA_FILE, schema, schema_text
-from clusckpt_proofs.witnesses import witness_obligations
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
 

@@ -6,7 +6,7 @@ from itertools import product
 import pytest
 import z3
 
-from clusckpt_proofs.witness_run import (
+from clusckpt_proofs.examples.witness_run import (
     N1,
     NEW,
     OLD,

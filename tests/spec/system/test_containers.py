@@ -3,15 +3,15 @@
 import pytest
 from z3 import And, BoolVal, If, Not, Or
 
-from clusckpt_proofs import unbounded as engine
-from clusckpt_proofs.small_witness_runs import (
+from clusckpt_proofs.examples.small_witness_runs import (
     CONTAINER,
     NEW,
     NOT_EXPORTABLE,
     OLD,
     container_program,
 )
-from clusckpt_proofs.witness_run import N1, N2, R1, R2, Schedule, run
+from clusckpt_proofs.examples.witness_run import N1, N2, R1, R2, Schedule, run
+from clusckpt_proofs.proving import unbounded as engine
 from clusckpt_spec.prose.formula import formula
 from clusckpt_spec.prose.layout import flat
 from clusckpt_spec.readings import KB174070, LIVE_PAIR, MSCS_PAGE, WINDOWS_OBSERVED, Reading

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt_proofs.small_witness_runs import ALIAS, OTHER_CASE, PATH, list_program
-from clusckpt_proofs.witness_run import R1, R2, Schedule, run
+from clusckpt_proofs.examples.small_witness_runs import ALIAS, OTHER_CASE, PATH, list_program
+from clusckpt_proofs.examples.witness_run import R1, R2, Schedule, run
 from clusckpt_spec.prose.formula import formula
 from clusckpt_spec.prose.layout import flat
 from clusckpt_spec.readings import MS_CMRP, MSCS_PAGE, Reading

@@ -2,10 +2,10 @@
 
 import pytest
 
-from clusckpt_proofs.batches import Batch
-from clusckpt_proofs.decode import Counterexample
-from clusckpt_proofs.obligation import Result
-from clusckpt_proofs.premises import FiniteSystem
+from clusckpt_proofs.examples.premises import FiniteSystem
+from clusckpt_proofs.proving.batches import Batch
+from clusckpt_proofs.proving.decode import Counterexample
+from clusckpt_proofs.proving.obligation import Result
 from clusckpt_spec.prose.clauses import Clause
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.calls import CALLS

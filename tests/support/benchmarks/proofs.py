@@ -16,7 +16,7 @@ from rich.console import Console
 from rich.table import Table
 
 from clusckpt_proofs import PROVED_READINGS, Kind, Obligation, Verdict, prove
-from clusckpt_proofs.unbounded import unbounded_obligations
+from clusckpt_proofs.proving.unbounded import unbounded_obligations
 from clusckpt_spec.readings import READINGS, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import Scope, Sorts, enumerated, unbounded

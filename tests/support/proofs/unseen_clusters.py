@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from z3 import And, Exists, If, Not, Or
 
-from clusckpt_proofs.broken_clusters import (
+from clusckpt_proofs.examples.broken_clusters import (
     ADDED,
     DATABASE_RESTORE,
     KEY,
@@ -29,7 +29,7 @@ from clusckpt_proofs.broken_clusters import (
     sets,
     start,
 )
-from clusckpt_proofs.witness_run import Schedule
+from clusckpt_proofs.examples.witness_run import Schedule
 from clusckpt_spec.system import symbols
 from clusckpt_spec.system.clause import Transition
 from clusckpt_spec.system.state import State, above, exists, online, pending

@@ -164,7 +164,7 @@ def write_counterexamples(console: Console, readings: Sequence[Reading], folder:
         UnusableInput: The folder is not writable.
         typer.BadParameter: An output file already exists.
     """
-    from clusckpt_proofs.counterexamples import counterexample_traces
+    from clusckpt_proofs.examples.counterexamples import counterexample_traces
 
     make_folder(folder, "--counterexamples")
     table = Table("reading", "violated invariant", "cause", "trace")

@@ -3,8 +3,8 @@
 from collections.abc import Callable
 from dataclasses import replace
 
-from clusckpt_proofs.obligation import Kind, Obligation, Result
-from clusckpt_proofs.unbounded import step_theorem_obligations, unbounded_obligations
+from clusckpt_proofs.proving.obligation import Kind, Obligation, Result
+from clusckpt_proofs.proving.unbounded import step_theorem_obligations, unbounded_obligations
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.clause import Action, Transition

@@ -9,8 +9,8 @@ from dataclasses import dataclass
 
 import z3
 
+from clusckpt_proofs.proving.runs import record_run
 from clusckpt_proofs.recheck.records import Breaks, Run
-from clusckpt_proofs.runs import record_run
 from clusckpt_spec.system.clause import Action, Invariant
 from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table, element_number
 from clusckpt_spec.system.symbols import STATUS, Declaration, Role, Symbols, declarations

@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from z3 import And, BoolVal, If, Or
 
-from clusckpt_proofs.witness_run import Schedule
+from clusckpt_proofs.examples.witness_run import Schedule
 from clusckpt_spec.system import symbols
 from clusckpt_spec.system.clause import Transition
 from clusckpt_spec.system.state import NEVER, pending

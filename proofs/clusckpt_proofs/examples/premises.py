@@ -11,9 +11,9 @@ from functools import cached_property
 
 import z3
 
-from clusckpt_proofs.decode import Counterexample, decode
-from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
-from clusckpt_proofs.unbounded import TIMEOUT_MILLISECONDS
+from clusckpt_proofs.proving.decode import Counterexample, decode
+from clusckpt_proofs.proving.obligation import Answer, Kind, Obligation, Result
+from clusckpt_proofs.proving.unbounded import TIMEOUT_MILLISECONDS
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.clause import Action, Invariant
 from clusckpt_spec.system.solver import check_interruptibly, new_context

@@ -11,11 +11,11 @@ from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 
 from clusckpt_proofs.agreement import FiniteScope, retold
-from clusckpt_proofs.decode import instance_name
-from clusckpt_proofs.obligation import CLAUSE_ERRORS, Answer, Kind, Obligation, Result
+from clusckpt_proofs.examples.witness_run import Schedule, run
+from clusckpt_proofs.proving.decode import instance_name
+from clusckpt_proofs.proving.obligation import CLAUSE_ERRORS, Answer, Kind, Obligation, Result
+from clusckpt_proofs.proving.runs import record_run
 from clusckpt_proofs.recheck.records import Breaks
-from clusckpt_proofs.runs import record_run
-from clusckpt_proofs.witness_run import Schedule, run
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import MSCS_PAGE, Reading
 from clusckpt_spec.system.actions.restore import restores

@@ -5,7 +5,7 @@ Each run executes every action of its system and meets the premises of every cla
 
 from collections.abc import Mapping
 
-from clusckpt_proofs.witness_run import N1, N2, R1, R2, SCOPE, Schedule
+from clusckpt_proofs.examples.witness_run import N1, N2, R1, R2, SCOPE, Schedule
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import restores
 from clusckpt_spec.system.compiler import Concrete, Program, Table

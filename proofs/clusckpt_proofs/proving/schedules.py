@@ -11,8 +11,8 @@ from itertools import chain
 
 from z3 import Not
 
-from clusckpt_proofs.obligation import Kind, Obligation
-from clusckpt_proofs.unbounded import proof
+from clusckpt_proofs.proving.obligation import Kind, Obligation
+from clusckpt_proofs.proving.unbounded import proof
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Transition, equalities

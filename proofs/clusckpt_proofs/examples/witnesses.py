@@ -6,17 +6,13 @@ from itertools import product
 
 import z3
 
-from clusckpt_proofs.decode import element_name, instance_name
-from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
-from clusckpt_proofs.recheck.records import Applies, Happens, Met, RunClaim, Stuck
-from clusckpt_proofs.runs import record_run
-from clusckpt_proofs.small_witness_runs import (
+from clusckpt_proofs.examples.small_witness_runs import (
     container_program,
     container_witness_run,
     list_program,
     list_witness_run,
 )
-from clusckpt_proofs.witness_run import (
+from clusckpt_proofs.examples.witness_run import (
     CALL_WITNESS_RUN,
     DEADLOCK,
     R1,
@@ -26,6 +22,10 @@ from clusckpt_proofs.witness_run import (
     checkpoint_witness_run,
     run,
 )
+from clusckpt_proofs.proving.decode import element_name, instance_name
+from clusckpt_proofs.proving.obligation import Answer, Kind, Obligation, Result
+from clusckpt_proofs.proving.runs import record_run
+from clusckpt_proofs.recheck.records import Applies, Happens, Met, RunClaim, Stuck
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.calls import CALLS

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 
 from z3 import Not, Or
 
-from clusckpt_proofs.obligation import Kind, Obligation, Refutation
-from clusckpt_proofs.unbounded import proof
+from clusckpt_proofs.proving.obligation import Kind, Obligation, Refutation
+from clusckpt_proofs.proving.unbounded import proof
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, Transition, equalities

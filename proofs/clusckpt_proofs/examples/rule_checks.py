@@ -12,7 +12,7 @@ from functools import cached_property, partial
 from itertools import product
 from typing import Final, cast
 
-from clusckpt_proofs.broken_clusters import (
+from clusckpt_proofs.examples.broken_clusters import (
     ABSENT,
     ADDED,
     BROKEN_CLUSTERS,
@@ -35,10 +35,10 @@ from clusckpt_proofs.broken_clusters import (
     Change,
     start,
 )
-from clusckpt_proofs.counterexamples import first_state
-from clusckpt_proofs.decode import instance_name
-from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
-from clusckpt_proofs.witness_run import Schedule, call_program, run
+from clusckpt_proofs.examples.counterexamples import first_state
+from clusckpt_proofs.examples.witness_run import Schedule, call_program, run
+from clusckpt_proofs.proving.decode import instance_name
+from clusckpt_proofs.proving.obligation import Answer, Kind, Obligation, Result
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system import survival

@@ -12,8 +12,8 @@ from time import perf_counter
 
 import z3
 
-from clusckpt_proofs import unbounded
-from clusckpt_proofs.obligation import (
+from clusckpt_proofs.proving import unbounded
+from clusckpt_proofs.proving.obligation import (
     CLAUSE_ERRORS,
     Answer,
     Kind,

@@ -10,8 +10,8 @@ from typing import Final
 
 import z3
 
-from clusckpt_proofs.decode import decode
-from clusckpt_proofs.obligation import Answer, Kind, Obligation, Refutation, Result
+from clusckpt_proofs.proving.decode import decode
+from clusckpt_proofs.proving.obligation import Answer, Kind, Obligation, Refutation, Result
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
