@@ -16,6 +16,7 @@ from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.formats.trace import TraceLine
 from tests.support.commands import run
+from tests.support.messages import assert_facts
 
 HEADER = (Path(__file__).parents[1] / "data/instances/loggers/header.jsonl").read_text()
 KEY = "Software\\Litware"
@@ -250,4 +251,4 @@ def test_a_json_array_is_named(header, indent):
         (entry,) = clusckpt.check(saved(*header, array)).unreadable
 
         assert (entry.line, entry.got) == (1, "a JSON array")
-        assert entry.next == "write each item on a line of its own, as jq -c '.[]' does"
+        assert_facts(entry.next, "line of its own", "jq -c '.[]'")

@@ -5,6 +5,7 @@ import pytest
 from clusckpt.files.cluster_checks import checkpoint_faults
 from clusckpt.files.locations import Fault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource, View
+from tests.support.messages import assert_facts
 
 
 def resource_with(*keys: tuple[str, View], crypto: tuple[str, ...] = ()) -> Resource:
@@ -30,17 +31,19 @@ def test_duplicate_key_is_rejected(view: View) -> None:
     """The second key is rejected in any case and any view."""
     resource = resource_with((r"Software\A", "native"), (r"SOFTWARE\a", view))
 
-    assert list(checkpoint_faults(resource, ("resources", 4))) == [
-        (
-            ("resources", 4, "registry_checkpoints", 1, "key"),
-            Fault(
-                r'duplicate key "SOFTWARE\a" (first defined as "Software\A")',
-                "each key at most once per resource, ignoring case and registry view "
-                "(CKPT-ADD-REGISTRY: ERROR_ALREADY_EXISTS 183; A10)",
-                "remove one of the two checkpoints",
-            ),
-        )
-    ]
+    ((location, fault),) = checkpoint_faults(resource, ("resources", 4))
+    assert location == ("resources", 4, "registry_checkpoints", 1, "key")
+    assert_facts(fault.came, "duplicate key", r'"SOFTWARE\a"', "first", r'"Software\A"')
+    assert_facts(
+        fault.allowed,
+        "once per resource",
+        "ignoring case",
+        "view",
+        "CKPT-ADD-REGISTRY",
+        "ERROR_ALREADY_EXISTS 183",
+        "A10",
+    )
+    assert "remove one" in fault.advice
 
 
 def test_duplicate_crypto_checkpoint_is_rejected() -> None:

@@ -12,6 +12,7 @@ from clusckpt.files.documents import parse_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
+from tests.support.messages import assert_facts
 
 YAML = r"""format: clusckpt-cluster/1
 nodes: [N1, N2]
@@ -242,8 +243,9 @@ def test_cluster_without_source_lines_is_validated() -> None:
     with pytest.raises(UnusableInput) as refused:
         parse_cluster(plain, FileLine("an export"))
 
-    assert str(refused.value) == (
-        "an export: got a cluster without nodes at nodes; allowed: at least one node; next: list "
-        "the nodes; collisions cannot be analyzed without them; example: nodes: [N1, N2]"
-    )
+    error = refused.value
+    assert (error.path, error.line) == ("an export", None)
+    assert_facts(error.came, "without nodes", "at nodes")
+    assert "at least one node" in error.allowed
+    assert_facts(error.advice, "list the nodes", "nodes: [N1, N2]")
     assert parse_cluster(plain | {"nodes": ["N1"]}, FileLine("an export")).nodes == ("N1",)

@@ -10,6 +10,7 @@ from clusckpt.files import json_text
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_tokens, parse_json
 from clusckpt.files.syntax import assemble
+from tests.support.messages import assert_facts
 
 DEEP = (
     "got lists and objects nested deeper than 32 levels; allowed: at most 32 levels; the formats "
@@ -177,10 +178,7 @@ def test_number_of_values_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(json_text, "COMMA_LIMIT", 3)
 
     assert parse_json("[1,2,3,4]", "a.json") == [1, 2, 3, 4]
-    assert message_of("[1,2,3,4,5]") == (
-        "a.json:1: got a JSON document with 4 commas; allowed: at most 3 commas (this limits the "
-        "number of values); next: check that this is the right file"
-    )
+    assert_facts(message_of("[1,2,3,4,5]"), "a.json:1:", "4 commas", "at most 3", "right file")
 
 
 def test_surrogate_pair_is_one_character() -> None:

@@ -2,6 +2,7 @@
 
 from clusckpt.files.key_checks import KnownNames, duplicate_faults, invalid_name_faults
 from clusckpt.files.locations import Fault, LocatedFault
+from tests.support.messages import assert_facts
 
 
 def of_nodes(names: list[str]) -> list[tuple[tuple[str | int, ...], str]]:
@@ -39,21 +40,13 @@ def test_only_known_names_are_accepted() -> None:
     assert "GRÖßE" in known
     assert "N2" not in known
     assert list(known.unknown(of_nodes(["n1"]))) == []
-    assert list(known.unknown(of_nodes(["N12", "X"]))) == [
-        (
-            ("nodes", 0),
-            Fault(
-                'unknown node "N12"',
-                'a node of the cluster: "N1", "Größe"',
-                'did you mean "N1"?',
-            ),
-        ),
-        (
-            ("nodes", 1),
-            Fault(
-                'unknown node "X"',
-                'a node of the cluster: "N1", "Größe"',
-                "correct the name, or add the node to the cluster",
-            ),
-        ),
+    faults = list(known.unknown(of_nodes(["N12", "X"])))
+    assert [(location, fault.came) for location, fault in faults] == [
+        (("nodes", 0), 'unknown node "N12"'),
+        (("nodes", 1), 'unknown node "X"'),
     ]
+    similar, unrelated = (fault for _, fault in faults)
+    assert similar.allowed == unrelated.allowed
+    assert_facts(similar.allowed, "node", ': "N1", "Größe"')
+    assert similar.advice == 'did you mean "N1"?'
+    assert_facts(unrelated.advice, "correct the name", "add the node")

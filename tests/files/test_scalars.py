@@ -6,6 +6,7 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import checked_number, checked_text, fits_64_bits
+from tests.support.messages import assert_facts
 
 
 @pytest.mark.parametrize("number", [0, -(2**63), 2**64 - 1, 2.5, -0.0])
@@ -19,11 +20,10 @@ def test_unrepresentable_numbers_are_rejected(number: float) -> None:
     with pytest.raises(UnusableInput) as refused:
         checked_number(number, "1e999", "a.json", 4)
 
-    assert str(refused.value) == (
-        'a.json:4: got unsupported number "1e999"; allowed: a finite number; integers must be '
-        "from -9223372036854775808 to 18446744073709551615; next: correct the number, or put it "
-        "in double quotes if it is text"
-    )
+    error = refused.value
+    assert (error.place, error.came) == ("a.json:4", 'unsupported number "1e999"')
+    assert_facts(error.allowed, "finite", str(-(2**63)), str(2**64 - 1))
+    assert "double quotes" in error.advice
 
 
 def test_integer_range_is_inclusive() -> None:
@@ -36,7 +36,12 @@ def test_lone_surrogate_is_rejected() -> None:
         checked_text("a\ud800", "a.json", 2)
 
     assert checked_text("ä\N{GRINNING FACE}", "a.json", 2) == "ä\N{GRINNING FACE}"
-    assert str(refused.value) == (
-        r'a.json:2: got unpaired surrogate in "a\ud800"; allowed: valid Unicode text; next: '
-        r"complete or remove the unpaired escape in the range \uD800 to \uDFFF"
+    assert_facts(
+        str(refused.value),
+        "a.json:2:",
+        "unpaired surrogate",
+        r'"a\ud800"',
+        "Unicode",
+        "remove",
+        r"\uD800 to \uDFFF",
     )

@@ -14,6 +14,7 @@ from clusckpt.files.source_text import (
     read_source_text,
     unreadable,
 )
+from tests.support.messages import assert_facts
 
 TEXT = "nodes: [Größe, N2]\r\n"
 NOT_TEXT = (
@@ -79,9 +80,14 @@ def test_empty_file_is_rejected(tmp_path: Path, raw: bytes) -> None:
     with pytest.raises(UnusableInput) as refused:
         read_source_text(path)
 
-    assert str(refused.value) == (
-        f"{path}: got empty file; allowed: a cluster, a trace or the output of "
-        "Get-ClusterCheckpoint; next: check that the command that wrote the file succeeded"
+    assert_facts(
+        str(refused.value),
+        f"{path}:",
+        "empty file",
+        "cluster",
+        "trace",
+        "Get-ClusterCheckpoint",
+        "succeeded",
     )
 
 

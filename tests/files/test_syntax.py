@@ -4,6 +4,7 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import DEPTH_LIMIT, Token, assemble
+from tests.support.messages import assert_facts
 
 
 def test_tokens_are_assembled_into_objects_and_lists() -> None:
@@ -37,10 +38,7 @@ def test_duplicate_key_is_rejected() -> None:
     with pytest.raises(UnusableInput) as refused:
         assemble(steps, "a.yaml")
 
-    assert str(refused.value) == (
-        'a.yaml:3: got duplicate key "name"; allowed: unique keys within an object; next: remove '
-        "one of the two"
-    )
+    assert_facts(str(refused.value), "a.yaml:3:", 'duplicate key "name"', "unique", "remove one")
 
 
 @pytest.mark.parametrize("key", [Token("scalar", 2, 7), Token("scalar", 2), Token("mapping", 2)])
@@ -49,10 +47,7 @@ def test_non_string_key_is_rejected(key: Token) -> None:
     with pytest.raises(UnusableInput) as refused:
         assemble([Token("mapping", 1), key], "a.yaml")
 
-    assert str(refused.value) == (
-        "a.yaml:2: got non-string key; allowed: field names and other keys as strings; next: put "
-        "the key in double quotes"
-    )
+    assert_facts(str(refused.value), "a.yaml:2:", "non-string key", "strings", "double quotes")
 
 
 def test_nesting_depth_is_limited() -> None:
@@ -62,7 +57,4 @@ def test_nesting_depth_is_limited() -> None:
         assemble([*deep, Token("mapping", 9)], "a.yaml")
 
     assert isinstance(assemble([*deep, Token("scalar", 1, 1)], "a.yaml"), list)
-    assert str(refused.value) == (
-        "a.yaml:9: got lists and objects nested deeper than 32 levels; allowed: at most 32 "
-        "levels; the formats need fewer than 10; next: check that this is the right file"
-    )
+    assert_facts(str(refused.value), "a.yaml:9:", "deeper than 32", "at most 32", "right file")

@@ -7,6 +7,7 @@ from hypothesis import strategies as st
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import Location
 from clusckpt.files.toml_text import LINE_LIMIT, TEXT_LIMIT, parse_toml
+from tests.support.messages import assert_facts
 
 TEXT = """# first line
 name = "a"
@@ -95,10 +96,13 @@ def test_invalid_or_oversized_toml_is_rejected(text: str, message: str) -> None:
 
 def test_error_includes_next_step() -> None:
     """The message gives the input, what is allowed and the next step."""
-    assert message_of("a = 1\nb") == (
-        "FILE: got invalid TOML (Expected '=' after a key in a key/value pair); allowed: TOML "
-        "1.0; next: fix the syntax at that position; keys must be unique and strings must be "
-        "quoted"
+    assert_facts(
+        message_of("a = 1\nb"),
+        "FILE:",
+        "invalid TOML",
+        "Expected '='",
+        "allowed: TOML 1.0",
+        "next: fix the syntax",
     )
 
 

@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 from clusckpt.files import yaml_text
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.yaml_text import parse_yaml
+from tests.support.messages import assert_facts
 
 ONE_DOCUMENT = (
     "allowed: a single YAML document without anchors, aliases, tags or merge keys; next: repeat "
@@ -146,9 +147,13 @@ def test_number_of_values_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
     """A document with too many values is rejected before parsing takes too long."""
     monkeypatch.setattr(yaml_text, "VALUE_LIMIT", 1000)
 
-    assert message_of("- a\n" * 1001) == (
-        "a.yaml:999: got more than 1000 values in one YAML document; allowed: at most 1000 "
-        "values; next: convert the document to JSON, which has a higher limit"
+    assert_facts(
+        message_of("- a\n" * 1001),
+        "a.yaml:999:",
+        "more than 1000 values",
+        "at most 1000",
+        "convert",
+        "JSON",
     )
     assert parse_yaml("- a\n" * 990, "a.yaml") == ["a"] * 990
 

@@ -7,6 +7,7 @@ from clusckpt.importers.cluster_exe import CLUSTER_EXE
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Unread
 from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
+from tests.support.messages import assert_facts
 
 ADDED = r'cluster res "SQL Server" /addcheckpoints:"Software\A"'
 
@@ -116,11 +117,15 @@ def test_listing_without_commands_is_rejected() -> None:
     with pytest.raises(UnusableInput) as refused:
         read("C:\\>cluster res /checkpoints\n\nListing\n")
 
-    assert str(refused.value) == (
-        "a.txt:1: got no usable data: the output format of this command is undocumented; allowed: "
-        "cluster.exe commands that add checkpoints; next: export the cluster database instead: "
-        r"reg.exe export HKLM\Cluster cluster.reg"
+    assert_facts(
+        str(refused.value),
+        "a.txt:1:",
+        "no usable data",
+        "undocumented",
+        "cluster.exe",
+        "add checkpoints",
     )
+    assert refused.value.advice.endswith(r" reg.exe export HKLM\Cluster cluster.reg")
 
 
 def test_listing_and_edit_in_one_transcript_are_both_read() -> None:

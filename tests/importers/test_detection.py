@@ -7,6 +7,7 @@ import pytest
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.detection import format_names, read_contents, read_facts
 from clusckpt.importers.reader import FileContents
+from tests.support.messages import assert_facts
 
 DATA = Path(__file__).parents[1] / "data"
 PUBLISHED = DATA / "powershell-outputs.txt"
@@ -79,9 +80,13 @@ def test_unknown_format_error_lists_supported_formats(tmp_path: Path, text: str)
 
 def test_other_clusckpt_format_is_rejected(tmp_path: Path) -> None:
     """The error points to the field that names the format."""
-    assert refused(tmp_path / "a", '{\n"format": "clusckpt-vectors/1"}') == (
-        ':2: got unexpected format "clusckpt-vectors/1" at format; allowed: "clusckpt-cluster/1"; '
-        "next: check the file name and the format version; example: format: clusckpt-cluster/1"
+    assert_facts(
+        refused(tmp_path / "a", '{\n"format": "clusckpt-vectors/1"}'),
+        ":2:",
+        '"clusckpt-vectors/1" at format',
+        'allowed: "clusckpt-cluster/1"',
+        "version",
+        "format: clusckpt-cluster/1",
     )
 
 

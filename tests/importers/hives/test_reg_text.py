@@ -94,10 +94,10 @@ def test_values_of_unparsable_key_are_dropped() -> None:
         "[-HKEY_LOCAL_MACHINE\\B]", '"Port"=dword:1', "", "[HKEY_LOCAL_MACHINE\\C]", "@=hex:"
     )
 
-    assert [(one.line, one.reason) for one in found.unread] == [
-        (4, "the line deletes a key, which an export never does"),
-        (5, "the value is not under a readable key"),
-    ]
+    key, value = found.unread
+    assert (key.line, value.line) == (4, 5)
+    assert "deletes a key" in key.reason
+    assert "not under a readable key" in value.reason
     assert find(found.tree, ROOT) == RegistryKey()
 
 

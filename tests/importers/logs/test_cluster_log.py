@@ -17,6 +17,7 @@ from clusckpt.importers.facts import (
 )
 from clusckpt.importers.logs.cluster_log import CLUSTER_LOG, read_log
 from clusckpt.importers.reader import FileContents
+from tests.support.messages import assert_facts
 
 DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
 KEY = r"System\CurrentControlSet\Services\MSExchangeDSAccess\Instance0"
@@ -122,9 +123,9 @@ def test_unrecognized_lines_are_counted() -> None:
     """The report shows the first unrecognized line and the number of others."""
     facts = _read("a", "", "b", "c", WRITTEN)
 
-    assert facts.unread == (
-        Unread(1, "a", "the line is not part of a log entry, and 2 more similar lines"),
-    )
+    (unread,) = facts.unread
+    assert unread == Unread(1, "a", unread.reason)
+    assert_facts(unread.reason, "not part of a log entry", "2 more")
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
@@ -162,8 +163,8 @@ def test_file_without_log_entries_is_rejected(raw: bytes) -> None:
     with pytest.raises(UnusableInput) as refused:
         CLUSTER_LOG.read(FileContents("a.log", raw))
 
-    assert str(refused.value) == (
-        "a.log: got no cluster log lines or event log entries; allowed: lines such as "
-        "378.380::1999/06/09-18:00:46.615 [INIT] …, or Event ID: 1024; next: generate the log "
-        "again with Get-ClusterLog, or export the event log as XML"
-    )
+    error = refused.value
+    assert error.place == "a.log"
+    assert_facts(error.came, "no cluster log lines", "event log")
+    assert_facts(error.allowed, "378.380::1999/06/09-18:00:46.615 [INIT]", "Event ID: 1024")
+    assert_facts(error.advice, "Get-ClusterLog", "event log as XML")

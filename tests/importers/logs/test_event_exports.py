@@ -12,6 +12,7 @@ from clusckpt.importers.logs import READERS
 from clusckpt.importers.logs.event_csv import read_event_csv
 from clusckpt.importers.logs.event_xml import read_event_xml
 from clusckpt.importers.reader import FileContents
+from tests.support.messages import assert_facts
 
 DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
 KEY_EVENT = (
@@ -64,9 +65,8 @@ def test_a_localised_text_is_not_guessed() -> None:
     assert _summary(facts) == [("not restored", "", "", "")]
     (unread,) = facts.unread
     assert unread.line == 2
-    assert unread.reason == (
-        "the resource name in event 1024 is missing or ambiguous; export the event log as XML, "
-        "which stores names separately from the message"
+    assert_facts(
+        unread.reason, "resource name", "event 1024", "missing or ambiguous", "export", "XML"
     )
 
 

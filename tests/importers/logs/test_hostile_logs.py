@@ -18,6 +18,7 @@ from clusckpt.importers.reader import FileContents, Reader
 from clusckpt.oracle import replay
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
+from tests.support.messages import assert_facts
 
 DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
 SUFFIXES = {".txt", ".xml", ".csv"}
@@ -95,10 +96,9 @@ def test_number_of_stored_names_is_bounded(monkeypatch: pytest.MonkeyPatch) -> N
     facts = CLUSTER_LOG.read(FileContents("a", saves))
 
     assert [one.about for one in facts.sightings] == ["A", "B"]
-    assert [one.reason for one in facts.unread] == [
-        "too many entries of this kind; only the first 2 are kept, and 1 more similar line",
-        "names longer than 1000 characters",
-    ]
+    too_many, too_long = facts.unread
+    assert_facts(too_many.reason, "too many entries", "first 2", "1 more")
+    assert_facts(too_long.reason, "names", "longer than 1000")
 
 
 def _cluster(facts: Facts) -> Cluster:

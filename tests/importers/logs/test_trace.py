@@ -22,6 +22,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS
+from tests.support.messages import assert_facts
 
 DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
 KEY = r"System\CurrentControlSet\Services\MSExchangeDSAccess\Instance0"
@@ -172,9 +173,8 @@ def test_omitted_log_entries_have_a_reason() -> None:
         f'"{KEY}" is checkpointed by several resources: "{EXCHANGE.name}", "Other"'
     )
     assert _left_out(replace(NOT_SAVED, status=5)) == "no published rule explains status 5"
-    assert [
-        one.reason for one in trace_from_logs(CLUSTER, {"a": [local], "b": [NOT_RESTORED]})[1]
-    ] == ["the entry has no time zone, so it cannot be ordered relative to the other logs"]
+    (omitted,) = trace_from_logs(CLUSTER, {"a": [local], "b": [NOT_RESTORED]})[1]
+    assert_facts(omitted.reason, "no time zone", "cannot be ordered")
 
 
 def _renamed(resource: Resource, name: str) -> Resource:

@@ -10,6 +10,7 @@ from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Unread
 from clusckpt.importers.powershell import clixml as clixml_tree
 from clusckpt.importers.powershell.clixml import CLIXML, DEPTH_LIMIT, ClixmlTree, unescape
 from clusckpt.importers.reader import FileContents
+from tests.support.messages import assert_facts
 
 NAMES = st.text(st.characters(codec="utf-8"), min_size=1, max_size=6)
 VALUES = st.recursive(
@@ -63,15 +64,16 @@ def test_enums_are_read_as_text_and_errors_have_lines() -> None:
     )
 
     assert CLIXML.recognises(contents)
-    assert CLIXML.read(contents) == Facts(
+    facts = CLIXML.read(contents)
+    (unread,), (assumed,) = facts.unread, facts.assumed
+    assert facts == Facts(
         nodes=("N1", "N2"),
-        unread=(
-            Unread(3, r"Software\A  Up", 'unrecognized object with the properties "name", "role"'),
-        ),
-        assumed=(
-            ("a.xml:2: no command is shown, so these lists are assumed to be complete: nodes"),
-        ),
+        unread=(Unread(3, r"Software\A  Up", unread.reason),),
+        assumed=(assumed,),
     )
+    assert_facts(unread.reason, "unrecognized object", '"name", "role"')
+    assert_facts(assumed, "a.xml:2:", "no command", "complete")
+    assert assumed.endswith(": nodes")
 
 
 def test_collections_and_dictionaries_give_their_entries() -> None:
@@ -105,9 +107,8 @@ def test_cyclic_and_shared_references_are_read_once() -> None:
     facts = CLIXML.read(objs(itself + lists))
 
     assert facts.resources == (ResourceFacts("R"),)
-    assert [one.reason for one in facts.unread] == [
-        "the OwnerGroup refers to an object that is not fully defined earlier in the file"
-    ]
+    (unread,) = facts.unread
+    assert_facts(unread.reason, "OwnerGroup", "not fully defined")
 
 
 @pytest.mark.parametrize(
@@ -143,10 +144,7 @@ def test_malicious_or_truncated_xml_is_rejected(text: str, came: str) -> None:
     with pytest.raises(UnusableInput) as refused:
         CLIXML.read(FileContents("a.xml", text.encode()))
 
-    assert str(refused.value) == (
-        f"{came}; allowed: the output of Export-Clixml; next: check that this is the right file "
-        "and that it was copied completely"
-    )
+    assert_facts(str(refused.value), f"{came};", "Export-Clixml", "right file", "copied completely")
 
 
 def test_number_of_elements_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:

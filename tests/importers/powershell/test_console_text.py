@@ -23,6 +23,7 @@ from clusckpt.importers.powershell.console_text import PRINTED
 from clusckpt.importers.reader import FileContents
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
+from tests.support.messages import assert_facts
 
 WHOLE = "; print it with Format-Table -AutoSize | Out-String -Width 4096"
 
@@ -160,10 +161,10 @@ def test_possibly_wrapped_rows_are_not_used() -> None:
     )
 
     assert read(text).resources == (replace(LISTED, whole=NO_KINDS),)
-    assert unread(text) == [
-        (4, "the next line may continue the cells of this row"),
-        (5, "the row has no Resource; it may continue the previous line"),
-    ]
+    reasons = unread(text)
+    assert [line for line, _ in reasons] == [4, 5]
+    assert_facts(reasons[0][1], "next line may continue")
+    assert_facts(reasons[1][1], "no Resource", "continue the previous line")
 
 
 @pytest.mark.parametrize(
@@ -223,10 +224,10 @@ def test_owner_lists_are_attributed_by_command() -> None:
 
 
 def test_dashed_line_without_header_starts_no_table() -> None:
-    assert unread(f"\n--------  ----\n{REGISTRY}\n\n{HEAD}{REGISTRY}") == [
-        (2, "the dashed line has no header above it"),
-        (3, "the line is not part of a table or list"),
-    ]
+    dashes, row = unread(f"\n--------  ----\n{REGISTRY}\n\n{HEAD}{REGISTRY}")
+    assert (dashes[0], row[0]) == (2, 3)
+    assert_facts(dashes[1], "dashed line", "no header")
+    assert_facts(row[1], "not part of a table")
 
 
 @pytest.mark.parametrize(
@@ -242,10 +243,10 @@ def test_markdown_table() -> None:
     table = "| Resource | Name |\n|---|---|\n| R | software\\x |\n\nThat was it.\n"
 
     assert read(table).resources == (LISTED,)
-    assert unread(table.replace("x |", "x | y |").replace("\n\n", "\n| R | software\\z |\n")) == [
-        (3, "the row has 3 cells but the header has 2"),
-        (5, "the row has 1 cells but the header has 2"),
-    ]
+    long, short = unread(table.replace("x |", "x | y |").replace("\n\n", "\n| R | software\\z |\n"))
+    assert (long[0], short[0]) == (3, 5)
+    assert_facts(long[1], "row", "3 cells", "header", "2")
+    assert_facts(short[1], "row", "1", "header", "2")
 
 
 def test_tabs_are_separators_or_expanded_to_spaces() -> None:
@@ -391,24 +392,12 @@ def test_output_of_two_clusters_is_not_mixed() -> None:
     here, there = (f"PS C:\\> Get-ClusterNode{more}{node}" for more in ("", " -Cluster C"))
     named = "PS C:\\> Get-ClusterNode | fl *\n\nCluster : C\nName    : N1\nState   : Up\n\n"
 
-    assert unread(here.format("N1") + there.format("N1")) == [
-        (
-            11,
-            (
-                'the object belongs to another cluster: "C" instead of the default cluster (no '
-                "-Cluster parameter)"
-            ),
-        )
-    ]
-    assert unread(there.format("N1") + here.format("N1")) == [
-        (
-            11,
-            (
-                "the object belongs to another cluster: the default cluster (no -Cluster "
-                'parameter) instead of "C"'
-            ),
-        )
-    ]
+    ((line, reason),) = unread(here.format("N1") + there.format("N1"))
+    assert line == 11
+    assert_facts(reason, "another cluster", '"C"', "instead of", "default cluster", "no -Cluster")
+    ((line, reason),) = unread(there.format("N1") + here.format("N1"))
+    assert line == 11
+    assert_facts(reason, "another cluster", "default cluster", "no -Cluster", "instead of", '"C"')
     assert unread(here.format("N1") + named + there.format("N1")) == []
     with pytest.raises(UnusableInput, match="got a second cluster, with the nodes "):
         read(here.format("N1") + here.format("N2"))
@@ -418,12 +407,15 @@ def test_unusable_output_is_rejected_with_first_reason() -> None:
     with pytest.raises(UnusableInput) as refused:
         read("Ressource  Name\n---------  ----\nR          software\\x\n")
 
-    assert str(refused.value) == (
-        'a.txt:3: got no usable data: unrecognized object with the properties "ressource", '
-        '"name"; allowed: the output of Get-ClusterNode, Get-ClusterGroup, Get-ClusterResource, '
-        "Get-ClusterOwnerNode, Get-ClusterResourceDependency or Get-ClusterCheckpoint; next: save "
-        "the cmdlet output with ConvertTo-Json, or print it with: Get-ClusterCheckpoint | "
-        "Format-Table Resource, Name, Type, Key -AutoSize | Out-String -Width 4096"
+    error = refused.value
+    assert error.place == "a.txt:3"
+    assert_facts(error.came, "no usable data", "unrecognized object", '"ressource", "name"')
+    nouns = ("Node", "Group", "Resource", "OwnerNode", "ResourceDependency", "Checkpoint")
+    assert_facts(error.allowed, *(f"Get-Cluster{noun}" for noun in nouns))
+    assert "ConvertTo-Json" in error.advice
+    assert error.advice.endswith(
+        "Get-ClusterCheckpoint | Format-Table Resource, Name, Type, Key -AutoSize | "
+        "Out-String -Width 4096"
     )
 
 

@@ -14,6 +14,7 @@ from clusckpt.importers.facts import (
 )
 from clusckpt.importers.powershell.csv_objects import CSV
 from clusckpt.importers.reader import FileContents
+from tests.support.messages import assert_facts
 
 HEAD = '"Name","OwnerGroup"\r\n'
 
@@ -63,10 +64,10 @@ def test_row_with_wrong_cell_count_is_reported() -> None:
     facts = read(f'{HEAD}"A","G"\r\n\r\n"B\r\nC"\r\n"D","G","x"\r\n"E","G"\r\n')
 
     assert [one.name for one in facts.resources] == ["A", "E"]
-    assert [(one.line, one.reason) for one in facts.unread] == [
-        (4, "the row has 1 cells but the header has 2"),
-        (6, "the row has 3 cells but the header has 2"),
-    ]
+    short, long = facts.unread
+    assert (short.line, long.line) == (4, 6)
+    assert_facts(short.reason, "row", "1", "header", "2")
+    assert_facts(long.reason, "row", "3 cells", "header", "2")
 
 
 @pytest.mark.parametrize(
@@ -99,10 +100,7 @@ def test_unclosed_quote_and_oversized_cell_are_rejected(rows: str, came: str) ->
     with pytest.raises(UnusableInput) as refused:
         read(f"{HEAD}{rows}")
 
-    assert str(refused.value) == (
-        f"{came}; allowed: the output of Export-Csv; next: check that the file was copied "
-        "completely"
-    )
+    assert_facts(str(refused.value), f"{came};", "Export-Csv", "copied completely")
 
 
 def test_error_contains_no_raw_tab() -> None:

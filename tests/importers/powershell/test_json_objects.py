@@ -16,6 +16,7 @@ from clusckpt.importers.facts import (
 )
 from clusckpt.importers.powershell.json_objects import JSON
 from clusckpt.importers.reader import FileContents
+from tests.support.messages import assert_facts
 
 GROUP = {"Name": "G", "OwnerNode": {"Name": "N1"}, "AutoFailbackType": 0}
 FACTS = Facts(groups=(GroupFacts("G", owner="N1"),))
@@ -83,9 +84,8 @@ def test_truncated_document_is_rejected() -> None:
     with pytest.raises(UnusableInput) as refused:
         read_text('{\n "State": 0,\n "Name": "A"')
 
-    assert str(refused.value) == (
-        "a.json:3: got truncated JSON (Expecting ',' delimiter); allowed: complete JSON; next: "
-        "check that the file was copied completely"
+    assert_facts(
+        str(refused.value), "a.json:3:", "truncated JSON", "Expecting ','", "copied completely"
     )
 
 

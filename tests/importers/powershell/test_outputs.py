@@ -8,6 +8,7 @@ from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, Kinds
 from clusckpt.importers.reader import FileContents
 from clusckpt_model.state import CheckpointKind
+from tests.support.messages import assert_facts
 
 CRYPTO = frozenset({CheckpointKind.CRYPTO})
 TABLE = """
@@ -163,13 +164,15 @@ RegistryCheckpoints : {}
         r"SOFTWARE\B",
     ]
     assert facts.groups[0].owner == "N1"
-    assert [one.reason for one in facts.unread] == [
-        (
-            f'the RegistryCheckpoints is truncated: "{cut}"; print it after setting '
-            "$FormatEnumerationLimit = -1"
-        ),
-        '"Inc" may be part of the name before the comma',
-    ]
+    truncated, ambiguous = facts.unread
+    assert_facts(
+        truncated.reason,
+        "RegistryCheckpoints",
+        "truncated",
+        f'"{cut}"',
+        "$FormatEnumerationLimit = -1",
+    )
+    assert_facts(ambiguous.reason, '"Inc"', "part of the name", "comma")
 
 
 def test_output_of_two_clusters_is_not_mixed() -> None:

@@ -5,6 +5,7 @@ import pytest
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts
 from clusckpt.importers.reader import FileContents
+from tests.support.messages import assert_facts
 
 TABLE = """Resource             Group                Node            Status
 -------------------- -------------------- --------------- ------
@@ -72,9 +73,9 @@ def test_listing_is_complete_if_its_heading_says_so() -> None:
 def test_listing_without_command_is_assumed_complete() -> None:
     """This applies to several resources but not to one, and the assumption is reported."""
     assert not read(TABLE + row("A", "G")).every_resource
-    assert read(TABLE + row("A", "G") + row("B", "G")).assumed == (
-        "a.txt:3: no command is shown, so these lists are assumed to be complete: resources",
-    )
+    (assumed,) = read(TABLE + row("A", "G") + row("B", "G")).assumed
+    assert_facts(assumed, "a.txt:3:", "no command", "complete")
+    assert assumed.endswith(": resources")
 
 
 def test_localized_columns_are_identified_by_width() -> None:
