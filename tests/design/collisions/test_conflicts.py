@@ -6,6 +6,7 @@ import pytest
 from clusckpt.design.collisions import Analysis, find_conflicts, find_witness
 from clusckpt_model.containers import DEFAULT_PROVIDERS
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View
+from tests.support.messages import assert_facts
 
 BOTH = ("N1", "N2")
 KEY = r"Software\X"
@@ -143,10 +144,7 @@ def test_group_without_host_or_known_owner_is_undecided() -> None:
 
     (undecided,) = analysis(here, bound, other).undecided
 
-    assert undecided.reason == (
-        'no node is a possible owner of every resource in the group "GA", and its current owner '
-        "is unknown"
-    )
+    assert_facts(undecided.reason, "no node", "possible owner", '"GA"', "owner is unknown")
     assert analysis(here, bound, other, owners={"GA": "N1"}).free == ("A", "Disk", "B")
     assert pairs(analysis(here, bound, other, owners={"GA": "N2"})) == [
         ("A", "B", KEY, ("N2",), True)

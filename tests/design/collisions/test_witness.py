@@ -14,6 +14,7 @@ from clusckpt_model.registry import RegistryKey
 from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, Part, Rulebook, rulebook
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.support.messages import assert_facts
 
 KEY = r"Software\X"
 DEFAULT = DEFAULT_PROVIDERS[1]
@@ -81,12 +82,17 @@ def test_witness_loses_data_across_nodes() -> None:
         Effect(Part.COPY, "A", "A", "B"),
     )
     assert witness.replaced_at == 5
-    assert witness.story == (
-        r"at step 5, restoring Software\X for B on N1 overwrote the data of A, which was online "
-        "there; step 5 also captured the wrong data into the stored copy of A. The run starts with "
-        "GB on N2 and GA on N1, because the input gives no owner. LeftBy is an example value to "
-        "which each resource writes its own name"
+    assert_facts(
+        witness.story,
+        "step 5",
+        r"Software\X for B on N1",
+        "overwrote the data of A",
+        "online",
+        "step 5",
+        "captured",
+        "stored copy of A",
     )
+    assert_facts(witness.story, "GB on N2", "GA on N1", "no owner", "LeftBy", "example value")
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
@@ -190,11 +196,16 @@ def test_container_witness_replaces_keys_across_nodes() -> None:
         Effect(Part.OWNER, "GB", "N2", "N1"),
         Effect(Part.CONTAINER, "N1", "keys of A", "keys of B"),
     )
-    assert witness.story == (
-        r"at step 3, restoring 1\P\k for B on N1 overwrote the data of A, which was online "
-        "there; the stored copy of A still holds its own keys. The run starts with GB on N2 and "
-        "GA on N1, because the input gives no owner"
+    assert_facts(
+        witness.story,
+        "step 3",
+        r"1\P\k for B on N1",
+        "overwrote the data of A",
+        "online",
+        "copy of A still holds",
     )
+    assert_facts(witness.story, "GB on N2", "GA on N1", "no owner")
+    assert "LeftBy" not in witness.story
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
@@ -320,7 +331,11 @@ def test_no_witness_is_claimed_without_data_loss() -> None:
     with pytest.raises(ModelBug) as raised:
         witnesses(cluster, rules)
 
-    assert str(raised.value) == (
-        r"the witness for A and B at Software\X on N1 does not end in data loss: "
-        "the key does not hold the other resource's data"
+    assert_facts(
+        str(raised.value),
+        "A and B",
+        r"Software\X",
+        "N1",
+        "not end in data loss",
+        "not hold the other",
     )

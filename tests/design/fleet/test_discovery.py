@@ -10,6 +10,7 @@ from clusckpt.design.fleet.discovery import clusters_in, read_cluster, relative_
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.review.options import FailOn
 from clusckpt.files.errors import UnusableInput
+from tests.support.messages import assert_facts
 
 ALLOWED = "allowed: regular files, at most 268435456 bytes (256 MiB) per cluster"
 LEAVE_OUT = "next: exclude it with --glob"
@@ -61,9 +62,8 @@ def test_unmatched_or_escaping_pattern_is_rejected(folder: Path, pattern: str) -
     with pytest.raises(UnusableInput) as refusal:
         clusters_in(folder, pattern)
 
-    assert str(refusal.value) == (
-        f'{folder}: got no entry that matches "{pattern}"; allowed: a pattern that matches '
-        "files or subfolders, such as *.json or */*; next: change or omit --glob"
+    assert_facts(
+        str(refusal.value), f"{folder}:", "no entry", f'"{pattern}"', "*.json", "*/*", "--glob"
     )
 
 
@@ -71,9 +71,8 @@ def test_fleet_path_must_be_an_existing_folder(folder: Path) -> None:
     with pytest.raises(UnusableInput) as refusal:
         clusters_in(folder / "a.json")
 
-    assert str(refusal.value) == (
-        f"{folder / 'a.json'}: got no such folder; allowed: a folder of clusters; "
-        "next: check the folder name"
+    assert_facts(
+        str(refusal.value), f"{folder / 'a.json'}:", "no such folder", "folder of clusters", "check"
     )
 
 

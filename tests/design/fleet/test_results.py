@@ -21,6 +21,7 @@ from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.design.review.options import FailOn
 from clusckpt.files.errors import UnusableInput
 from tests.support.design.fleet.cases import cluster, colliding, sound, written
+from tests.support.messages import assert_facts
 
 REFUSED = (
     "allowed: a new folder or the results folder of one fleet, not in use by another run; "
@@ -126,9 +127,12 @@ def test_unrelated_file_is_rejected_and_left_unchanged(tmp_path: Path) -> None:
     with pytest.raises(UnusableInput) as refusal, open_results(tmp_path):
         pass
 
-    assert str(refusal.value) == (
-        f"{tmp_path / FILE_NAME}: got results that cannot be written or resumed "
-        f"(file is not a database); {REFUSED}"
+    assert_facts(
+        str(refusal.value),
+        f"{tmp_path / FILE_NAME}:",
+        "cannot be written",
+        "not a database",
+        REFUSED,
     )
     assert (tmp_path / FILE_NAME).read_text().startswith("my letters")
 

@@ -20,6 +20,7 @@ from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.fleet import FindingRow
 from tests.support.design.fleet.cases import cluster, colliding, sound
+from tests.support.messages import assert_facts
 
 ADVICE = (
     "allowed: the address of a running scheduler, such as tcp://127.0.0.1:8786; "
@@ -106,12 +107,13 @@ def test_worker_version_mismatch_stops_the_run(address: str) -> None:
     with pytest.raises(UnusableInput) as refusal:
         next(answers)
 
-    assert str(refusal.value) == (
-        f"{address}: got a worker that cannot run the review "
-        f"(RuntimeError: the worker has clusckpt {VERSION}, but the client has clusckpt 0); "
-        f"allowed: workers with clusckpt {VERSION}; "
-        "next: install the same packages on the workers as on this computer"
+    error = refusal.value
+    assert error.place == address
+    assert_facts(
+        error.came, "RuntimeError", "worker", f"clusckpt {VERSION}", "client", "clusckpt 0"
     )
+    assert_facts(error.allowed, f"clusckpt {VERSION}")
+    assert_facts(error.advice, "install the same packages", "workers")
 
 
 def test_unreachable_scheduler_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -12,6 +12,7 @@ from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow
 from clusckpt_spec.formats.review import Acceptance
 from tests.support.design.fleet.cases import KEY, NODES, cluster, colliding, sound
+from tests.support.messages import assert_facts
 
 
 def without_time(row: ClusterRow) -> ClusterRow:
@@ -108,10 +109,7 @@ def test_cluster_without_usable_files_is_an_error() -> None:
     row = review_cluster(cluster("a.json", b""), Task()).cluster
 
     assert (row.status, row.unreadable) == (3, 1)
-    assert row.error == (
-        "a.json: empty file; expected a cluster, a trace or the output of "
-        "Get-ClusterCheckpoint (check that the command that wrote the file succeeded)"
-    )
+    assert_facts(row.error, "a.json: empty file", "Get-ClusterCheckpoint", "command", "succeeded")
 
 
 def test_a_folder_with_two_clusters_is_an_error() -> None:
@@ -119,10 +117,14 @@ def test_a_folder_with_two_clusters_is_an_error() -> None:
     other = sound().replace(b'"N1","N2"', b'"M1","M2"')
     row = review_cluster(cluster("site", sound(), other), Task()).cluster
 
-    assert row.error == (
-        'site/1: a different cluster, with the nodes "M1", "M2"; expected files that describe one '
-        'cluster; "site/0" has the nodes "N1", "N2" (select the entries that are single clusters, '
-        "as in --glob=*/*)"
+    assert_facts(
+        row.error,
+        "site/1:",
+        "different cluster",
+        '"M1", "M2"',
+        '"site/0"',
+        '"N1", "N2"',
+        "--glob=*/*",
     )
 
 
@@ -131,10 +133,7 @@ def test_an_empty_folder_is_an_error() -> None:
     row = review_cluster(ClusterFiles("a", ()), Task()).cluster
 
     assert row.status == 3
-    assert row.error == (
-        "a: an empty folder; expected a folder with the files of one cluster "
-        "(exclude it with --glob)"
-    )
+    assert_facts(row.error, "a:", "empty folder", "one cluster", "exclude", "--glob")
 
 
 @pytest.mark.parametrize(

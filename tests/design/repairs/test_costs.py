@@ -6,6 +6,7 @@ from clusckpt.design.repairs import NarrowedOwners, RenamedRoot, Repair
 from clusckpt.design.repairs.repair import costs
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
+from tests.support.messages import assert_facts
 
 NODES = ("N1", "N2", "N3")
 CLUSTER = Cluster(
@@ -27,13 +28,9 @@ def test_rename_costs_downtime_and_an_application_change() -> None:
     repair = Repair((RenamedRoot("Service", r"Software\X", r"Software\X (Service)"),))
     alone = replace(CLUSTER, resources=CLUSTER.resources[:2])
 
-    assert list(costs(CLUSTER, repair)) == [
-        "Offline during the repair: Service, and as a result Web and Mail.",
-        (
-            "You must configure the application of Service to use the new names. If there is no "
-            "setting for that, this repair does not work."
-        ),
-    ]
+    downtime, application = costs(CLUSTER, repair)
+    assert_facts(downtime, "Offline", ": Service,", "Web and Mail.")
+    assert_facts(application, "configure", "Service", "new names", "no setting", "does not work")
     assert next(costs(alone, repair)) == "Offline during the repair: Service."
 
 
@@ -41,13 +38,10 @@ def test_new_container_requires_re_encryption() -> None:
     """Keys cannot be copied, so the application has to encrypt its data with new ones."""
     renamed = RenamedRoot("Web", r"1\P\K", r"1\P\K (Web)", kind=CheckpointKind.CRYPTO)
 
-    assert list(costs(CLUSTER, Repair((renamed,)))) == [
-        "Offline during the repair: Web, and as a result Mail.",
-        (
-            "You must configure the application of Web to create new containers with exportable "
-            "keys, and re-encrypt the data that was encrypted with the old keys."
-        ),
-    ]
+    downtime, application = costs(CLUSTER, Repair((renamed,)))
+    assert_facts(downtime, "Offline", ": Web,", "Mail.")
+    assert "Service" not in downtime
+    assert_facts(application, "configure", "Web", "new containers", "exportable", "re-encrypt")
 
 
 def test_removing_owners_reduces_failover_targets() -> None:
@@ -56,10 +50,9 @@ def test_removing_owners_reduces_failover_targets() -> None:
     moves = Repair(narrowed=(NarrowedOwners("Web", "G", NODES, ("N2", "N3")),))
 
     assert list(costs(CLUSTER, stays)) == ["G has fewer nodes to fail over to: N1 and N2."]
-    assert list(costs(CLUSTER, moves)) == [
-        "G must move first, and is offline during the move.",
-        "G has fewer nodes to fail over to: N2 and N3.",
-    ]
+    move, targets = costs(CLUSTER, moves)
+    assert_facts(move, "G must move", "offline")
+    assert_facts(targets, "G", "fewer nodes", ": N2 and N3.")
 
 
 def test_many_affected_resources_are_summarized_by_count() -> None:

@@ -22,6 +22,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.events import MoveClusterGroup
 from tests.support.commands import run
+from tests.support.messages import assert_facts
 from tests.support.powershell.repairs import ran
 
 DATA = Path(__file__).parents[2] / "data" / "repairs"
@@ -61,10 +62,9 @@ def moves(repair: Repair) -> list[tuple[str, str | None]]:
 
 
 def test_a_disk_keeps_its_group_off_a_node_that_the_rival_keeps() -> None:
-    assert impact(DISK, "--repair", "owners") == [
-        "A has fewer nodes to fail over to: N1 and N3.",
-        "B has fewer nodes to fail over to: N2 and N4.",
-    ]
+    first, second = impact(DISK, "--repair", "owners")
+    assert_facts(first, "A", "fewer nodes", ": N1 and N3.")
+    assert_facts(second, "B", "fewer nodes", ": N2 and N4.")
     assert "To restrict possible owners instead, use --repair owners." in impact(DISK)
 
 

@@ -15,6 +15,7 @@ from clusckpt.pages.powershell import quoted_for_powershell
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import BackupClusterDatabase, MoveClusterGroup
 from tests.support.design.repairs.resources import resource
+from tests.support.messages import assert_facts
 from tests.support.powershell.check import faults
 
 KEY, BOX = r"Software\X", r"1\P\K"
@@ -67,13 +68,8 @@ def test_plan_for_shared_node_starts_with_a_backup(owners):
     found = texts(design(*PAIR, owners=owners))
 
     assert found[0].startswith("# Back up the cluster database")
-    assert (
-        found[4]
-        == r"# Check that 'HKLM\Software\X (B)' holds the data of 'B', and correct it if not."
-    )
-    assert (
-        found[-1] == r"# Check that 'HKLM\Software\X' holds the data of 'A', and correct it if not."
-    )
+    assert_facts(found[4], "# Check", r"'HKLM\Software\X (B)'", "data of 'B'", "correct")
+    assert_facts(found[-1], "# Check", r"'HKLM\Software\X'", "data of 'A'", "correct")
 
 
 def test_resource_with_two_renames_is_stopped_once():

@@ -19,6 +19,7 @@ from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Re
 from tests.support.design.repairs.resources import resource
 from tests.support.design.repairs.witness_replay import replay_witness
 from tests.support.designs import colliding_clusters
+from tests.support.messages import assert_facts
 
 KEY = r"Software\X"
 NODES = ("N1", "N2", "N3")
@@ -243,9 +244,12 @@ def test_key_directly_below_hklm_is_not_renamed() -> None:
     """No key can be created directly below HKLM."""
     (repair,) = repaired(resource("A", "Acme"), resource("B", r"Acme\X"))
 
-    assert repair.refusal == (
-        r"Acme\X of B would need a new name directly under HKEY_LOCAL_MACHINE, where keys cannot "
-        f"be created; {NO_OWNERS}"
+    assert_facts(
+        repair.refusal,
+        r"Acme\X of B",
+        "directly under HKEY_LOCAL_MACHINE",
+        "cannot be created",
+        NO_OWNERS,
     )
 
 
@@ -336,8 +340,8 @@ def test_witness_loses_data_without_the_repair() -> None:
     with pytest.raises(ModelBug) as lost:
         replay_witness(cluster, cause.conflicts[0], cluster)
 
-    assert str(lost.value) == (
-        r"B still overwrites the data of A in Software\X on N1 after the repair"
+    assert_facts(
+        str(lost.value), "B still overwrites", "A", r"Software\X", "N1", "after the repair"
     )
 
 

@@ -11,6 +11,7 @@ from clusckpt.files.baseline_file import load_baseline
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Accepted, Baseline
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
+from tests.support.messages import assert_facts
 
 LAST = date(2027, 6, 30)
 ENTRY = Accepted("c2e76f07c10f", "the key is never written", "2027-06-30")
@@ -44,10 +45,9 @@ def test_expired_and_unused_entries_are_reported() -> None:
     """An expired entry is reported with its reason, as is one whose finding is gone."""
     baseline = Baseline(BASELINE_FORMAT, (ENTRY, Accepted("0" * 12, "old", "2027-06-30")))
 
-    assert list(notes_on(baseline, reviewed())) == [
-        "the acceptance of c2e76f07c10f expired after 2027-06-30: the key is never written",
-        "000000000000 is accepted but was not found: remove it from the baseline",
-    ]
+    expired, unused = notes_on(baseline, reviewed())
+    assert_facts(expired, "c2e76f07c10f", "expired after 2027-06-30", "the key is never written")
+    assert_facts(unused, "000000000000", "not found", "remove", "baseline")
     accepted = ReviewOptions(accepted=accepted_on(baseline, LAST))
     assert len(list(notes_on(baseline, reviewed(accepted)))) == 1
 

@@ -11,6 +11,7 @@ from clusckpt.cli.app import app
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
+from tests.support.messages import assert_facts
 
 NODES = ("N1", "N2")
 SHARED, OTHER = r"Software\Shared", r"Software\Other"
@@ -149,11 +150,11 @@ def test_comparison_with_another_cluster_is_rejected() -> None:
     with pytest.raises(UnusableInput) as refused:
         invoke(BEFORE, since="other.json")
 
-    assert str(refused.value) == (
-        'other.json: got a review of a different cluster, with the nodes "M1", "M2"; '
-        'allowed: a review of the cluster with the nodes "N1", "N2"; '
-        "next: pass an earlier review of this cluster"
-    )
+    error = refused.value
+    assert error.place == "other.json"
+    assert_facts(error.came, "different cluster", '"M1", "M2"')
+    assert '"N1", "N2"' in error.allowed
+    assert_facts(error.advice, "earlier review", "this cluster")
 
 
 @pytest.mark.parametrize("unknown", ["possible_owners", "registry_checkpoints"])

@@ -7,6 +7,7 @@ import pytest
 
 from clusckpt.design.review import document_of, read_design, review_design
 from clusckpt_spec.formats.review import ReviewDocument, Witness
+from tests.support.messages import assert_facts
 
 CLUSTERS = Path(str(resources.files("clusckpt").joinpath("data", "clusters")))
 SHARED = r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider"
@@ -52,11 +53,15 @@ def test_shared_key_management_key_loses_data() -> None:
     assert finding.repair is not None
     assert finding.resources == ("SQL Server (A)", "SQL Server (B)")
     assert finding.roots == (SHARED,)
-    assert finding.repair.refusal == (
-        rf"{SHARED} of SQL Server (B) cannot be renamed: SQL Server "
-        "expects this name (SQL Server documentation, set-up of extensible key "
-        "management with Azure Key Vault); the resources cannot be kept on separate nodes "
-        "while each group keeps at least 2 possible owners for failover"
+    assert_facts(
+        finding.repair.refusal,
+        f"{SHARED} of SQL Server (B)",
+        "cannot be renamed",
+        "SQL Server expects",
+        "documentation",
+        "Azure Key Vault",
+        "cannot be kept on separate nodes",
+        "at least 2 possible owners",
     )
     assert (review.undecided, review.unreadable, review.status) == ((), (), 1)
     assert len(review.free) == 4

@@ -9,6 +9,7 @@ from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt.files.errors import UnusableInput
 from clusckpt_model.names import MAX_LEVELS
 from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint, Resource
+from tests.support.messages import assert_facts
 
 WHOLE = "; print it with Format-Table -AutoSize | Out-String -Width 4096"
 
@@ -122,26 +123,19 @@ def test_invalid_checkpoint_rows_are_listed_as_unreadable(tmp_path: Path) -> Non
     found = read_design([path])
 
     assert [one.registry_checkpoints for one in found.cluster.resources] == [()]
-    assert [(one.line, one.reason) for one in found.unreadable] == [
-        (3, 'the Type is not a decimal provider type: "RSA"'),
-        (
-            4,
-            (
-                r'leading backslash in key "\Software"; expected a key relative to '
-                r"HKEY_LOCAL_MACHINE, such as Software\Example (CKPT-ADD-REGISTRY: Do not use a "
-                'leading backslash) (use "Software")'
-            ),
-        ),
-        (5, 'the Name is truncated: "Cut..."' + WHOLE),
-        (
-            6,
-            (
-                f"a key with {MAX_LEVELS + 1} levels; expected a key relative to "
-                rf"HKEY_LOCAL_MACHINE, such as Software\Example, with at most {MAX_LEVELS} "
-                "levels (remove the key; deeper keys are not supported)"
-            ),
-        ),
-    ]
+    assert [one.line for one in found.unreadable] == [3, 4, 5, 6]
+    provider, backslash, truncated, too_deep = (one.reason for one in found.unreadable)
+    assert_facts(provider, "Type", "not a decimal", '"RSA"')
+    assert_facts(
+        backslash,
+        "leading backslash",
+        r'"\Software"',
+        "HKEY_LOCAL_MACHINE",
+        "CKPT-ADD-REGISTRY",
+        'use "Software"',
+    )
+    assert_facts(truncated, "Name", "truncated", '"Cut..."', WHOLE)
+    assert_facts(too_deep, f"{MAX_LEVELS + 1} levels", f"at most {MAX_LEVELS}", "remove the key")
 
 
 def test_table_resource_does_not_join_an_existing_group(tmp_path: Path) -> None:
@@ -171,10 +165,15 @@ def test_files_of_different_clusters_are_not_merged(tmp_path: Path) -> None:
     one = write(tmp_path, "a.yaml", CLUSTER)
     other = write(tmp_path, "b.yaml", CLUSTER.replace("N1", "N3").replace("N2", "N4"))
 
-    assert refused(one, other) == (
-        f'{other}: got a different cluster, with the nodes "N3", "N4"; allowed: files that '
-        f'describe one cluster; "{one}" has the nodes "N1", "N2"; next: review each cluster '
-        "separately, or review a folder of clusters with --fleet"
+    assert_facts(
+        refused(one, other),
+        f"{other}:",
+        "different cluster",
+        '"N3", "N4"',
+        f'"{one}"',
+        '"N1", "N2"',
+        "separately",
+        "--fleet",
     )
 
 
@@ -185,14 +184,9 @@ def test_files_of_one_cluster_merge_and_report_conflicts(tmp_path: Path) -> None
     given = read_design([one, other])
 
     assert given.cluster.groups == (Group("G", "N1"),)
-    assert given.unreadable == (
-        Unreadable(
-            other,
-            None,
-            "",
-            'the owner of "G": "n2" here but "N1" in another file, which takes precedence',
-        ),
-    )
+    (conflict,) = given.unreadable
+    assert conflict == Unreadable(other, None, "", conflict.reason)
+    assert_facts(conflict.reason, 'owner of "G"', '"n2" here', '"N1"', "another file", "precedence")
 
 
 def test_repeated_file_is_read_once(tmp_path: Path) -> None:

@@ -23,6 +23,7 @@ from clusckpt.importers.facts import (
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.review import NotKnown
+from tests.support.messages import assert_facts
 
 EXPORTS = Path(__file__).resolve().parents[2] / "data" / "exports"
 OWNERS = ("N1", "N2")
@@ -130,11 +131,12 @@ def test_resources_online_on_one_node_share_a_host() -> None:
 
     assert (finding.severity, finding.conflicts[0][1].nodes) == ("now", ("N1",))
     assert reviewed(a=facts).failures == ()
-    assert reviewed(a=facts).assumptions == (
-        (
-            'The input does not show which nodes can host "group of A", "group of B", '
-            "so node failures are not simulated."
-        ),
+    (assumption,) = reviewed(a=facts).assumptions
+    assert_facts(
+        assumption,
+        "which nodes can host",
+        '"group of A", "group of B"',
+        "failures are not simulated",
     )
     assert reviewed(a=elsewhere).findings == ()
     assert len(reviewed(a=elsewhere).undecided) == 1

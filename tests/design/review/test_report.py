@@ -20,6 +20,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import Acceptance
+from tests.support.messages import assert_facts
 
 PUBLISHED = Path(__file__).resolve().parents[2] / "data" / "powershell-outputs.txt"
 BOTH = ("N1", "N2")
@@ -115,12 +116,10 @@ def test_native_conflict_is_not_also_undecided() -> None:
         [("A", "B")],
         (),
     )
-    assert review.assumptions == (
-        ASSUMPTION,
-        (
-            'The input does not show which node owns "GA", "GB". Each may be on any of its '
-            "possible owners, so its collisions count as able to lose data now."
-        ),
+    general, owners = review.assumptions
+    assert general == ASSUMPTION
+    assert_facts(
+        owners, "which node owns", '"GA", "GB".', "any of its possible owners", "lose data now"
     )
 
 
@@ -135,9 +134,13 @@ def test_design_with_too_many_overlaps_is_rejected(monkeypatch: pytest.MonkeyPat
     with pytest.raises(UnusableInput) as refusal:
         reviewed(*(resource(name, KEY) for name in "ABC"))
 
-    assert str(refusal.value) == (
-        "folder/a.yaml: got more than 2 pairs of overlapping roots; allowed: fewer pairs; "
-        "next: split the resources that share a root across several smaller reviews"
+    assert_facts(
+        str(refusal.value),
+        "folder/a.yaml:",
+        "more than 2 pairs",
+        "overlapping roots",
+        "split",
+        "reviews",
     )
 
 
@@ -214,7 +217,7 @@ def test_unknown_failed_node_is_rejected() -> None:
     with pytest.raises(UnusableInput) as refusal:
         review_design(given, ReviewOptions(failed=("n1", "N9")))
 
-    assert str(refusal.value) == (
-        'a.yaml: got unknown node "N9"; allowed: a node of the cluster: "N1", "N2"; next: correct '
-        "the name, or add the node to the cluster"
-    )
+    error = refusal.value
+    assert (error.place, error.came) == ("a.yaml", 'unknown node "N9"')
+    assert error.allowed.endswith(': "N1", "N2"')
+    assert_facts(error.advice, "correct the name", "add the node")

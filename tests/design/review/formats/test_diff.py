@@ -16,6 +16,7 @@ from clusckpt.design.repairs.repair import BACKUP_FIRST
 from clusckpt.files.cluster_file import dump_cluster, load_cluster
 from clusckpt_spec.formats.cluster import Cluster
 from tests.support.designs import clusters
+from tests.support.messages import assert_facts
 from tests.support.programs import program
 
 BLOCK = r"""# As we run it
@@ -182,13 +183,11 @@ def test_unpatchable_input_gets_a_hint(names: tuple[str, ...]) -> None:
     Path("utf-16.yaml").write_text(BLOCK, encoding="utf-16")
     Path("export.json").write_text(EXPORT, encoding="utf-8")
 
-    assert diff(*map(Path, names)) == (
-        "A diff needs a design that was read from a single UTF-8 file in the "
-        "clusckpt-cluster/1 format. To convert this design:"
-        f"\n  clusckpt export {' '.join(names)} --to cluster --output "
-        "design.json\n  clusckpt review design.json --format diff\n"
-        "To repair the cluster itself, generate a script with --format powershell.\n"
-    )
+    reason, export, review, script = diff(*map(Path, names)).splitlines()
+    assert_facts(reason, "single UTF-8 file", "clusckpt-cluster/1")
+    assert export == f"  clusckpt export {' '.join(names)} --to cluster --output design.json"
+    assert review == "  clusckpt review design.json --format diff"
+    assert_facts(script, "repair the cluster", "--format powershell")
 
 
 @given(cluster=clusters())

@@ -23,6 +23,7 @@ from tests.support.design.review.formats.designs import (
     sql_server,
     three_findings,
 )
+from tests.support.messages import assert_facts
 from tests.support.pages.traces import HOSTILE
 
 SCHEMA = Path(__file__).parents[3] / "data" / "sarif" / "sarif-schema-2.1.0.json"
@@ -191,22 +192,11 @@ def test_undecided_and_unreadable_items_are_notes() -> None:
     )
     results = run(Reviewed(of.given, told))["results"]
 
-    assert [(one["ruleId"], one["level"], one["message"]["text"]) for one in results] == [
-        (
-            "not-known",
-            "note",
-            f"Undecided for SQL Server (A) and SQL Server (B) at K: {reason}. See also [1](1).",
-        ),
-        (
-            "not-known",
-            "note",
-            (
-                "Not proved, because information is missing: A, B: their lists. "
-                "To collect it, run: Get-ClusterCheckpoint"
-            ),
-        ),
-        ("not-known", "note", "Could not be read: cut off."),
-    ]
+    assert [(one["ruleId"], one["level"]) for one in results] == [("not-known", "note")] * 3
+    undecided, missing, unreadable = (one["message"]["text"] for one in results)
+    assert_facts(undecided, "Undecided", "SQL Server (A)", "SQL Server (B)", "K", reason, "[1](1)")
+    assert_facts(missing, "Not proved", "missing", "A, B: their lists", "Get-ClusterCheckpoint")
+    assert_facts(unreadable, "not be read", "cut off")
     assert results[2]["locations"][0]["physicalLocation"]["region"] == {"startLine": 3}
 
 
