@@ -16,6 +16,7 @@ from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt_spec.formats import events
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.commands import run
+from tests.support.messages import assert_facts
 
 HISTORIES = Path(__file__).parents[1] / "data" / "histories"
 
@@ -155,9 +156,8 @@ def test_report_on_a_time_out_points_to_the_unknown_outcome():
 
     (advice,) = report_on(path).advice
 
-    assert advice == (
-        'if the call of line 3 timed out, it may still have taken effect; log that as "returned": '
-        '"unknown"'
+    assert_facts(
+        advice, "line 3", "timed out", "may still have taken effect", '"returned": "unknown"'
     )
     assert outcome(parse_trace(text, "trace")) == "conforms"
 

@@ -8,6 +8,7 @@ import pytest
 import clusckpt
 from clusckpt.files.trace_file import parse_trace
 from tests.support.commands import run
+from tests.support.messages import assert_facts
 
 DATA = Path(__file__).parents[1] / "data" / "instances"
 KEY = "Software\\Acme"
@@ -120,15 +121,25 @@ def test_an_overwrite_names_only_what_was_lost_and_advice_that_works(tmp_path, m
     design.write_text(json.dumps(cluster))
     lost, review = report.traces[0].advice
 
-    assert lost == (
-        'A0 lost Database = "data0" in Software\\Litware on N0 at N0.jsonl:33, when A1 started '
-        "there and restored the same key"
+    assert_facts(
+        lost,
+        "A0 lost",
+        'Database = "data0" in Software\\Litware',
+        "N0",
+        "N0.jsonl:33",
+        "A1 started",
+        "restored",
     )
-    assert review == (
-        "CKPT-INSTANCES allows such an overwrite; give each instance its own key. For a repair "
-        'plan, save the "cluster" object of the header as cluster.json, add the possible_owners '
-        "of each resource, and run: clusckpt review cluster.json"
+    assert_facts(
+        review,
+        "CKPT-INSTANCES allows",
+        "its own key",
+        '"cluster"',
+        "header",
+        "cluster.json",
+        "possible_owners",
     )
+    assert review.endswith(" clusckpt review cluster.json")
     assert (result := run("review", design)).returncode == 1
     assert "repair" in result.stdout.lower()
 

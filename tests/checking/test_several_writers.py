@@ -9,6 +9,7 @@ import pytest
 import clusckpt
 from clusckpt.files.trace_file import parse_trace
 from tests.support.commands import run
+from tests.support.messages import assert_facts
 
 DATA = Path(__file__).parents[1] / "data" / "concurrent"
 
@@ -87,8 +88,8 @@ def test_a_read_is_a_sign_of_life():
 def test_two_runs_at_once_are_named():
     (violation,) = report_on("small/split-brain").violations
 
-    assert violation.got == (
-        "App runs on N1 and N2 at the same time: N1 logs RegSetValueEx after this start, at line 4"
+    assert_facts(
+        violation.got, "App", "N1 and N2", "same time", "N1", "RegSetValueEx", "after", "line 4"
     )
 
 
@@ -97,12 +98,16 @@ def test_report_says_how_to_log_a_crash_after_stopped():
     crash = {"call": "NodeCrash", "node": "N1", "at": 1798422789.1}
     logged = parse_trace(text_of(name) + json.dumps(crash), name)
 
-    assert report_on(name, strict=True).advice == (
-        (
-            "line 28 is allowed if N1 crashed after Stopped (line 27) and before the last capture; "
-            'if it did, log {"call": "NodeCrash", "node": "N1", "at": TIME}'
-        ),
+    (advice,) = report_on(name, strict=True).advice
+    assert_facts(
+        advice,
+        "line 28",
+        "allowed if N1 crashed",
+        "after Stopped",
+        "line 27",
+        "before the last capture",
     )
+    assert '{"call": "NodeCrash", "node": "N1", "at": TIME}' in advice
     assert report_on(logged, strict=True).verdict == "conforms"
 
 

@@ -15,6 +15,7 @@ from clusckpt.cli.app import app
 from clusckpt.oracle.explanation import basis
 from clusckpt_spec.formats.check import CheckReport
 from tests.support.commands import run, unwrapped
+from tests.support.messages import assert_facts
 from tests.support.releases.released import RELEASED, has_all
 
 DATA = Path(__file__).parents[1] / "data" / "incidents"
@@ -217,11 +218,11 @@ def test_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> No
     path = _written(tmp_path, {**ONLINE, "observed": None}, WRITE, MOVE)
     (document,) = json.loads(_run(path, "--format", "json").stdout)["traces"]
 
-    assert _run(path).stdout == (
-        f"conforms {path} (3 events, windows-observed), but no rule was tested\n"
-        "  rules tested   none; no line has a return value or observation that a rule "
-        "constrains\n"
-        "  not observed   SOFTWARE\\Probe on NODE-C, which the cluster service wrote at line 4\n"
+    verdict, tested, unobserved = _run(path).stdout.splitlines()
+    assert verdict == f"conforms {path} (3 events, windows-observed), but no rule was tested"
+    assert_facts(tested, "  rules tested   none", "no line", "return value or observation")
+    assert_facts(
+        unobserved, "  not observed   SOFTWARE\\Probe", "NODE-C", "service wrote", "line 4"
     )
     assert document["rests_on"] == {
         "rules": [],

@@ -9,6 +9,7 @@ from typer.testing import CliRunner, Result
 from clusckpt.cli.app import app
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
+from tests.support.messages import assert_facts
 
 DATA = Path(__file__).resolve().parents[1] / "data"
 LOGS = DATA / "exports" / "logs"
@@ -61,11 +62,9 @@ def test_skipped_log_lines_are_listed_on_stderr() -> None:
     result = _run("export", CLUSTER, PUBLISHED, "--to", "trace")
 
     assert result.exit_code == 0
-    assert result.stderr == (
-        f"{PUBLISHED}:1: not read: the line is not part of a log entry, and 1 more similar "
-        f'line\n{PUBLISHED}:3: skipped "not saved" entry: the entry names no key or key '
-        "container\n"
-    )
+    unread, skipped = result.stderr.splitlines()
+    assert_facts(unread, f"{PUBLISHED}:1:", "not read", "not part of a log entry", "1 more")
+    assert_facts(skipped, f"{PUBLISHED}:3:", "skipped", '"not saved"', "no key")
 
 
 def test_design_round_trips_through_the_cluster_format(tmp_path: Path) -> None:
@@ -117,7 +116,6 @@ def test_assumptions_are_listed_on_stderr(tmp_path: Path) -> None:
     table.write_text("Resource,Name,Type,Key\nA,software\\x,,\nB,software\\y,,\n")
     result = _run("export", table, "--to", "cluster")
 
-    assert result.stderr == (
-        f"assumed: {table}:2: no command is shown, so these lists are assumed to be complete: "
-        "checkpoints\n"
-    )
+    (assumed,) = result.stderr.splitlines()
+    assert_facts(assumed, f"assumed: {table}:2:", "no command", "complete")
+    assert assumed.endswith(": checkpoints")

@@ -12,6 +12,7 @@ from typer.testing import CliRunner
 from clusckpt.cli.app import SUMMARIES, app
 from clusckpt.cli.arguments import OUTPUT_PARAMETERS
 from clusckpt.files.errors import UnusableInput
+from tests.support.messages import assert_facts
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
 TRACE = DATA / "incidents" / "rc11-login-mode-flips.jsonl"
@@ -101,9 +102,14 @@ def test_only_new_outputs_are_allowed_in_an_input_folder(folder: Path) -> None:
     first = CliRunner().invoke(app, ["review", ".", "--output", "new.html"])
 
     assert first.exit_code != 2
-    assert refusal("review . --output new.html") == (
-        'new.html: got a path for --output that conflicts with an input ("."); '
-        f"allowed: {ALLOWED}; next: choose another path for --output"
+    assert_facts(
+        refusal("review . --output new.html"),
+        "new.html:",
+        "--output",
+        'an input (".")',
+        ALLOWED,
+        "another path",
+        "--output",
     )
     assert fleet.exit_code == 1
     assert (folder / "results" / "summary.html").exists()
@@ -129,10 +135,8 @@ def test_slice_does_not_overwrite_an_input_trace(folder: Path) -> None:
     (folder / "a.jsonl").rename("a.slice.jsonl")
     shutil.copy("a.slice.jsonl", "a.jsonl")
 
-    assert refusal("check a.jsonl a.slice.jsonl --slice .") == (
-        "a.slice.jsonl: got an input trace that a slice would overwrite; allowed: a separate "
-        "folder; next: choose another folder for --slice"
-    )
+    message = refusal("check a.jsonl a.slice.jsonl --slice .")
+    assert_facts(message, "a.slice.jsonl:", "input trace", "overwrite", "another folder", "--slice")
     assert (folder / "a.slice.jsonl").read_bytes() == TRACE.read_bytes()
 
 

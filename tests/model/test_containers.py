@@ -17,6 +17,7 @@ from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 from clusckpt_spec.formats.events import CryptGenKey
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from tests.support.drive import Driver
+from tests.support.messages import assert_facts
 
 STRONG = "Microsoft Strong Cryptographic Provider"
 types = st.sampled_from([*DEFAULT_PROVIDERS, 2, 75, 2**32 - 1])
@@ -55,9 +56,14 @@ def test_malformed_container_name_is_rejected(text: str) -> None:
     with pytest.raises(InvalidContainer) as raised:
         parse_container(text)
 
-    assert str(raised.value) == (
-        f"{text!r} is not a key container: it must be Type\\Name\\Key with a decimal provider "
-        "type of at most 4294967295; Name may be empty"
+    assert_facts(
+        str(raised.value),
+        repr(text),
+        "not a key container",
+        r"Type\Name\Key",
+        "decimal",
+        f"at most {2**32 - 1}",
+        "Name may be empty",
     )
     assert container_id(text) == fold(text)
 

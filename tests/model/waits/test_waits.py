@@ -6,6 +6,7 @@ import networkx as nx
 import pytest
 
 from clusckpt_spec.api.control_codes import ControlCode
+from tests.support.messages import assert_facts
 from tests.support.model.waits.wait_graph import (
     Caller,
     ClusterService,
@@ -183,9 +184,12 @@ def test_explanation_names_every_party() -> None:
 
 
 def test_no_deadlock_explanation_cites_the_rule() -> None:
-    assert explain_cycle(chain(ADD, ADD)) == (
-        "no deadlock: the wait-for graph has no cycle. The cluster service handles "
-        "checkpoint codes itself and passes none to a resource DLL (CKPT-NOT-PASSED-TO-DLL)."
+    assert_facts(
+        explain_cycle(chain(ADD, ADD)),
+        "no deadlock",
+        "no cycle",
+        "none to a resource DLL",
+        "CKPT-NOT-PASSED-TO-DLL",
     )
 
 

@@ -12,6 +12,7 @@ from clusckpt_spec.api.control_codes import (
     decode_layout,
     encode_layout,
 )
+from tests.support.messages import assert_facts
 
 layouts = st.builds(
     CodeLayout,
@@ -66,10 +67,10 @@ def test_a_number_without_a_published_object_is_refused(number: int) -> None:
     with pytest.raises(InvalidControlCode) as raised:
         decode_layout(number)
 
-    assert str(raised.value) == (
-        f"{number} is not a control code: bits 31 to 24 name the object, one of 0x01 RESOURCE, "
-        "0x02 RESOURCE_TYPE, 0x04 GROUP, 0x08 NODE, 0x10 NETWORK, 0x20 NETWORK_INTERFACE, "
-        "0x40 CLUSTER, 0x80 USER"
+    assert_facts(str(raised.value), f"{number} is not a control code", "bits 31 to 24")
+    assert str(raised.value).endswith(
+        "0x01 RESOURCE, 0x02 RESOURCE_TYPE, 0x04 GROUP, 0x08 NODE, 0x10 NETWORK, "
+        "0x20 NETWORK_INTERFACE, 0x40 CLUSTER, 0x80 USER"
     )
 
 

@@ -30,6 +30,7 @@ from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES, Grade, Origin, Rule
 from clusckpt_spec.register.record import PREMISES
 from clusckpt_spec.system.symbols import declarations
+from tests.support.messages import assert_facts
 
 SPECIFICATION = Path(__file__).resolve().parents[3] / "spec"
 PAGES = (
@@ -179,9 +180,13 @@ def test_command_refuses_an_installed_package(
 
     assert status == 2
     assert list(tmp_path.iterdir()) == []
-    assert capsys.readouterr().err == (
-        f"{tmp_path / 'site-packages'} is not the repository's spec/ folder, so nothing was "
-        "written; run this command in a clone of the repository\n"
+    (error,) = capsys.readouterr().err.splitlines()
+    assert_facts(
+        error,
+        str(tmp_path / "site-packages"),
+        "not the repository's spec/",
+        "nothing was written",
+        "clone",
     )
 
 

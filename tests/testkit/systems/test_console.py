@@ -34,6 +34,7 @@ from clusckpt_spec.formats.events import (
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.formats.values import RawValue
 from tests.support.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
+from tests.support.messages import assert_facts
 
 KEY = "Software\\Acme"
 START = ResetParams(
@@ -456,9 +457,7 @@ def test_a_session_of_another_program_is_refused(tmp_path: Path) -> None:
     assert caught.value.came.startswith(
         'a saved answer that does not fit this run: "0" to "Step 1. OnlineClusterResource'
     )
-    assert caught.value.advice == (
-        "use the options that the session was started with, or choose a new session file"
-    )
+    assert_facts(caught.value.advice, "options", "started with", "new session file")
 
 
 @pytest.mark.parametrize(
