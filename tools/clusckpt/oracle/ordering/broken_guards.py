@@ -1,4 +1,19 @@
-"""Describe a line that no run can take, for the guards that the reference model does not have."""
+"""Describe a line that no run can take, for the guards that the reference model does not have.
+
+A violation is normally described by replaying the nearest run on the model, which lists the allowed
+values. But some guards, such as "one node at a time", restrict only how a log may be read, and the
+model would accept the steps. For those, the name of the guard that failed selects the message and
+the rule, and a `BrokenGuard` is attached to the last step.
+
+The line at which the search is stuck is not always the best one to report. For example:
+
+    line 2: Started on N1
+    line 3: Started on N2
+    line 4: Stopped on N1
+
+Line 4 shows that the lifetime on N1 had not ended when N2 started. `overlap_in` therefore ends the
+steps at line 3, and reports that the resource runs on N1 and N2 at the same time.
+"""
 
 from collections.abc import Sequence
 from typing import Final
@@ -115,7 +130,11 @@ _TEXTS: Final = {
 
 
 def overlap_in(log: Log, stuck: Stuck, steps: Sequence[Step]) -> list[Step] | None:
-    """Return the steps up to a start or stop during which something must not have been running."""
+    """Describe two overlapping lifetimes, or a resource that stops before its dependent.
+
+    Return the steps up to the offending start or stop, or None if the search is stuck for another
+    reason.
+    """
     (moment, _, state, _), guard = stuck.taken, stuck.condition
     if moment is None:
         return None
@@ -130,7 +149,7 @@ def overlap_in(log: Log, stuck: Stuck, steps: Sequence[Step]) -> list[Step] | No
         return [*steps[:-1], replace(steps[-1], broken=BrokenGuard(got, _STOP_ORDER, _OFFLINE))]
     if guard.name == "two lifetimes" and isinstance(guard, Guard):
         tested = {test.var for option in guard.options for test in option}
-        twice = next(own for own in log.resources.values() if own.started_on in tested)
+        twice = next(other for other in log.resources.values() if other.started_on in tested)
         return _until_second_start(log, twice, moment, steps)
     old_node = resource.started_on.value(state) if resource else None
     if resource and guard.name == "started" and old_node not in {None, moment.node}:
@@ -142,6 +161,7 @@ def overlap_in(log: Log, stuck: Stuck, steps: Sequence[Step]) -> list[Step] | No
 def _until_second_start(
     log: Log, resource: Resource, sign_of_life: Moment, steps: Sequence[Step]
 ) -> list[Step] | None:
+    """End the steps at a resource's last start, which a sign of life on its old node refutes."""
     for position in reversed(range(len(steps))):
         step, line = steps[position], sign_of_life.line
         event = step.moment.line.event
@@ -174,7 +194,7 @@ def late_line(log: Log, stuck: Stuck) -> tuple[Moment, BrokenGuard] | None:
 
 
 def with_broken_guard(stuck: Stuck, step: Step) -> Step:
-    """Return a step that is rejected for its guard, whatever the model would say."""
+    """Mark a step as rejected by the guard that failed, even if the model would accept it."""
     name = stuck.condition.name
     got, allowed, rule = _TEXTS.get(
         name, (_UNEXPLAINED, f'see the guard "{name}" in events.md', _MOVE)
@@ -192,21 +212,21 @@ def shows_offline_change(definition: Definition, stuck: Stuck, run: Sequence[Tak
     if not (moment and isinstance(moment.line.event, events.Started) and isinstance(guard, Guard)):
         return False
     resource = log.resources[fold(moment.line.event.resource)]
-    wrong = {t.var: t for own in guard.options for t in own if t.var in stuck.observed}
-    late = {own.subject: own for own in definition.hidden if own.subject}
+    wrong = {t.var: t for option in guard.options for t in option if t.var in stuck.observed}
+    late = {step.subject: step for step in definition.hidden if step.subject}
     for earlier, taken, before, _ in reversed(run):
         action = late.get(earlier, taken)
         is_write = action.event.traits.is_write and action.effects
         if is_write and (test := wrong.pop(action.effects[0].var, None)):
             is_new = all_hold([test], action.after(before)) and not all_hold([test], before)
             if is_new and resource.state.value(before) not in RUNNING:
-                return not any(_is_shared(log, own) for own in resource.checkpoints)
+                return not any(_is_shared(log, checkpoint) for checkpoint in resource.checkpoints)
     return False
 
 
-def _is_shared(log: Log, own: Checkpoint) -> bool:
-    others = (other for other in log.checkpoints if other.resource is not own.resource)
-    return any(overlap(own.path, other.path) for other in others)
+def _is_shared(log: Log, checkpoint: Checkpoint) -> bool:
+    others = (other for other in log.checkpoints if other.resource is not checkpoint.resource)
+    return any(overlap(checkpoint.path, other.path) for other in others)
 
 
 def narrowed(step: Step, stuck: Stuck) -> Step:
@@ -219,15 +239,15 @@ def narrowed(step: Step, stuck: Stuck) -> Step:
         found: ObservedTree = {}
         for key, values in tree.items():
             path = key_path(key)
-            own = {
+            kept = {
                 name: data for name, data in (values or {}).items() if (path, fold(name)) in items
             }
             is_above = values is None and any(item[0][: len(path)] == path for item in items)  # type: ignore[index]
-            if own or is_above or (path, None) in items:
-                found[key] = values and own
+            if kept or is_above or (path, None) in items:
+                found[key] = values and kept
         return found
 
-    registry = {node: own for node, tree in seen.registry.items() if (own := part(tree))}
+    registry = {node: shown for node, tree in seen.registry.items() if (shown := part(tree))}
     stored = {
         name: {root: tree and (part(tree) or tree) for root, tree in copies.items()}
         for name, copies in seen.stored.items()

@@ -1,7 +1,14 @@
 """Actions for the readings that write a stored copy to a node before the resource starts there.
 
-A capture that changes the copy is sent to the other nodes (A31), or a move restores on arrival
-(A30). Either one sets a deadline, which the restore has to meet before the next line.
+Under such a reading, a capture that changes the copy is sent to the other nodes (A31), or a move
+restores on arrival (A30). One action cannot both fill the copy and write it back, because all its
+effects read the old state. So the cause only sets the deadline `AT_ONCE`, and a second hidden step
+does the restore and clears the deadline. No line can be taken in between.
+
+For example, a resource is online on N1, and its stored copy has Port = 1. N1 writes Port = 2. The
+capture of that change sets a deadline for N2, so the next step writes Port = 2 to N2, and a read
+there sees 2 although the resource has never run on N2. A capture that changes nothing sets no
+deadline. To distinguish the two, their guards compare the tree with the copy, value by value.
 """
 
 from collections import defaultdict
@@ -22,7 +29,7 @@ class EarlyRestores:
     """The early restores of one log."""
 
     def __init__(self, log: Log, written: Iterable[tuple[Item, object]]) -> None:
-        """`written` has every item with each data that it can have."""
+        """Take every pair of a value or key and the data that it can have in this log."""
         self._log, rules = log, log.rules
         self._values = defaultdict[Item, dict[object, None]](lambda: {None: None})
         for (path, name), data in written:
@@ -37,7 +44,7 @@ class EarlyRestores:
         )
 
     def after(self, cause: Action) -> Iterator[Action]:
-        """Yield the forms of an action, each with the restores that it makes due."""
+        """Yield the variants of an action, extended to set the deadlines of its early restores."""
         log, event = self._log, cause.event
         resource, group = log.resource_of(event), log.group_of(event)
         if isinstance(event, events.FailoverClusterGroup) and group and log.rules.restores_at_move:

@@ -2,23 +2,32 @@
 
 The problem is that of `clusckpt_model.logs`: take every line once, in an order that the times
 allow, with any hidden steps in between. The plain search there visits every reachable state. This
-one is the depth-first search of Wing, Gong and Lowe that Porcupine uses, with two changes.
+one is the depth-first search of Wing, Gong and Lowe that Porcupine uses, with two changes. Below, a
+*move* takes one line or one hidden step, and a *fact* is a test of one variable that a state
+passes.
 
-**Nothing is tried without a reason.** The search takes the line that ends first. It tries another
-line or a hidden step only if that could change something on which a failure depends. So calls on
-different values are never reordered, and a capture happens only where a line needs it.
+**Nothing is tried without a reason.** The search takes the remaining line that ends first, which
+the code calls `first`. It tries another line or a hidden step only if that could change something
+on which a failure depends. So calls on different values are never reordered, and a capture happens
+only where a line needs it.
 
-**A failure records its reason:** some facts about the state, some lines that remain, and some that
-were taken. No state that fits this description has a run. On the way back, the search skips every
-state that fits, and restates the reason for one that does not.
+**A failure records its reason,** as a SAT solver learns a clause from a conflict. The reason has
+some facts about the state, some lines that remain, and some that were taken. No state that fits
+this description has a run. While it backtracks, the search skips every state that fits, and
+restates the reason for one that does not.
 
-For example, `a = 1` overlaps `b = 1`, then `a = 2` overlaps `b = 2`, and a later read sees `a = 1`.
+For example, these writes overlap in pairs, and then a read returns an outdated value:
 
-1. The read fails because of the fact "a is not 1". The only line that could change that, `a = 1`,
-   was taken.
+    |-- a = 1 --|     |-- a = 2 --|
+      |-- b = 1 --|     |-- b = 2 --|     |-- read a: 1 --|
+
+1. The search takes the four writes in the order of their ends. The read then fails because of the
+   fact "a is not 1". The only line that could change that, `a = 1`, was taken.
 2. The state before `b = 2` fits that description, so it is skipped.
-3. The state before `a = 2` does not. There the reason becomes "`a = 2` and the read remain", which
-   the initial state fits too. So there is no run, and no second order was tried.
+3. The state before `a = 2` does not, because a is 1 there. The reason becomes "`a = 2` and the read
+   remain", which the initial state fits too.
+
+So there is no run. The times allow four orders of the writes, and only one was tried.
 
 A reason is valid if every move from a state that fits it either leads to such a state again, or is
 known to fail. `_visit` adds facts and tries moves until that is so. It needs the hidden steps to
@@ -74,12 +83,13 @@ class Taken(NamedTuple):
 
 
 class Stuck(NamedTuple):
-    """A line that no run takes, as the nearest run finds it.
+    """A line that no run can take, with the state in which the search came nearest to taking it.
 
     Attributes:
-        taken: as if it had been taken. It has no moment if the guards on the last state fail.
+        taken: the line's action, as if its guards had held. It has no moment if all lines were
+            taken, and the guards on the final state fail.
         condition: the guard that fails.
-        observed: the observed values and keys that the proof needs.
+        observed: the values and keys of the line's observation that the proof of failure uses.
     """
 
     taken: Taken
@@ -88,7 +98,14 @@ class Stuck(NamedTuple):
 
 
 class Result(NamedTuple):
-    """A complete run, or a partial one. `guards` has the names of those that the proof needs."""
+    """The outcome of a search.
+
+    Attributes:
+        run: a run that takes every line, or else the one that came nearest.
+        stuck: the line that this run cannot take next, if any.
+        is_decided: false if the work budget ran out.
+        guards: the names of the guards that the proof of failure uses.
+    """
 
     run: list[Taken]
     stuck: Stuck | None = None
@@ -119,7 +136,10 @@ def linearize(definition: Definition) -> Result:
 
 
 class _Search:
-    """Moments are numbered by their ends. A last one has the guards on the final state."""
+    """One search, which refers to moments by their indexes in the order of their ends.
+
+    An extra moment at the end has the guards on the final state.
+    """
 
     def __init__(self, definition: Definition) -> None:
         self._moments = [*(moment for moment, _ in definition.moments), _END]
@@ -147,7 +167,7 @@ class _Search:
 
     @cached_property
     def _data_writers(self) -> Writers:
-        """Most logs that conform never need these, and they are most of the lines."""
+        """The index of the log's writes. It is large and seldom needed, so it is built lazily."""
         return self._line_writers(of_data=True)
 
     @cached_property
@@ -181,10 +201,10 @@ class _Search:
         _, path, action, condition = self._nearest[index]
         state = path[2] if path else self._initial
         moment = self._moments[index] if index + 1 < len(self._moments) else None
-        own = frozenset(var for reader, var in observed if reader == index)
+        variables = frozenset(var for reader, var in observed if reader == index)
         return Result(
             self._run(path),
-            Stuck(Taken(moment, action, state, action.after(state)), condition, own),
+            Stuck(Taken(moment, action, state, action.after(state)), condition, variables),
         )
 
     def _run(self, path: _Path) -> list[Taken]:
@@ -196,7 +216,10 @@ class _Search:
         return run[::-1]
 
     def _search(self) -> _Failure | None:
-        """Run the recursion on a stack of its own, because it is as deep as the log is long."""
+        """Return None if there is a run, and otherwise the reason why there is none.
+
+        The recursion is as deep as the log is long, so it uses an explicit stack.
+        """
         stack: list[_Frame] = []
         state, first, is_taken = self._initial, 0, self._is_taken
         while first < len(self._moments):
@@ -247,26 +270,30 @@ class _Search:
         )
 
     def _next_overtaker(self, state: State, first: int, previous: _Move) -> _Move | None:
-        """If a write had to overtake the first line, guess that the next such write has to."""
+        """If a write was just taken ahead of the first line, guess that the next write is too.
+
+        The guess is made only if both writes set the same variable.
+        """
         index, action = previous
         if index is None or index < first or not action.event.traits.is_write:
             return None
         index = self._is_taken.find(0, index)
         moment, ways = self._moments[index], self._ways[index]
-        targets = {own.effects[0].var if own.effects else None for own in (action, *ways[:1])}
+        targets = {write.effects[0].var if write.effects else None for write in (action, *ways[:1])}
         if len(targets) > 1 or not ways or precedes(self._moments[first], moment):
             return None
         is_ready = self._blocker(index, first) is None and ways[0].is_enabled(state)
         return (index, ways[0]) if is_ready else None
 
     def _as_before(self, state: State, ways: Sequence[Action]) -> _Move | None:
-        """Return the hidden step that came first when the same guard failed in the same way."""
+        """Return the hidden step that was tried first when this guard failed in a similar state."""
         for facts, action in self._first_steps.get(_failed(ways, state), ()):
             if all_hold(facts, state) and action.is_enabled(state):
                 return None, action
         return None
 
     def _cached(self, state: State, first: int) -> _Failure | None:
+        """Return a recorded failure whose description fits this state and the lines taken."""
         is_taken, failures = self._is_taken.__getitem__, self._cache[first]
         spend(len(failures))
         for failure in reversed(failures):
@@ -292,7 +319,9 @@ class _Search:
             second = _Reason(state, first)
             second.relevant = reason.relevant
             yield from self._complete(second)
-            reason = min(reason, second, key=lambda own: len(own.facts) + len(own.remaining))
+            reason = min(
+                reason, second, key=lambda attempt: len(attempt.facts) + len(attempt.remaining)
+            )
         # If a line was taken, so were all that precede it.
         latest = {
             m.clock: m
@@ -304,7 +333,11 @@ class _Search:
         return reason.finished()
 
     def _complete(self, reason: "_Reason") -> Generator[_Move, _Failure | None, bool]:
-        """Account for every move that matters. Return whether any had to be searched."""
+        """Extend a reason until it covers every move that could invalidate it.
+
+        Each such move is known to fail, must wait for another line, has a guard that fails, or else
+        is yielded to be searched. Return whether any was searched.
+        """
         first, has_searched = reason.first, False
         reason.moves += ((first, action) for action in self._ways[first])
         while move := self._next_move(reason):
@@ -339,6 +372,7 @@ class _Search:
         return has_searched
 
     def _cached_after(self, reason: "_Reason", move: _Move) -> _Failure | None:
+        """Return a recorded failure that fits the state after a move, if there is one."""
         (index, action), is_taken = move, self._is_taken
         following = is_taken.find(0, index + 1) if index == reason.first else reason.first
         if following not in self._cache:
@@ -352,7 +386,10 @@ class _Search:
         return failure
 
     def _next_move(self, reason: "_Reason") -> _Move | None:
-        """Look for a move that could change a fact. Lines come first, but writes last."""
+        """Return the next move that could falsify one of the reason's facts, or None.
+
+        Lines other than writes and hidden steps come first, then writes, and unlogged deaths last.
+        """
         while not reason.moves:
             if reason.new_facts:
                 fact = reason.new_facts.popleft()
@@ -367,9 +404,11 @@ class _Search:
         return reason.moves.popleft()
 
     def _hidden_moves(self, numbers: Sequence[int], reason: "_Reason") -> Iterator[_Move]:
-        """Leave out the late effects of calls that are yet to begin, and of writes that are over.
+        """Yield some hidden steps as moves, except for late effects that cannot happen now.
 
-        A long log can have thousands of those. A fact for each would make the search quadratic.
+        A *late effect* is that of a call that never returned. It cannot happen if the call has not
+        begun, or if it is a write that began before every write that is still open. A long log can
+        have thousands of those, and a fact for each would make the search quadratic.
         """
         first, is_long = self._moments[reason.first], len(numbers) > _MAX_LISTED_WRITES
         times = (var.value(reason.state) for var in self._open_since)
@@ -383,7 +422,11 @@ class _Search:
                 yield None, action
 
     def _consider_lines(self, reason: "_Reason", fact: Test, writers: Writers) -> None:
-        """A line that could change a fact was taken, or must wait, or is a move to consider."""
+        """Account for each line that could falsify a fact.
+
+        If the line was taken, the reason records that. If it must follow the first line, it cannot
+        help. Otherwise it is a move to consider.
+        """
         moments, first = self._moments, self._moments[reason.first]
         for indexes in writers.against(fact):
             start = bisect_left(indexes, reason.first)
@@ -409,13 +452,13 @@ class _Search:
     def _blocker(self, index: int, first: int) -> int | None:
         """Return a remaining line of the same clock that has to come before a line."""
         moment = self._moments[index]
-        own = self._of_clock[moment.clock]
-        later = map(own.__getitem__, range(bisect_left(own, first), len(own)))
+        same_clock = self._of_clock[moment.clock]
+        later = map(same_clock.__getitem__, range(bisect_left(same_clock, first), len(same_clock)))
         head = next(other for other in later if not self._is_taken[other])
         return head if precedes(self._moments[head], moment) else None
 
     def _keep(self, reason: "_Reason", index: int) -> None:
-        """Make it a part of the reason that a line remains. Taking it then has to fail too."""
+        """Add "this line remains" to a reason, and queue its moves, which then must fail too."""
         if index not in reason.remaining and not precedes(
             self._moments[reason.first], self._moments[index]
         ):
@@ -451,7 +494,10 @@ class _Search:
     def _chosen_facts(
         self, reason: "_Reason", options: list[list[Test]], *, is_read: bool
     ) -> list[Test]:
-        """Refute each option with a fact that was used before, so that the reasons fit together."""
+        """Choose one fact that refutes each option of a guard.
+
+        Facts that were used before are preferred, because they keep the combined reasons small.
+        """
 
         def merit(fact: Test) -> tuple[bool, bool, tuple[int, bool]]:
             as_read = (self._uses[fact], None not in fact.values) if is_read else (0, False)
@@ -470,7 +516,7 @@ class _Search:
         required = required_values(action)
         for fact in failure.facts:
             earlier = facts_before(action, reason.state, fact) or ()
-            reason.add(own for own in earlier if not is_implied(own, required))
+            reason.add(before for before in earlier if not is_implied(before, required))
         reason.observed |= failure.observed
         reason.guards |= failure.guards
         reason.relevant.update(fact.var for fact in failure.facts)
@@ -484,8 +530,10 @@ class _Search:
 
 
 def _failed(ways: Sequence[Action], state: State) -> Guard | None:
-    """Return the first guard of a line that fails, unless it is about this line's own data."""
-    failed = next((own for way in ways[:1] for own in way.guards if not own.holds(state)), None)
+    """Return the first guard that fails for the first way to take a line, unless it checks data."""
+    failed = next(
+        (guard for way in ways[:1] for guard in way.guards if not guard.holds(state)), None
+    )
     return failed if isinstance(failed, Guard) and failed.name != "data" else None
 
 
@@ -511,7 +559,7 @@ class _Reason:
                 self.new_facts.append(fact)
 
     def consider(self, moves: Iterable[_Move], fact: Test) -> None:
-        """A move that would change a fact has to be tried. For any other, add why it does not."""
+        """Queue each move that would falsify a fact. For the others, add why they preserve it."""
         for move in moves:
             spend(3)
             if (facts := facts_before(move[1], self.state, fact)) is None:

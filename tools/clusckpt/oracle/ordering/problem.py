@@ -1,7 +1,15 @@
-"""The actions of a history: those of the definition, with additions for all that it leaves out.
+"""Build the search problem of a history: the actions of `Definition`, and those that it omits.
 
 The additions are the events of `rare_events`, restores that fail, the `early_restores` of some
 readings, and the runs that are not ordinary, in which the cluster may be arbitrarily slow.
+
+The additions only approximate the reference model, so two properties state what a search proves. If
+the problem `is_complete`, its actions allow every run of the model, and the lack of a run proves a
+violation. If it `is_exact`, they also allow nothing else, and a run proves that the log conforms.
+
+For example, a timed log with only `Started`, `Stopped` and writes is exact under the default
+reading. With a `BackupClusterDatabase` line it is only complete, because the action for a backup
+does not check everything that the model does. The model then has to replay the run that was found.
 """
 
 from collections.abc import Iterable, Iterator
@@ -81,14 +89,14 @@ class Problem(Definition):
         if not checks_data:
             for _, ways in self.moments:
                 ways[:] = [way.without("data") for way in ways]
-        for own in self._blockable:
-            self.final.needs("restore", _unlogged_failure(own).is_unset)
+        for checkpoint in self._blockable:
+            self.final.needs("restore", _unlogged_failure(checkpoint).is_unset)
 
     @cached_property
     def is_exact(self) -> bool:
         """Whether the actions allow only what the model does, so that a run needs no replay."""
         log = self.log
-        has_copies = all(own.has_copy.value(self.initial) for own in log.checkpoints)
+        has_copies = all(checkpoint.has_copy.value(self.initial) for checkpoint in log.checkpoints)
         return (
             log.is_timed
             and self._checks_data
@@ -113,9 +121,12 @@ class Problem(Definition):
     @property
     def has_only_time_limits(self) -> bool:
         """Whether only its deadlines make the ordinary run differ from any other."""
-        return not self._blocks and all(own.is_logging for own in self.log.resources.values())
+        return not self._blocks and all(
+            resource.is_logging for resource in self.log.resources.values()
+        )
 
     def _is_unclear(self, event: events.Event) -> bool:
+        """Return whether the model may allow an outcome of an event that no action has."""
         if type(event) is events.RegSetValueEx:
             return False
         if isinstance(event, events.ClusterResourceControl):
@@ -126,9 +137,9 @@ class Problem(Definition):
         return type(event) not in KNOWN_EVENTS or not getattr(event, "exportable", True)
 
     def is_prompt(self, moment: Moment, group: Group) -> bool:
-        """A slow group has no time by which it has finished."""
+        """Return whether a group must finish the work of a line in time, as in the ordinary run."""
         slow = self._exceptions.slow
-        numbers = (slow[name] for own in group.members if (name := fold(own.name)) in slow)
+        numbers = (slow[name] for member in group.members if (name := fold(member.name)) in slow)
         begins = (self._begins.get(number, moment.early) for number in numbers)
         return self._is_prompt and all(moment.early < begin for begin in begins)
 
@@ -137,7 +148,7 @@ class Problem(Definition):
         return {moment.line.number: moment.early for moment in self.log.other_lines}
 
     def may_recover(self, moment: Moment, group: Group) -> bool:
-        """Outside the ordinary run, a restart need not be seen."""
+        """Also allow a restart that no line shows, if the run need not be ordinary."""
         return self._exceptions.unseen_restarts or super().may_recover(moment, group)
 
     def effects(self, moment: Moment) -> Iterator[Action]:
@@ -152,9 +163,9 @@ class Problem(Definition):
         for action in super().effects(moment):
             if resource and type(event) is events.OfflineClusterResource and action.effects:
                 is_slow = not self.is_prompt(moment, resource.group)
-                for own in (resource, *resource.dependents):
+                for stopping in (resource, *resource.dependents):
                     action.sets(
-                        _may_hang(own), (is_slow and status != Status.ERROR_SUCCESS) or None
+                        _may_hang(stopping), (is_slow and status != Status.ERROR_SUCCESS) or None
                     )
             yield action
         is_request = type(event) in REQUESTS
@@ -171,14 +182,14 @@ class Problem(Definition):
         return any(isinstance(m.line.event, events.QuorumChange) for m in self.log.other_lines)
 
     def cluster_effects(self, moment: Moment) -> Iterator[Action]:
-        """Add the rare events. A logged step of the Cluster service is one of the hidden ones."""
+        """Add the rare events, and match a logged step of the service with the hidden steps."""
         event = moment.line.event
         if isinstance(event, _OF_CLUSTER):
             yield from super().cluster_effects(moment)
         elif (ways := cluster_changes(self.log, moment)) is not None:
             yield from (form for way in ways for form in self._with_early_restores(way))
         else:
-            yield from (Action(event).includes(own) for own in self.hidden if own.event == event)
+            yield from (Action(event).includes(step) for step in self.hidden if step.event == event)
             yield Action()
 
     def polled(self, moment: Moment, seen: Observation) -> Action:
@@ -188,12 +199,22 @@ class Problem(Definition):
             action = action.without("failover")
         for name, roots in seen.checkpoints.items():
             known, listed = self.log.resources[fold(name)].checkpoints, {*map(fold, roots)}
-            spellings = {fold(own.given): own for own in known if not own.is_container}
-            tests = [own.listed.is_(given in listed or None) for given, own in spellings.items()]
-            is_ambiguous = len({fold(own.given) for own in known}) < len(known)
+            spellings = {
+                fold(checkpoint.given): checkpoint
+                for checkpoint in known
+                if not checkpoint.is_container
+            }
+            tests = [
+                entry.listed.is_(given in listed or None) for given, entry in spellings.items()
+            ]
+            is_ambiguous = len({fold(entry.given) for entry in known}) < len(known)
             action.needs("poll", tests, is_ambiguous or not listed <= {*spellings})
         for entry in seen.logged or ():
-            named = [_unlogged_failure(own) for own in self._blockable if _is_about(entry, own)]
+            named = [
+                _unlogged_failure(checkpoint)
+                for checkpoint in self._blockable
+                if _is_about(entry, checkpoint)
+            ]
             is_free = not named or self._exceptions.failed_restores
             action.needs("poll", is_free, *(var.is_set for var in named)).clears(*named)
         return action
@@ -208,12 +229,16 @@ class Problem(Definition):
         """The checkpoints whose restore may fail, with the lines that could cause that."""
         log, found = self.log, {}
         seen = filter(None, (moment.line.observed for moment in log.other_lines))
-        entries = [entry for own in seen for entry in own.logged or ()]
+        entries = [entry for observation in seen for entry in observation.logged or ()]
         may_fail = self._exceptions.failed_restores or log.header.conform
-        for own in log.checkpoints if self._blocks else ():
-            batch = own.resource.checkpoints if log.reading.restores_all_or_nothing else [own]
+        for checkpoint in log.checkpoints if self._blocks else ():
+            batch = (
+                checkpoint.resource.checkpoints
+                if log.reading.restores_all_or_nothing
+                else [checkpoint]
+            )
             if may_fail or any(_is_about(entry, other) for entry in entries for other in batch):
-                found[own] = [
+                found[checkpoint] = [
                     event
                     for event in self._blocks
                     if any(overlap(other.path, blocked_path(log, event)) for other in batch)
@@ -233,9 +258,9 @@ class Problem(Definition):
                 yield Action(guards=[*action.guards], effects=flags)
             if not (is_restore and is_live):
                 yield from self._with_early_restores(action)
-        for own in log.checkpoints:
-            yield from self._failed_restores(own)
-            yield from self._early_restores.steps(own) if has_side_effects else ()
+        for checkpoint in log.checkpoints:
+            yield from self._failed_restores(checkpoint)
+            yield from self._early_restores.steps(checkpoint) if has_side_effects else ()
         for resource in log.resources.values():
             if not resource.is_logging and (self._exceptions.slow or not self._is_prompt):
                 is_stuck = [resource.group.target.is_unset, resource.state.is_(STOPPING)]
@@ -253,21 +278,27 @@ class Problem(Definition):
     def _with_early_restores(self, action: Action) -> Iterable[Action]:
         return self._early_restores.after(action) if self.log.rules.has_side_effects else [action]
 
-    def _failed_restores(self, own: Checkpoint) -> Iterator[Action]:
-        log, resource = self.log, own.resource
-        is_owed = [resource.state.is_(STARTING), own.restored.is_unset, own.listed.is_set]
+    def _failed_restores(self, checkpoint: Checkpoint) -> Iterator[Action]:
+        log, resource = self.log, checkpoint.resource
+        is_owed = [
+            resource.state.is_(STARTING),
+            checkpoint.restored.is_unset,
+            checkpoint.listed.is_set,
+        ]
         result = ended(resource, FAILED).sets(resource.held)
         if log.reading.missing_copy_is_fatal:
-            yield Action().needs("restore", [own.has_copy.is_unset, *is_owed]).includes(result)
-        if own not in self._blockable:
+            yield (
+                Action().needs("restore", [checkpoint.has_copy.is_unset, *is_owed]).includes(result)
+            )
+        if checkpoint not in self._blockable:
             return
         if log.rules.survives_failures:
-            result = Action().sets(own.restored)
-            result.sets(own.severed, when=log.reading.keeps_copy_after_failed_restore)
+            result = Action().sets(checkpoint.restored)
+            result.sets(checkpoint.severed, when=log.reading.keeps_copy_after_failed_restore)
         if not (self._exceptions.failed_restores or log.header.conform):
-            is_owed.append(_unlogged_failure(own).is_unset)
-            result.sets(_unlogged_failure(own))
-        owner, blocks = resource.group.owner, self._blockable[own]
+            is_owed.append(_unlogged_failure(checkpoint).is_unset)
+            result.sets(_unlogged_failure(checkpoint))
+        owner, blocks = resource.group.owner, self._blockable[checkpoint]
         causes = ([block(log, event).is_set, owner.is_(fold(event.node))] for event in blocks)
         yield result.needs("restore", *causes).needs("restore", is_owed)
 
@@ -284,14 +315,16 @@ def _may_hang(resource: Resource) -> Var:
 
 
 def _unlogged_failure(checkpoint: Checkpoint) -> Var:
-    """In the ordinary run, a line has to log each restore that fails."""
+    """Return the variable that is set from a failed restore until a line logs the failure."""
     return Var("unlogged failures", checkpoint.table)
 
 
 def _is_about(entry: LoggedEvent, checkpoint: Checkpoint) -> bool:
     number = CRYPTO_RESTORE_FAILED if checkpoint.is_container else REGISTRY_RESTORE_FAILED
     names = (entry.resource, checkpoint.resource.name), (entry.about, checkpoint.given)
-    return entry.id == number and all(got is None or fold(got) == fold(own) for got, own in names)
+    return entry.id == number and all(
+        got is None or fold(got) == fold(wanted) for got, wanted in names
+    )
 
 
 def _is_defined(line: TraceLine) -> bool:

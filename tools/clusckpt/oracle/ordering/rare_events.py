@@ -70,29 +70,35 @@ def _resource_changes(log: Log, event: events.AnyEvent, resource: Resource) -> l
         case events.DeleteClusterResource():
             action.needs("request", state.is_(OFFLINE, FAILED)).sets(state, DELETED)
             action.clears(resource.wanted, resource.stale)
-            for own in resource.checkpoints:
-                action.clears(own.listed, own.has_copy)
+            for checkpoint in resource.checkpoints:
+                action.clears(checkpoint.listed, checkpoint.has_copy)
         case events.ClusterResourceControl() if control_code(event.code).needs_all_access:
             return [*_list_changes(log, event, resource)]
         case events.LoseStoredCopy(_, given):
-            action.clears(*(own.has_copy for own in _named(resource, given)))
+            action.clears(*(checkpoint.has_copy for checkpoint in _named(resource, given)))
         case events.RecreateCheckpoints():
-            for own in resource.checkpoints:
+            for checkpoint in resource.checkpoints:
                 for node in log.nodes:
-                    exists = log.item(node, own.path).is_set
-                    is_here = [resource.group.owner.is_(node), own.listed.is_set, exists]
-                    action.includes(_saved(log, own, node).clears(*own.deadlines), when=is_here)
+                    exists = log.item(node, checkpoint.path).is_set
+                    is_here = [resource.group.owner.is_(node), checkpoint.listed.is_set, exists]
+                    action.includes(
+                        _saved(log, checkpoint, node).clears(*checkpoint.deadlines), when=is_here
+                    )
         case _:
             return None
     return [action]
 
 
 def _named(resource: Resource, given: str | None) -> list[Checkpoint]:
-    return [own for own in resource.checkpoints if fold(own.given) == fold(given or "")]
+    return [
+        checkpoint
+        for checkpoint in resource.checkpoints
+        if fold(checkpoint.given) == fold(given or "")
+    ]
 
 
-def _saved(log: Log, own: Checkpoint, node: Folded) -> Action:
-    return copied(log, own.path, node, own).sets(own.has_copy)
+def _saved(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
+    return copied(log, checkpoint.path, node, checkpoint).sets(checkpoint.has_copy)
 
 
 def _list_changes(
@@ -100,25 +106,38 @@ def _list_changes(
 ) -> Iterator[Action]:
     """An addition captures the key on the owner, and a deletion removes the stored copy."""
     added = [*log.added_paths(event)]
-    for own in () if added else _named(resource, event.input):
-        action = Action(event).needs("request", own.listed.is_set).clears(*own.deadlines)
-        yield action.clears(own.listed, own.has_copy, own.restored, own.severed)
-    for own in (own for own in resource.checkpoints if own.path in added):
+    for checkpoint in () if added else _named(resource, event.input):
+        action = (
+            Action(event).needs("request", checkpoint.listed.is_set).clears(*checkpoint.deadlines)
+        )
+        yield action.clears(
+            checkpoint.listed, checkpoint.has_copy, checkpoint.restored, checkpoint.severed
+        )
+    for checkpoint in (
+        checkpoint for checkpoint in resource.checkpoints if checkpoint.path in added
+    ):
         for node in log.nodes:
-            here, exists = resource.group.owner.is_(node), log.item(node, own.path).is_set
-            action = Action(event).needs("request", [own.listed.is_unset, here, exists])
-            action.includes(_saved(log, own, node)).sets(own.listed)
-            yield action.sets(own.restored, when=resource.state.is_(ONLINE))
+            here, exists = resource.group.owner.is_(node), log.item(node, checkpoint.path).is_set
+            action = Action(event).needs("request", [checkpoint.listed.is_unset, here, exists])
+            action.includes(_saved(log, checkpoint, node)).sets(checkpoint.listed)
+            yield action.sets(checkpoint.restored, when=resource.state.is_(ONLINE))
 
 
 def _backed_up(log: Log, path: str) -> Iterator[tuple[Var, Var]]:
     """Yield each variable of the cluster database with its counterpart in a backup."""
     table = "backup", fold(path)
     for resource in log.resources.values():
-        flags = (var for own in resource.checkpoints for var in (own.listed, own.has_copy))
+        flags = (
+            var
+            for checkpoint in resource.checkpoints
+            for var in (checkpoint.listed, checkpoint.has_copy)
+        )
         yield from ((var, Var(table, var)) for var in (resource.state, resource.wanted, *flags))
-    for own in log.checkpoints:
-        yield from ((e.value, e.var) for e in copied(log, own.path, own, (table, own)).effects)
+    for checkpoint in log.checkpoints:
+        yield from (
+            (e.value, e.var)
+            for e in copied(log, checkpoint.path, checkpoint, (table, checkpoint)).effects
+        )
 
 
 def _restored_database(log: Log, moment: Moment, path: str) -> Action:

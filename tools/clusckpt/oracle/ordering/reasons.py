@@ -1,6 +1,24 @@
-"""Reason about guards and effects: why a guard fails, and what could change that.
+"""Find out why a guard fails, and which actions could change that.
 
-A *fact* is a test that a state passes.
+The search in `linearizability` explains each failure by *facts*: tests of one variable that the
+state passes. `failing_tests` finds the facts that make a guard fail. `Writers` lists the actions
+that could falsify a fact. `facts_before` carries a fact backwards over an action, like a weakest
+precondition, but only for the case that applies in the given state.
+
+For example, a line needs Port = 1 in the stored copy, and fails because of the fact "the copy is
+not 1". A capture could change that. It cannot while the tree on N1 is not 1 either:
+
+>>> tree, copy = Var("N1", "Port"), Var("copy", "Port")
+>>> capture = Action().sets(copy, tree)
+>>> state = {"N1": {"Port": 2}, "copy": {"Port": 0}}
+>>> facts_before(capture, state, copy.is_not(1)) == [tree.is_not(1), copy.is_not(1)]
+True
+
+So the search does not try the capture, and looks next for a write of Port = 1 on N1. In the state
+after such a write, the capture does falsify the fact, and has to be tried:
+
+>>> facts_before(capture, state | {"N1": {"Port": 1}}, copy.is_not(1)) is None
+True
 """
 
 from collections import defaultdict
@@ -41,11 +59,13 @@ def failing_tests(condition: Condition, state: State) -> list[list[Test]]:
 
 def required_values(action: Action) -> dict[Var, tuple[object, ...]]:
     """Return the variables that an action's guards restrict to a few values, with those values."""
-    guards = (own for own in action.guards if isinstance(own, Guard) and len(own.options) == 1)
+    guards = (
+        guard for guard in action.guards if isinstance(guard, Guard) and len(guard.options) == 1
+    )
     return {
         var: values
-        for own in guards
-        for var, values, expected in own.options[0]
+        for guard in guards
+        for var, values, expected in guard.options[0]
         if expected and isinstance(values, tuple)
     }
 
@@ -53,14 +73,14 @@ def required_values(action: Action) -> dict[Var, tuple[object, ...]]:
 def is_implied(fact: Test, required: Mapping[Var, tuple[object, ...]]) -> bool:
     """Return whether a fact holds wherever variables have their `required_values`."""
     values = required.get(fact.var)
-    return values is not None and all((own in fact.values) is fact.expected for own in values)
+    return values is not None and all((value in fact.values) is fact.expected for value in values)
 
 
 def facts_before(action: Action, state: State, fact: Test) -> list[Test] | None:
-    """Return facts about a state which ensure a fact after an action; None if it is false then.
+    """Return facts about `state` which guarantee that `fact` holds after an action.
 
-    For "the copy is not 1" and a capture, that is "the tree is not 1". If the fact holds already,
-    the result includes it where that avoids facts about the conditions of the effects.
+    Return None if the action leaves the fact false. If the fact holds already, the result includes
+    it where that avoids facts about the conditions of the effects.
     """
     var, whole = fact.var, (fact.var.table, None)
     effects = [effect for effect in action.effects if effect[0] == var or effect[0] == whole]
@@ -73,6 +93,11 @@ def facts_before(action: Action, state: State, fact: Test) -> list[Test] | None:
 def _before(
     effects: Sequence[Effect], state: State, fact: Test, *, relies_on_effect: bool
 ) -> list[Test] | None:
+    """Examine the effects on the fact's variable from last to first, because the last one wins.
+
+    With `relies_on_effect`, an effect that applies and makes the fact true is enough. Otherwise the
+    fact must hold already, and no effect may falsify it.
+    """
     facts: list[Test] = []
     for (_, name), value, when in reversed(effects):
         source: tuple[Test, ...] = ()
@@ -131,7 +156,7 @@ class Writers:
             yield self._merged[var]
         else:
             yield from (
-                own for value, own in constants.items() if (value in values) is not expected
+                numbers for value, numbers in constants.items() if (value in values) is not expected
             )
         yield from filter(None, map(self._copies.get, (var, Var(var.table))))
         # A limit makes a number of None, and a smaller number of any other.

@@ -1,12 +1,20 @@
-"""If a search takes long, try problems with fewer guards. One without a run shows a violation.
+"""Speed up a slow search by solving relaxations: problems with fewer guards, lines or variables.
 
-**One read.** The line at which the search is stuck is often wrong whatever the earlier lines saw.
-Without their data, the search need not list every way to explain them.
+A relaxation allows every run of the whole problem, so one without a run proves a violation.
+`search_for_run` first gives the whole problem a small budget. If that runs out, it tries the two
+relaxations below, and only then searches the whole problem with the rest of the budget.
 
-**One part.** A *part* is a set of groups whose checkpoints overlap. Its problem has only the lines,
-tests and effects that concern it, so the possibilities of two parts do not multiply. If every part
-has a run, the runs are merged under the guards of the whole. A crash or a clock that two parts
-share can make that fail, and then the whole is searched after all.
+**One part at a time.** A *part* is a set of groups whose checkpoints overlap. Its problem has only
+the lines, tests and effects that concern it, so the possibilities of two parts add up instead of
+multiplying. For example, if G1 checkpoints the key A, G2 a subkey of A, and G3 the key B, the parts
+are {G1, G2} and {G3}. If every part has a run, the runs are interleaved, and checked against the
+guards of the whole problem. A crash or a clock that two parts share can make that fail, which
+proves nothing.
+
+**One read.** The read at which the search is stuck is often wrong whatever the earlier reads saw.
+For example, after many crashes a read sees Port = 7, which was overwritten and captured long ago.
+To prove that, the search need not list every way to explain the reads in between. So this
+relaxation ignores the data that all other lines observe, and drops the lines after the read.
 """
 
 from collections import defaultdict, deque
@@ -54,7 +62,10 @@ def search_for_run(whole: Definition, *, may_split: bool) -> Result:
 
 
 def _refuted_read(whole: Definition, nearest: Result) -> Result | None:
-    """Return the nearest run as the result, if no run at all has the data of its next line."""
+    """Try to prove that the read at which a search is stuck fails even without the other reads.
+
+    If so, return `nearest` as a decided result. Otherwise return None.
+    """
     stuck = nearest.stuck
     read = stuck.taken.moment if stuck and stuck.condition.name == "data" else None
     if not (stuck and read):
@@ -71,7 +82,7 @@ def _refuted_read(whole: Definition, nearest: Result) -> Result | None:
         m.line for m in whole.log.other_lines if m.line is read.line or m.line.event.traits.changes
     )
     if not any(map(shows_copy, lines)):
-        problem.hidden = [own for own in whole.hidden if not isinstance(own.event, _TWO_STEPS)]
+        problem.hidden = [step for step in whole.hidden if not isinstance(step.event, _TWO_STEPS)]
     with share_of_budget(_SHARE_FOR_ONE_READ):
         found = linearize(problem)
     if not (found.is_decided and found.stuck and found.stuck.taken.moment is read):
@@ -80,6 +91,7 @@ def _refuted_read(whole: Definition, nearest: Result) -> Result | None:
 
 
 def _in_parts(whole: Definition, parts: dict[Group, Group]) -> Result | None:
+    """Search each part separately. Return None if their runs cannot be interleaved."""
     part_of, runs = _classifier(whole.log, parts), []
     for part in dict.fromkeys(parts.values()):
         originals: dict[Action, Action] = {}
@@ -92,23 +104,28 @@ def _in_parts(whole: Definition, parts: dict[Group, Group]) -> Result | None:
 
 
 def _parts(log: Log) -> dict[Group, Group]:
+    """Map each group to the group that represents its part."""
     first = {group: group for group in log.groups.values() if group.members}
     for one, other in combinations(log.checkpoints, 2):
         if overlap(one.path, other.path):
             old, new = first[other.resource.group], first[one.resource.group]
-            first = {group: new if own is old else own for group, own in first.items()}
+            first = {group: new if part is old else part for group, part in first.items()}
     return first
 
 
 def _classifier(log: Log, parts: dict[Group, Group]) -> _PartOf:
     known: dict[Hashable, Group] = {}
-    roots = {own.path: parts[own.resource.group] for own in log.checkpoints}
+    roots = {checkpoint.path: parts[checkpoint.resource.group] for checkpoint in log.checkpoints}
     for (_, root), table in log.data_tables.items():
         known[table] = roots.get(root, _UNCOVERED)
     for resource in log.resources.values():
         owned: list[Hashable] = [resource.group.owner.table, resource.state.table]
         owned += resource.open_writes, resource.stop_deadline
-        owned += (key for own in resource.checkpoints for key in (own.table, *own.deadlines))
+        owned += (
+            key
+            for checkpoint in resource.checkpoints
+            for key in (checkpoint.table, *checkpoint.deadlines)
+        )
         known |= dict.fromkeys(owned, parts[resource.group])
     return lambda var: known.get(var if var.table == DEADLINES else var.table)
 
@@ -125,27 +142,31 @@ def _variables(action: Action) -> Iterator[Var]:
 def _projected(
     whole: Definition, part: Group, part_of: _PartOf, originals: dict[Action, Action]
 ) -> Definition:
-    def is_own(action: Action) -> bool:
+    """Return the problem of one part, and record in `originals` what each action came from."""
+
+    def concerns_part(action: Action) -> bool:
         return any(part_of(var) is part for var in _variables(action))
 
     def is_kept(var: Var) -> bool:
         return part_of(var) in {part, None}
 
     def relaxed(action: Action) -> Action:
-        own = replace(action, guards=[], effects=[e for e in action.effects if is_kept(e.var)])
+        weaker = replace(action, guards=[], effects=[e for e in action.effects if is_kept(e.var)])
         for guard in action.guards:
             if isinstance(guard, Guard):
-                own.needs(
+                weaker.needs(
                     guard.name, *([t for t in tests if is_kept(t.var)] for tests in guard.options)
                 )
             elif is_kept(Var(guard.table)):
-                own.guards.append(guard)
-        originals[own] = action
-        return own
+                weaker.guards.append(guard)
+        originals[weaker] = action
+        return weaker
 
-    lines = {id(moment.line) for moment, ways in whole.moments if any(map(is_own, ways))}
+    lines = {id(moment.line) for moment, ways in whole.moments if any(map(concerns_part, ways))}
     lines |= {
-        id(a.subject.line) for a in whole.hidden if isinstance(a.subject, Moment) and is_own(a)
+        id(a.subject.line)
+        for a in whole.hidden
+        if isinstance(a.subject, Moment) and concerns_part(a)
     }
     problem = copy(whole)
     problem.moments = [
@@ -156,7 +177,7 @@ def _projected(
     problem.hidden = [
         relaxed(action)
         for action in whole.hidden
-        if is_own(action) or not any(map(part_of, _variables(action)))
+        if concerns_part(action) or not any(map(part_of, _variables(action)))
     ]
     # The lines of other parts show how much time has passed.
     problem.final, end = relaxed(whole.final), max(moment.begin for moment, _ in whole.moments)
@@ -165,7 +186,10 @@ def _projected(
 
 
 def _merged(whole: Definition, runs: Sequence[_Moves]) -> list[Taken] | None:
-    """Interleave some runs. Each hidden step comes as early as its own run allows."""
+    """Interleave the runs of the parts greedily, or return None if that gets stuck.
+
+    Each hidden step comes as early as the run of its part allows.
+    """
     sharers = defaultdict[Moment | None, list[_Moves]](list)
     for run in runs:
         for moment, _ in run:
@@ -196,7 +220,7 @@ def _next_line(
         if all(head is moment for head, _ in heads) and not any(
             precedes(other, moment) for other, _ in islice(waiting, position)
         ):
-            for action in (*(own for _, own in heads), *ways):
+            for action in (*(way for _, way in heads), *ways):
                 if action.is_enabled(state):
                     return position, action
     return None

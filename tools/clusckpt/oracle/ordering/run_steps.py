@@ -1,8 +1,21 @@
 """Translate a run of the guards into steps of the reference model, which every report is built on.
 
-In a group with a log, each start, stop, move and death of the run becomes a call. In any other
-group, the operator's requests stay as they are. Work that no other line can see is one call. Longer
-work *opens* its group, which the model then leaves unfinished until a later step *closes* it.
+A run has many small actions: a stop begins, each root is saved, and the stop ends. The model does
+all that in one call, which also makes a shorter report. So work that no other line can see becomes
+one call. Otherwise the call *opens* its group, which the model then leaves unfinished until a later
+step *closes* it.
+
+In a group whose application logs `Started` and `Stopped`, each start, stop, move and death of the
+run becomes a call. In any other group, the operator's requests stay as they are. For example:
+
+| Line | Actions of the run | Steps of the model |
+|---|---|---|
+| Started on N1 | begin to start, restore, Started | move to N1, online |
+| Stopped on N1 | Stopped | offline, which returns 0 |
+| Started on N2 | save, end the stop, move, begin to start, restore, Started | move to N2, online |
+
+If N1 writes to the key just after `Stopped`, the write may come before the save. Then the offline
+call returns 997 (pending) and opens the group, the write follows, and `DllOffline` closes it.
 """
 
 from collections.abc import Iterator, Sequence
@@ -49,12 +62,13 @@ _MAX_DIAGNOSED: Final = 300
 
 
 def with_unknown_writes(definition: Definition, run: list[Taken]) -> list[Taken]:
-    """Let each write that never returned take effect, if the run stays possible.
+    """Insert the effect of each write that never returned, where the run stays possible.
 
-    The search leaves such a write out unless a line sees it. A report should say if it was lost.
-    It comes at once, or else at the last moment, such as just before a death.
+    The search leaves such a write out unless a line sees it, but a report should show whether it
+    was lost. The effect is tried at the earliest position, and then at the latest, such as just
+    before a death.
     """
-    late = (own for own in definition.hidden if own.event.traits.is_write)
+    late = (step for step in definition.hidden if step.event.traits.is_write)
     for write in late if len(run) <= _MAX_DIAGNOSED else ():
         places = [n for n, taken in enumerate(run, 1) if write.is_enabled(taken.after)]
         tried = (_inserted(run, place, write) for place in (*places[:1], *places[-1:]))
@@ -64,7 +78,7 @@ def with_unknown_writes(definition: Definition, run: list[Taken]) -> list[Taken]
 
 def _inserted(run: list[Taken], place: int, write: Action) -> list[Taken] | None:
     other, state = run[:place], run[place - 1].after
-    for moment, action in [(None, write), *((own.moment, own.action) for own in run[place:])]:
+    for moment, action in [(None, write), *((taken.moment, taken.action) for taken in run[place:])]:
         if not action.is_enabled(state):
             return None
         other.append(Taken(moment, action, state, state := action.after(state)))
@@ -72,7 +86,7 @@ def _inserted(run: list[Taken], place: int, write: Action) -> list[Taken] | None
 
 
 class RunSteps:
-    """The `steps` of a run.
+    """Translates one run. The result is in `steps`.
 
     With `is_planned`, the model takes only the run's restores and captures. That is less work for
     shared keys. Otherwise it considers every one, and can list all the values that are allowed.
@@ -142,7 +156,11 @@ class RunSteps:
             if not (group and group.is_logging and type(event) in REQUESTS):
                 self._add(action.subject, observed=None, at=None)
         elif isinstance(event, _Transfer):
-            is_part = any(self._at_once.get(own, -1) > position for own in (resource, group) if own)
+            is_part = any(
+                self._at_once.get(subject, -1) > position
+                for subject in (resource, group)
+                if subject
+            )
             if self._is_planned and not is_part:
                 self._implied(position, _OBSERVE, planned=event, at=None)
         elif isinstance(event, events.NodeJoin):
@@ -187,7 +205,10 @@ class RunSteps:
             self._implied(position, events.Died(name), **self._closing(resource))
 
     def _arrive(self, position: int, group: Group) -> None:
-        """Every lifetime begins with a move, so that a slice can leave out the earlier ones."""
+        """Add a move to the group's present owner, unless this lifetime began with one.
+
+        Then a slice can leave out the earlier lifetimes.
+        """
         if group not in self._arrived:
             node = self._log.start.nodes[group.owner.value(self._run[position].after)]
             self._implied(position, events.MoveClusterGroup(group.name, node.name))
@@ -210,12 +231,15 @@ class RunSteps:
         return {"thread": opening.thread, "closes": True} if opening else {}
 
     def _close_finished(self, position: int, state: State) -> None:
-        for subject in [own for own in self._open if isinstance(own, Resource)]:
+        for subject in [opened for opened in self._open if isinstance(opened, Resource)]:
             if subject.state.value(state) in {ONLINE, OFFLINE, FAILED}:
                 self._implied(position, _OBSERVE, **self._closing(subject))
 
     def _is_seen(self, position: int, resource: Resource) -> bool:
-        """Return whether anything can see the start or stop that begins at a position."""
+        """Return whether another action can see the start or stop at a position in progress.
+
+        If none can, record in `_at_once` how far the single call for it reaches.
+        """
         pending = resource.state.value(self._run[position].after)
         ends = (events.Started, events.DllOnline) if pending == STARTING else (events.DllOffline,)
         for later in range(position + 1, len(self._run)):
@@ -239,7 +263,7 @@ class RunSteps:
         elif moment is None:
             other = log.resource_of(event)
             if other and other not in resources and isinstance(event, _Transfer):
-                paths += (own.path for own in other.checkpoints)
+                paths += (checkpoint.path for checkpoint in other.checkpoints)
         elif isinstance(action.subject, Group):
             return False
         elif log.group_of(event) in {None, group} and not isinstance(event, events.Observe):
@@ -297,15 +321,20 @@ class RunSteps:
             self._open[slow[0]] = step
         if isinstance(event, events.RestoreClusterDatabase):  # It brings back persistent states.
             self._keep_offline(position, (*RUNNING, OFFLINE, FAILED, DELETED))
-            for other in (own for own in slow if own.is_logging):
+            for other in (candidate for candidate in slow if candidate.is_logging):
                 self._implied(position, _OBSERVE, **self._closing(other))
 
     def _keep_offline(self, position: int, earlier_states: Sequence[str]) -> None:
-        """Keep the model from restarting an application. Only a line of its own does that."""
+        """Keep the model from restarting an application, which only a `Started` line may do."""
         _, _, before, after = self._run[position]
-        for own in (own for own in self._log.resources.values() if own.group.is_logging):
-            if own.state.value(after) == OFFLINE and own.state.value(before) in earlier_states:
-                self._implied(position, events.Died(own.name), **self._closing(own))
+        for resource in (
+            resource for resource in self._log.resources.values() if resource.group.is_logging
+        ):
+            if (
+                resource.state.value(after) == OFFLINE
+                and resource.state.value(before) in earlier_states
+            ):
+                self._implied(position, events.Died(resource.name), **self._closing(resource))
 
     def _changed_call(self, position: int, moment: Moment, slow: list[Group]) -> dict[str, object]:
         """Return how the step of a call differs from its line."""
@@ -328,7 +357,7 @@ class RunSteps:
         (_, _, before, after), event = self._run[position], moment.line.event
         if event.traits.is_write or not self._log.is_timed:
             return
-        for group in (own for own in self._log.groups.values() if own.members):
+        for group in (group for group in self._log.groups.values() if group.members):
             if group.is_logging:
                 yield from [group] if isinstance(event, events.RestoreClusterDatabase) else ()
             elif group.busy_with.value(after) != group.busy_with.value(before):
@@ -344,12 +373,12 @@ class RunSteps:
                 return True
         return False
 
-    def _next_part(self, position: int, own: Moment, part: Part) -> int | None:
+    def _next_part(self, position: int, origin: Moment, part: Part) -> int | None:
         """Return the position of another part of a line, if no other line comes first."""
         for later in range(position + 1, len(self._run)):
             moment = self._run[later].moment
-            if moment and (moment.line is not own.line or moment.part is part):
-                return later if moment.line is own.line else None
+            if moment and (moment.line is not origin.line or moment.part is part):
+                return later if moment.line is origin.line else None
         return None
 
     def _run_event(self, position: int, moment: Moment, event: events.RunEvent) -> None:
@@ -372,7 +401,11 @@ class RunSteps:
             self._stop(position, resource, self._add(moment, event=stop, observed=here, node=node))
 
     def _visible(self, position: int, seen: Observation | None) -> Observation | None:
-        """Drop what a poll shows of a state that is over, or that no line has logged yet."""
+        """Remove the polled states and owners that differ from those of the model at a position.
+
+        The guards let a poll lag behind the application's lines or run ahead of them. The model
+        does not, and would reject the poll.
+        """
         if (
             seen is None
             or position == self._rejected
@@ -411,7 +444,7 @@ def _split(seen: Observation | None) -> tuple[Observation | None, Observation | 
     """Separate the results of a call from what was read after it."""
     if seen is None:
         return None, None
-    own = Observation(
+    results = Observation(
         checkpoints=seen.checkpoints,
         output=seen.output,
         bytes_returned=seen.bytes_returned,
@@ -421,4 +454,4 @@ def _split(seen: Observation | None) -> tuple[Observation | None, Observation | 
     later = replace(
         seen, checkpoints={}, output=None, bytes_returned=None, logged=None, backup_files={}
     )
-    return None if own == Observation() else own, None if later == Observation() else later
+    return None if results == Observation() else results, None if later == Observation() else later

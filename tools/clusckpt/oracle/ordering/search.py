@@ -1,9 +1,16 @@
-"""Let the model search the orders of a history that the guards do not decide.
+"""Search the orders of a history on the model itself, where the guards do not decide it.
 
-The search follows the most likely order. If the model rejects a step, it goes back to a saved copy
-of the follower, and tries the orders from there depth first. It remembers the states that each set
-of steps has led to. If there is no such order, it goes twice as far back. At the start of the
-trace, the step is a violation. This is exact, but slow.
+Most logs are in the right order nearly everywhere, so the search follows the most likely order, and
+saves a copy of the follower every few steps. If the model rejects a step, the search goes back to a
+saved copy, and tries the orders from there depth first. It remembers the states that each set of
+steps has led to, and abandons an order that adds none. If no order works, it goes about twice as
+far back. If none works from the start of the trace, the step is a violation. This is exact, but
+slow.
+
+For example, copies were saved after 0, 8, 16 and 24 steps, and the model rejects the 27th step, a
+read of Port = 1. The search tries the other orders from the copy at 24, then from 16, and then from
+0. Suppose that steps 20 and 21 write Port = 1 and Port = 2, and that their times allow either
+order. Then the second attempt swaps them, and the likely order resumes after the read.
 """
 
 from collections.abc import Hashable, Mapping, Sequence
@@ -65,7 +72,10 @@ class OrderSearch(Generic[_F]):
     """Follows a history. `order` is the best order so far."""
 
     def __init__(self, ways: Mapping[int, Choice], follower: _F) -> None:
-        """Start with a follower that has read nothing. `ways` is by rank, in the likely order."""
+        """Start with a follower that has read nothing.
+
+        `ways` maps the rank of each step to the ways to take it, in the most likely order.
+        """
         self._variants, self.order = ways, [choice[0] for choice in ways.values()]
         self._saved = [(0, follower)]
         # From `_untouched` on the order is the first one, for which `_earliest` holds.
@@ -155,7 +165,7 @@ class OrderSearch(Generic[_F]):
         ]
 
     def _horizon(self, start: int, position: int) -> int:
-        """Return the position from which on every step follows all that a new order must place."""
+        """Return where the search can stop: no step from there on can precede a required one."""
         late = max(step.moment.late for step in self._required(start, position))
         horizon = max(position + 1, self._untouched)
         while horizon < len(self.order) and self._earliest[horizon] <= late:
