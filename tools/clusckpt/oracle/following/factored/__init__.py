@@ -33,7 +33,14 @@ every cell must allow, so it keeps only restored rows. An observation filters on
 If it leaves no product, the line is a violation, which `diagnosis` describes.
 
 **Beyond the limits** the invariant becomes two inclusions. A sample has only real states
-(`sampling`), and a view has the projection of every real state (`view`). `bounds` combines them.
+(`sampling`), and a view has the projection of every real state (`bounds.view`). The package
+`bounds` combines them.
 
-Read `layout`, `component`, `states` and `follower`, in that order.
+Read `layout`, `cell`, `component`, `states` and `follower`, in that order. The other modules:
+
+* Splitting and merging: `projection`, `routing`, `reach`, `regrouping` and `retries`.
+* Running the model less often: `transitions`, `shapes`, `symmetry`, `bursts` and `versions`.
+* Keeping fewer states: `look_ahead`, `guesses` and `sampling`, and `outline` for a view.
+* The ordinary run: `pace` and `postponing`.
+* Describing a violation: `diagnosis` and `provenance`.
 """

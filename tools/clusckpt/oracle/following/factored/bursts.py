@@ -1,4 +1,16 @@
-"""Defer consecutive writes to one tree, so that each takes constant time."""
+"""Defer consecutive writes to one tree, so that each takes constant time.
+
+Most lines of a long trace are writes. Applying each one to every row would be slow, and each adds
+rows, because a capture may have stored any earlier version. But if all rows agree on the tree that
+is written, and nothing else changes that tree, a write can be checked against the tree alone. A
+*burst* collects the resulting versions, and is applied to the rows only when a line depends on
+them.
+
+For example, N1 writes Port = 1 to Port = 1000, and then crashes. Each write only appends a tree to
+the burst. The crash flushes it as three writes, which `versions.summarized` chooses: any version,
+any later version, and the last version. The rows then cover every copy and snapshot that the 1000
+writes could have left.
+"""
 
 from collections import defaultdict
 from collections.abc import Container, Iterable
@@ -45,7 +57,15 @@ from clusckpt_spec.formats.trace import Observation, TraceLine
 
 @dataclass(slots=True)
 class Burst:
-    """The versions of one tree since its cell was last updated, starting with the cell's."""
+    """The deferred writes to one tree.
+
+    Attributes:
+        top: the node and the key at the top of the tree.
+        trees: its versions, starting with the one that the cell's rows have.
+        is_blocked: whether some row has an open or denied key.
+        keys: the keys that were changed, for the provenance.
+        paths: for each spelling of a written key, its path below `top`.
+    """
 
     cell: Cell
     top: Place
@@ -76,11 +96,11 @@ class Bursts:
         other = Bursts()
         for number, bursts in self._bursts.items():
             for place, burst in bursts.items():
-                own = replace(
+                copied = replace(
                     burst, trees=[*burst.trees], keys={**burst.keys}, paths={**burst.paths}
                 )
-                other._bursts[number][place] = own
-                other._by_key |= dict.fromkeys(own.paths, own)
+                other._bursts[number][place] = copied
+                other._by_key |= dict.fromkeys(copied.paths, copied)
         return other
 
     def cells(self, number: int) -> Iterable[Cell]:
@@ -140,24 +160,28 @@ class Bursts:
         return True
 
     def _start(self, states: FactoredStates, event: events.RegistryWrite) -> Burst | None:
+        """Return the burst for a write's tree, or None if the write cannot be deferred."""
         place = place_of(event, states.router.platform)
         cell = states.layout.cell_of_key(place.path)
         number = states.layout.cells[cell]
         component = states.components[number]
         if cell in states.layout.coupled:
             return None
-        control, own = component.products[0].control.state, component.products[0].cells[cell]
+        control, cell_states = (
+            component.products[0].control.state,
+            component.products[0].cells[cell],
+        )
         has_one_reader = _has_one_reader(control, cell, place.owner, component.model.rules)
-        if not (own.is_planned or (has_one_reader and component.is_at_rest)):
+        if not (cell_states.is_planned or (has_one_reader and component.is_at_rest)):
             return None
         rows = {row for product in component.products for row in product.cells[cell].rows}
-        target, *others = {own.write_target(row, place) for row in rows}
+        target, *others = {cell_states.write_target(row, place) for row in rows}
         if target is None or others:
             return None
         top, tree = target
         is_blocked = any(shape.is_blocked for shape, _ in rows)
         bursts = self._bursts[number]
-        if not own.is_planned and (cell, top) not in bursts and cell in self.cells(number):
+        if not cell_states.is_planned and (cell, top) not in bursts and cell in self.cells(number):
             return None
         new = Burst(cell, top, control, [tree], is_blocked, component.is_at_rest)
         burst = bursts.setdefault((cell, top), new)

@@ -1,4 +1,24 @@
-"""The possible states of one cell, and what events, internal steps and observations do to them."""
+"""The possible states of one cell, and what events, internal steps and observations do to them.
+
+A trace does not show when the Cluster service captures or restores. So a cell keeps a set of
+*rows*, one for each state of its data that is still possible, as in the simulation of a
+nondeterministic automaton. `step` applies an event to every row, `closed` adds the rows that
+restores and captures can reach, and `matching` drops those that an observation contradicts.
+
+For example, with rows written as (tree on the owner, stored copy), and without snapshots:
+
+| Operation | Rows afterwards |
+|---|---|
+| at the start | (1,1) |
+| `step`: write 2 | (2,1) |
+| `closed` | (2,1) (2,2) |
+| `step`: write 3 | (3,1) (3,2) |
+| `closed` | (3,1) (3,2) (3,3) |
+| `matching`: the copy is 2 | (3,2) |
+
+A row is stored as a shape with a tuple of trees (see `shapes`). A tree can be a *variable* that
+stands for several versions (see `versions`).
+"""
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -68,7 +88,8 @@ def place_of(event: KeyEvent, platform: Platform) -> Place:
 class CellStates:
     """The possible states (rows) of one cell. It is immutable, and caches its results.
 
-    If the cell `is_planned`, it takes no restore or capture by itself; see `ordering.schedule`.
+    If the cell `is_planned`, it takes only the restores and captures of a run that was found
+    beforehand; see `ordering.run_steps`.
     """
 
     rows: Rows
@@ -119,9 +140,10 @@ class CellStates:
         return self._closures[context] or self
 
     def _with_final_rows(self, context: Context) -> Rows:
-        """Add one state for each row, in which everything that was due is done.
+        """For each row of a sample, add only the state after all its restores and captures.
 
-        Overlapping roots are then captured together, so a write adds one row, not one per subset.
+        The states on the way are omitted. If a write is under n overlapping roots, that adds one
+        row, in which all n are captured, instead of one for each subset of them.
         """
         rows = dict(self.rows)
         for start, history in self.rows.items():
@@ -196,6 +218,7 @@ class CellStates:
         ]
 
     def _all_apart(self, row: Row) -> Iterable[Row]:
+        """Split a row until no variable that the rules compare can equal one of its other trees."""
         rows = {row: NO_HISTORY}
         for tree in row[1] if self._compared(row) else ():
             if isinstance(tree, RegistryKey):
@@ -259,7 +282,11 @@ class CellStates:
         return self.with_rows(self._apart(rows, tree))
 
     def _apart(self, rows: Rows, tree: RegistryKey) -> Rows:
-        """Split the rows in which the rules may compare a new tree with an equal variable."""
+        """Split each row in which a compared variable may or may not equal `tree`.
+
+        A shape treats trees with different numbers as different, so the equal case needs a separate
+        row.
+        """
         splits = {
             variable: cases
             for variable in {variable for row in rows for variable in self._compared(row)}
@@ -286,6 +313,7 @@ class CellStates:
     def _uncached(
         self, row: Row, context: Context, event: AnyEvent
     ) -> Iterator[tuple[Row, ChangeLog, Label]]:
+        """Run the model on a row with its real trees, for an event that looks inside them."""
         data, variables = opaque_state(row)
         for shape, trees, changes, label in self.model.outcomes(
             in_context(context.state, data), row[0].cell, context, event
@@ -346,7 +374,7 @@ class CellStates:
         return self if rows == self.rows else self.with_rows(rows)
 
     def _has_rest(self, shape: Shape, seen: Observation) -> bool:
-        """Whether a shape has the observed containers, and the copies seen without keys."""
+        """Return whether a shape agrees with the observed containers, and on which copies exist."""
         for resource, roots in seen.stored.items():
             for root, tree in roots.items():
                 copy = copy_of(shape.state, fold(resource), root)

@@ -1,7 +1,19 @@
 """The possible states of one component, as a union of products.
 
+Listing every combination of the cells' states would take exponential space. A *product* stores one
+control state and a set of rows for each cell, and stands for all their combinations.
+
 A cell takes restores and captures on its own. A step of the control state is taken by all affected
-cells together, and is possible only if each of them has a state that allows it.
+cells together, and is possible only if each of them has a row that allows it. For example, a
+starting resource has roots A and B, each restored or not: four states in one product. The step to
+Online keeps only the restored row of each cell, so its result is a product again.
+
+`Component.closed` explores such steps breadth first. To keep the union small, `insert_product`
+drops a product that another one contains, and merges two that differ in only one cell. With rows
+a1, a2 of A and b1, b2 of B:
+
+    {a1} x {b1} and {a2} x {b1} become {a1, a2} x {b1}.
+    {a1} x {b1} and {a2} x {b2} stay apart: one product would also have a1 with b2.
 """
 
 import dataclasses
@@ -84,9 +96,9 @@ class Product(Struct, frozen=True):
 
     def with_plan(self, cells: Collection[Cell], *, is_planned: bool = True) -> "Product":
         """Set whether some cells take only the restores and captures that `ordering` planned."""
-        own = {cell: states for cell, states in self.cells.items() if cell in cells}
+        chosen = {cell: states for cell, states in self.cells.items() if cell in cells}
         return self.updated(
-            {c: CellStates(s.rows, s.model, s.precision, is_planned) for c, s in own.items()}
+            {c: CellStates(s.rows, s.model, s.precision, is_planned) for c, s in chosen.items()}
         )
 
     def covers(self, other: "Product") -> bool:
@@ -250,8 +262,8 @@ class Component(Struct, frozen=True):
                 join(state, lists) if lists else state, event, slow_move=slow_move
             ):
                 if status is None or outcome.status.satisfied_by(status):
-                    own = dataclasses.replace(outcome, state=state) if lists else outcome
-                    if after := self._synchronized(product, event, own, own):
+                    bare = dataclasses.replace(outcome, state=state) if lists else outcome
+                    if after := self._synchronized(product, event, bare, bare):
                         products.append(after)
         return self.with_products(products)
 

@@ -1,4 +1,16 @@
-"""Describe a line that no state explains, and find the nearest states to continue from."""
+"""Describe a line that no state explains, and find the nearest states to continue from.
+
+A rejected line contradicts every state, but most states differ from it in ways that would mislead a
+reader. The report should compare it with the *nearest* state, and there are too many to try each.
+The cells of a product are independent, so its nearest state has the nearest row of each cell. Only
+the products that agree best on resource states and owners are compared.
+
+For example, after a crash a line shows resource R online on N2, with A = 5 and B = 2. The products
+in which R is offline or pending are set aside. In the remaining one, a row of B matches, but the
+rows of A have 0 or 1 on N2. So `rejection` reports A = 5, with 0 and 1 as the allowed values. To
+check the later lines, `forced` keeps the matching rows of B, and sets A to 5 in the nearest rows of
+A.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
@@ -86,6 +98,7 @@ class Diagnosis:
         }
 
     def _cases(self, product: Product, cell: Cell) -> list[_Case]:
+        """Compare the rows of a cell with the observation. The nearest case comes first."""
         states, seen, cases = product.cells[cell], self._checks[cell], []
         places = [place for place, _ in observed_keys(seen)]
         # Rows that look the same, and got there by the same rules, are compared once.

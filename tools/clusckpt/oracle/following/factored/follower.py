@@ -1,4 +1,17 @@
-"""Apply lines to factored states, and retry a line if the layout or precision must change."""
+"""Apply lines to factored states, and retry a line if the layout or precision must change.
+
+The follower starts with the finest layout and with exact states, and gives up either only when a
+line requires it. Applying a line leaves the earlier states intact, so `_attempt` can catch an
+exception, change their form, and apply the line again:
+
+* After `LayoutTooFine`, it merges cells or components; see `regrouping`.
+* After `Overflow`, it keeps fewer states of the components that are too large; see `retries`.
+
+For example, a line adds a checkpoint to a resource of group G2, for a key that a resource of G1
+already checkpoints. Routing raises `LayoutTooFine`, and the components of G1 and G2 are merged. If
+the result has too many states, that raises `Overflow`, and the merge is repeated at a lower
+precision. If only a sample of the states is left and it rejects a line, the verdict is undecided.
+"""
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
 from contextlib import suppress
@@ -139,7 +152,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
         return self
 
     def can_reread(self, lines: Iterable[TraceLine]) -> None:
-        """Name all the lines that will be followed. If they can be read twice, look ahead."""
+        """Announce all the lines that will be followed, to look ahead if they can be read twice."""
         is_first = self._now.last is None
         if is_first and not self._header.missing and not isinstance(lines, Iterator):
             self._now.later = LookAhead(lines)
@@ -328,6 +341,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
         return self._now.states
 
     def _would_decide(self, reason: Exception, line: TraceLine) -> str:
+        """Return why a line is undecided, with what the trace should record to get a verdict."""
         states = self._now.states
         numbers = [reason.component] if isinstance(reason, Inexact) else [*states.components]
         lost_at = next(filter(None, map(self._now.lost_at.get, numbers)), line)
@@ -421,12 +435,14 @@ class ProductFollower(BaseFollower[FactoredStates]):
                 key=lambda product: product.control.provenance.clock,
             )
             controls = [product.control for product in products]
-            own = TraceLine(line.number, line.event, None if part else line.returned, part)
+            partial_line = TraceLine(line.number, line.event, None if part else line.returned, part)
             if cell is None:
-                yield Witness(own, controls)
+                yield Witness(partial_line, controls)
             elif line is not self._now.deferred:
                 rows = (product.cells[cell].rows for product in products)
-                yield Witness(own, controls[-1:], [log for row in rows for log in row.values()])
+                yield Witness(
+                    partial_line, controls[-1:], [log for row in rows for log in row.values()]
+                )
 
 
 def what_to_observe(

@@ -1,7 +1,12 @@
 """Guess one of several states that are slow to follow together.
 
-One run is enough to show that a trace conforms. A line that is rejected after a guess proves
-nothing, so `decision.passes` then follows the trace again without guesses.
+One run is enough to show that a trace conforms, so the follower may drop states that it probably
+does not need. A line that is rejected after a guess proves nothing, so `decision.passes` then
+follows the trace again without guesses.
+
+For example, N1 writes Port = 1 to Port = 100 and crashes, so N2 may have restored any of these
+versions. The next line writes another value on N2, which would have to be applied to each of them.
+`with_one_version` looks ahead, finds a line that reads Port = 40, and keeps only that version.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -25,10 +30,11 @@ MAX_WITHOUT_GUESS: Final = 16
 
 
 def with_fewest_persistent(component: Component, tolerated: int) -> Component | None:
-    """Guess which resources the service wants online; None if the choices are `tolerated`.
+    """Keep only the control state in which the fewest resources have the persistent state Online.
 
-    Each request that starts or stops other resources may change theirs too, which doubles the
-    control states. The guess is that of the others, none becomes persistent and all cease to be.
+    A request that also starts or stops other resources may or may not change their persistent
+    states, so each such request doubles the control states. Return None if there are at most
+    `tolerated` of them, or if they differ in more than that.
     """
     if len(component.products) <= tolerated or not component.is_at_rest:
         return None
@@ -67,7 +73,7 @@ def with_one_version(
 def _versions_at(
     component: Component, cell: Cell, place: Place
 ) -> tuple[FoldedPath, list[RegistryKey]] | None:
-    """Return the top of the tree that holds a key, and its versions, if they call for a guess."""
+    """Return the path and the versions of the tree that has a key, or None if there are few."""
     rows = {row: None for product in component.products for row in product.cells[cell].rows}
     spend(len(rows))
     found: dict[int, dict[RegistryKey | Version, None]] = {}
@@ -89,7 +95,7 @@ def _versions_at(
 def _likeliest(
     top: FoldedPath, versions: list[RegistryKey], upcoming: Iterable[TraceLine]
 ) -> RegistryKey:
-    """Return a version that agrees with the observations, of which earlier ones count first."""
+    """Return the version that best fits the upcoming observations. Earlier ones take priority."""
     for path, seen in _telling_observations(top, upcoming):
         spend(len(versions))
         agreeing = [tree for tree in versions if observed_matches(find(tree, path), seen)]

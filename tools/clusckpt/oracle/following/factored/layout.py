@@ -1,4 +1,19 @@
-"""Which cell each key belongs to, and which component each cell, group and resource is in."""
+"""Which cell each key belongs to, and which component each cell, group and resource is in.
+
+The layout splits a cluster into parts that cannot affect each other. Checkpoints are in one cell if
+one root is at or below the other, because a restore of either changes the data of both. Groups are
+in one component if they share a cell. For example:
+
+| Resource | Group | Root | Cell | Component |
+|---|---|---|---|---|
+| R1 | G1 | A | first | 1 |
+| R2 | G2 | a subkey of A | first | 1 |
+| R2 | G2 | B | second | 1 |
+| R3 | G3 | C | third | 2 |
+
+Every other key is in the cell `UNCOVERED`, in component 0. Later lines can add and merge cells, and
+merge components, but a component is never split again.
+"""
 
 from collections.abc import Collection
 from dataclasses import dataclass, field

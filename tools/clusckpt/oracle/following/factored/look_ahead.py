@@ -1,4 +1,12 @@
-"""What the later lines of a trace say about the states that are worth keeping."""
+"""Read the later lines of a trace, to find out which states are worth keeping.
+
+A backup contains whichever copies were stored when it was made. If a root has three possible copies
+at each of two backups, keeping both backups multiplies its rows by up to nine. But a backup matters
+only to a line that restores or lists it. So the follower asks `reads_backup`, and forgets each
+backup after the last such line, which makes those rows equal again.
+
+`upcoming` returns the next lines, from which `guesses` chooses a version of a tree.
+"""
 
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,12 @@
 """What the lines of a trace show about resources, without running the model.
 
-A view leaves most resources out. It needs these few facts about them to know what they may do to
-the resources that it keeps. Every answer errs on the side of allowing more.
+A view (see `bounds.view`) leaves most resources out. It needs a few facts about them to know what
+they may do to the resources that it keeps. The outline updates those facts line by line, and where
+it is in doubt, it allows more.
+
+For example, SQL depends on Disk. After an accepted request to bring SQL online, the persistent
+state of SQL is Online. That of Disk is unknown, because the request may or may not change it. A
+line that shows SQL online also shows Disk online, unless Disk may have failed in the meantime.
 """
 
 from copy import copy

@@ -1,8 +1,19 @@
 """The internal steps of the ordinary run, which `following.ordinary` defines.
 
-The full search lets the Cluster service take any enabled step, or none. Here each step of the
-control state is due, optional or forbidden, and only states without a due step are kept. Every
-kept state is reached by real steps of the model, so the ordinary run is one of the allowed runs.
+The full search lets the Cluster service take any enabled step, or none. In the ordinary run, the
+service finishes its work before the next line, unless the trace shows otherwise. So `_StepChooser`
+classifies each step of the control state as due, optional or forbidden. `advanced` takes the steps
+that are not forbidden, and keeps only the states in which none is due. Every kept state is reached
+by real steps of the model, so the ordinary run is one of the allowed runs.
+
+For example, a resource is online on N1, and a line crashes N1:
+
+* If the line observes nothing, the failover and both steps of the start are due. The only control
+  state that is kept has the resource online on N2.
+* If the line shows the resource as OnlinePending, the step to Online is forbidden. The resource
+  stays pending on N2, and each of its roots may or may not have been restored.
+
+Due steps that share no data are taken in one order only, since all orders lead to the same states.
 """
 
 from collections import defaultdict, deque
@@ -224,9 +235,9 @@ def _require_small(component: Component, product: Product, pace: LineTiming) -> 
 
 
 class _Successor(NamedTuple):
-    """A state, and the restarts of failed resources that led to it. None is tried twice.
+    """A product, with the restarts of failed resources that led to it, so that none is repeated.
 
-    A redundant state is not kept, because a kept one can reach it during a later line.
+    A redundant product is explored but not kept, because a kept one can reach it in a later line.
     """
 
     product: Product
@@ -310,8 +321,10 @@ class _StepChooser:
                 and after(event)
             ):
                 subject = _subject(event)
-                own = (other for other in possible if _subject(other) == subject)
-                allowed = (other for other in own if urgency(other) is not _Urgency.FORBIDDEN)
+                same_subject = (other for other in possible if _subject(other) == subject)
+                allowed = (
+                    other for other in same_subject if urgency(other) is not _Urgency.FORBIDDEN
+                )
                 reached = [successor for other in allowed for successor in after(other)]
                 if len(reached) == 1 and not isinstance(event, _OwnerChange):
                     further = self._with_plain_steps(reached[0].product, possible)
@@ -403,6 +416,7 @@ class _StepChooser:
         return _Urgency.DUE if is_due else _Urgency.OPTIONAL
 
     def _of_owner_change(self, event: _OwnerChange, state: ClusterState) -> _Urgency:
+        """Return the urgency of a step that gives a group another owner."""
         group = fold(event.group)
         if state.groups[group].target is not None:
             return _Urgency.FORBIDDEN if self._stays(group, state) else self._of_move(group, state)
@@ -421,13 +435,17 @@ class _StepChooser:
         return _Urgency.OPTIONAL if may_wait else _Urgency.DUE
 
     def _stays(self, group: Folded, state: ClusterState) -> bool:
-        """Return whether this line shows a moving group on its old node."""
+        """Return whether this line shows that a group which is being moved has not left yet.
+
+        It does if it shows the old node as the owner. If it shows no owner, it does if it shows a
+        member of the group as OfflinePending.
+        """
         if group in self._owners:
             return self._owners[group] == state.groups[group].owner
         return _STOPPING in map(self._states.get, state.members(group))
 
     def _of_move(self, group: Folded, state: ClusterState) -> _Urgency:
-        """Decide whether a group goes on to leave its node."""
+        """Return the urgency of the next step by which a moving group leaves its node."""
         members, stays = state.members(group), self._stays(group, state)
         has_left = not stays and (
             group in self._owners or _STARTING in map(self._states.get, members)
@@ -444,7 +462,7 @@ class _StepChooser:
         return _Urgency.OPTIONAL if may_wait else _Urgency.DUE
 
     def _of_stop(self, name: Folded, state: ClusterState) -> _Urgency:
-        """Decide whether a resource of a moving group goes on to stop."""
+        """Return the urgency of the next step in stopping a resource of a moving group."""
         resource, shown = state.resources[name], self._seen_state(name, state)
         if shown == state_label(resource.state):
             # Online alone is also true of the new node, so it does not hold the resource here.
@@ -458,7 +476,7 @@ class _StepChooser:
         return None if self._moment is Moment.AFTER_OBSERVATION else self._owners.get(group)
 
     def _of_progress(self, name: Folded, state: ClusterState) -> _Urgency:
-        """Decide whether a resource leaves its state."""
+        """Return the urgency of a resource's next change of state, other than a stop for a move."""
         resource = state.resources[name]
         group, owner = resource.group, state.owner_of(name)
         shown = self._shown_state(name, state)

@@ -1,8 +1,14 @@
 """Partial-order reduction for a slow move in the ordinary run.
 
-While a move may take any time, each of n resources can be in three states on each of two nodes.
-A line usually depends on few of them. An optional step of any other resource can as well be taken
-during a later line, so the state before that step stands for the states after it.
+While a move may take any time, each of n resources can be in three states on each of two nodes, so
+the control states grow as 3**n. A line usually depends on few of the resources. An optional step of
+any other resource can as well be taken during a later line, so the state before that step stands
+for the states after it.
+
+For example, a group with resources R1 to R10 is moving, and a line writes to the key of R1. What
+matters is how far R1 has got, so only its steps are explored. But R1 cannot start on the new node
+until all the others have stopped. `enabling_steps` therefore lets them stop too, in one fixed order
+instead of every order.
 """
 
 from collections.abc import Collection, Iterable, Iterator
@@ -28,9 +34,10 @@ def cells_with_changes(product: Product) -> Iterator[Cell]:
 def enabling_steps(
     state: ClusterState, wanted: Iterable[Folded], optional: Collection[InternalEvent]
 ) -> set[InternalEvent]:
-    """For each wanted resource, return the steps of one other resource that it has to wait for.
+    """Return the postponed steps that must be taken so that the wanted resources can go on.
 
-    It has to wait for all of them, so their order makes no difference.
+    For each wanted resource, these are the steps of one of the resources that it waits for. It has
+    to wait for all of those, so their order makes no difference.
     """
     able = {*map(resource_of, optional)}
     first = {min(able & _awaited(state, name), default=None) for name in wanted}

@@ -1,4 +1,14 @@
-"""Split a state into its control state and the data of its cells, and join them again."""
+"""Split a state into its control state and the data of its cells, and join them again.
+
+The reference model takes only whole states. So each part is a `ClusterState` too, with everything
+else left empty, and the model can run on the join of a control state and one cell.
+
+For example, resource R is online on N1, and has the roots A and B. `control_state` keeps the nodes,
+the owner and the state of R, but no keys, checkpoints or copies. `cell_data` for A keeps the tree
+of A on every node, its stored copy, and R's record of that checkpoint. The `join` of these two is a
+cluster in which R has only the root A. Joining the data of B and the uncovered keys as well gives
+the original state.
+"""
 
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
@@ -134,7 +144,11 @@ def cell_data(state: ClusterState, cell: Cell) -> ClusterState:
 
 
 def data_after_step(state: ClusterState, cell: Cell) -> ClusterState:
-    """Like `cell_data`, but faster on a state that `in_context` returned, or on its successor."""
+    """Return the same as `cell_data`, with a cache for the data of each node.
+
+    Use it only on a result of `in_context` or its successor. Other states have whole registries,
+    which are too large to be cache keys.
+    """
     return _cell_data(state, cell, _cached_node_data)
 
 
@@ -251,7 +265,10 @@ def join(state: ClusterState, data: ClusterState) -> ClusterState:
 
 
 def in_context(control: ClusterState, data: ClusterState) -> ClusterState:
-    """Like `join`, but faster for the data of one cell."""
+    """Join a control state with the data of one cell, so that the model can run on that cell.
+
+    The result is that of `join`. The joined nodes are cached, which pays only for such small data.
+    """
     return _join(control, data, _cached_join_nodes)
 
 

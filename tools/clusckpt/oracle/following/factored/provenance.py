@@ -1,4 +1,12 @@
-"""Which rules last changed the data of a cell, so that a violation can name one."""
+"""Record which rules last changed the data of a cell, so that a violation can name one.
+
+Every row has a `ChangeLog`. For example, after a write, a capture and a restore on N2, it has those
+three changes, each with its rule. If a line then sees another value on N2, `blame` can tell from
+the log of the nearest row that a restore should have put the value there.
+
+A log must not grow with the trace, so it is compacted to the last two changes of each place. It has
+no effect on the verdict: if two runs lead to the same row, only one of their logs is kept.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
@@ -30,7 +38,8 @@ _MAX_LINKS: Final = 64
 class ChangeLog(Struct, frozen=True, cache_hash=True):
     """The changes to a cell, in order. Unlike `Provenance` it has no clock, so it can be shared.
 
-    A long one is extended by a link to it, because a copy would cost as much as the keys written.
+    A long log is extended by a new one that links to it as `earlier`, because copying it would take
+    time in proportion to the number of keys written. `links` is the length of that chain.
     """
 
     recent: tuple[Change, ...] = ()

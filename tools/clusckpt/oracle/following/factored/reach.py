@@ -1,4 +1,13 @@
-"""Find the cells that a step of the control state reaches, and what they must see of it."""
+"""Find the cells that have to take part in a step of the control state.
+
+Running every step in every cell would make a step as slow as the component is large. A cell can be
+skipped if the step neither changes its data nor depends on it.
+
+For example, R1 has the root A and R2 the root B, and both run on N1. When R1 finishes its start,
+only the cell of A takes part, because it has to be restored by then. A crash of N1 involves both
+cells. A crash of N2 involves neither, unless the reading sends copies to other nodes, or a key is
+open or denied.
+"""
 
 from collections.abc import Collection, Mapping
 from itertools import islice

@@ -1,4 +1,14 @@
-"""Build the first components, and merge components and cells when a line connects them."""
+"""Build the first components, and merge components and cells when a line connects them.
+
+Parts are kept apart only while they are independent. Merging them lists the combinations that were
+implicit, so the set of states stays the same, but takes more space. There are three operations:
+
+* Merging components combines each product of one with each of the other: 2 and 3 products become 6.
+* Merging cells does the same with their rows, within each product. It happens when a new checkpoint
+  overlaps their roots. The new cell also takes the keys under that root from `UNCOVERED`.
+* Coupling a cell moves its data into the control state: a product in which the cell has 3 rows
+  becomes 3 products without that cell.
+"""
 
 import itertools
 from collections import defaultdict

@@ -1,4 +1,10 @@
-"""What a follower changes before it tries a line again: the layout, or the precision."""
+"""What a follower changes before it tries a line again: the layout, or the precision.
+
+A component that overflows drops to the next level of `Precision` that can help. For example, if a
+cell has too many rows, its captures first become single steps (`NO_SNAPSHOTS`). That would not
+reduce the number of control states, so a component with too many of those goes straight to
+`FEW_CONTROLS`.
+"""
 
 from dataclasses import replace
 

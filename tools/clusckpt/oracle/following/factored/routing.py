@@ -1,4 +1,15 @@
-"""Route the event of a line, and each part of its observation, to a component and a cell."""
+"""Route the event of a line, and each part of its observation, to a component and a cell.
+
+A line should cost time only in the parts of the cluster that it mentions. The router looks up each
+name in the layout, and splits the observation into one check for each cell or control state.
+
+For example, a line writes to root A, and observes the state of resource R and a key under root B.
+The event goes to the cell of A. One check goes to the control state of R's component, and one to
+the cell of B. No other component is touched.
+
+A key above a root is the exception. A restore creates the missing keys above its root, so such a
+key exists if any cell below it has created it. A line that sees it involves every component.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -185,6 +196,7 @@ class Router:
         }
 
     def _control_parts(self, seen: Observation, target: int) -> "Iterator[_Part]":
+        """Yield each observed state, owner and call output with the component that checks it."""
         for name, state in seen.states.items():
             yield self._layout.component_of(name), ("states", name), state
         for part in ("owners", "groups"):
@@ -195,6 +207,11 @@ class Router:
                 yield target, (part,), getattr(seen, part)
 
     def _data_parts(self, seen: Observation, above: dict[str, ObservedTree]) -> "Iterator[_Part]":
+        """Yield each observed key, container and stored copy with the cell that has to check it.
+
+        A key above a root belongs to no single cell. If it was seen to be absent, every cell below
+        it checks that. If it was seen to exist, it is added to `above` instead.
+        """
         layout = self._layout
         for node, tree in seen.registry.items():
             for text, key in tree.items():

@@ -2,8 +2,13 @@
 
 Thirty resources that start in any order have 3**30 states. A sample follows one order for each
 choice of owner, and keeps the state in which all have begun and the one in which all have finished.
-A pending resource may have restored any of its roots, so the first of those explains most data
-that was read too early. Every sampled state is reached by real steps of the model.
+A pending resource may have restored any of its roots, so the first of those explains most data that
+was read too early. Every sampled state is reached by real steps of the model, so a sample can show
+that a trace conforms, but never that it violates a rule.
+
+For example, R1 and R2 are about to start. Of the nine combinations of their states, the sample has
+three: both offline, both pending, and both online. The observation steers it: if the line shows R1
+as pending, R1 stops there, and the last of the three has R1 pending and R2 online.
 """
 
 from collections import Counter
@@ -33,7 +38,8 @@ _NEVER_SAMPLED = _OwnerChange | events.DllTerminate | events.TakeSnapshot
 def sampled(component: Component, seen: Observation, *, keeps_unfinished: bool) -> Component:
     """Return a few states that internal steps reach, stopping where the observation matches.
 
-    Without `keeps_unfinished`, states in which it has more to do are dropped if there are others.
+    Without `keeps_unfinished`, the states in which the Cluster service has more to do are dropped,
+    unless there are no others.
     """
     if component.is_idle:
         return component.closed()

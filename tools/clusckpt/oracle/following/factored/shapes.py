@@ -1,7 +1,15 @@
 """Shapes: the data of a cell with numbers in place of registry trees.
 
-The rules only copy and compare whole trees, so a transition that was computed for one shape is
-valid for all contents. A key above a nested root keeps its structure; only its values are numbered.
+Running the model on every row would be slow, and a cache of rows would seldom hit, because each
+write makes a new tree. But the rules only copy and compare whole trees. So the trees of a row are
+numbered in order of appearance, with one number for equal trees, and a transition that was computed
+for the resulting *shape* is valid for all contents.
+
+For example, write a row as (tree on N1, tree on N2, stored copy). The rows (X, Y, Y) and (Z, X, X)
+both have the shape (0, 1, 1), with the trees (X, Y) and (Z, X). A capture on N1 turns that shape
+into (0, 1, 0), and the model computes this once for both.
+
+A key above a nested root keeps its structure; only its values are numbered.
 """
 
 from collections.abc import Callable, Sequence
@@ -83,7 +91,12 @@ class Shape:
         return [number for key in keys if (number := number_in(key)) is not None]
 
     def locate(self, place: Place) -> tuple[int | None, int] | None:
-        """Return the tree number and depth where a path leaves the shape; None without a copy."""
+        """Find the numbered tree that contains a key.
+
+        Return its number and the length of the path to its top. The number is None for a key
+        without values above a root. The result is None if the place is in a stored copy that does
+        not exist.
+        """
         if self.naming and isinstance(self.source, Shape) and place.root is None:
             root = self.naming.checkpoint.folded_root
             if lies_under(root, place.path):

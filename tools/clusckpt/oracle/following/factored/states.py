@@ -1,4 +1,9 @@
-"""The possible states of a whole cluster, and the effect of one line on them."""
+"""The possible states of a whole cluster, and the effect of one line on them.
+
+`LineApplier` adds the states that internal steps reach, applies the event, adds such states again,
+and drops those that contradict the observation. If none is left, it repeats the line to describe
+the violation. The docstring of this package has an example.
+"""
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
@@ -271,8 +276,8 @@ class LineApplier:
             return layout.cells
         if event.traits.can_change("states", "resources"):
             return None
-        own = layout.cells_of(resource_of(event))
-        return [*own, route.cell] if route.cell else own
+        cells = layout.cells_of(resource_of(event))
+        return [*cells, route.cell] if route.cell else cells
 
     def result(
         self, earlier: Observation | None, *, trusts_sample: bool = False

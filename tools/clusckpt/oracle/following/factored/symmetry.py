@@ -1,8 +1,15 @@
-"""Replace names by placeholders, so that cells which differ only in their names share steps.
+r"""Replace names by placeholders, so that cells which differ only in their names share steps.
 
-The rules compare and sort names, but never interpret them. Ten groups with seven roots each
-therefore need the steps of one root only. This covers the common case, a cell with one registry
-checkpoint and no backup or blocked key. All other cells are stepped under their own names.
+The rules compare and sort names, but never interpret them. So a step can be computed and cached for
+a cell with placeholders, and the real names are put back into its result. Ten groups with seven
+roots each then need the steps of one root only.
+
+For example, resource SQL with the root `Software\Acme` and resource Web with `Software\Shop` both
+become resource M with the root `K\K`. Other resources get placeholders that sort before or after M,
+as their names do, because the model takes resources in the order of their names.
+
+This covers the common case, a cell with one registry checkpoint and no backup or blocked key. All
+other cells are stepped under their real names.
 """
 
 from collections.abc import Mapping

@@ -1,4 +1,16 @@
-"""Cached steps of the reference model on control states and on the shapes of cells."""
+"""Cached steps of the reference model on control states and on the shapes of cells.
+
+The factored follower implements no rule itself. To step a cell, it joins the cell's shape with a
+*context*, the part of the control state that the cell depends on, and runs the model on that small
+cluster. Each outcome is cached as an `Edge`, which applies to every row with that shape.
+
+For example, write a shape as (tree on N1, tree on N2, stored copy). A restore on N2 turns (0, 1, 0)
+into (0, 0, 0), so its edge has the new shape, and selects tree 0 alone. The row with the trees (X,
+Y) becomes the row with (X,), without another run of the model.
+
+The edge's `Label` has the status and the control state that the small cluster ended with. When the
+whole control state takes a step, each cell keeps only the edges whose labels agree with it.
+"""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -126,7 +138,7 @@ class Transitions:
         self._named_label = lru_cache(CACHE_SIZE)(self._name_label)
         self._anonymous = lru_cache(MAX_CANDIDATES)(self._anonymize)
         self._anonymous_event = lru_cache(MAX_CANDIDATES)(ControlNaming.anonymous_event)
-        self._own = lru_cache(MAX_CANDIDATES)(self._own_context)
+        self._alone = lru_cache(MAX_CANDIDATES)(self._context_alone)
         self._intern_tree: Callable[[Any], RegistryKey] = lru_cache(MAX_CANDIDATES)(
             lambda tree: tree
         )
@@ -181,8 +193,11 @@ class Transitions:
         compared = frozenset(names.resources[name] for name in context.resources)
         return self._interned_context(names.anonymous(), compared), names
 
-    def _own_context(self, context: Context, resource: Folded) -> Context | None:
-        """Return what a write, restore or capture reads of a context, with placeholders."""
+    def _context_alone(self, context: Context, resource: Folded) -> Context | None:
+        """Reduce a context to what a write, restore or capture of one resource depends on.
+
+        The result has placeholders for names. It is None if the context cannot have them.
+        """
         if self._anonymous(context, resource) is None:
             return None
         # They depend on no other resource, and only replication asks which nodes are up.
@@ -190,8 +205,8 @@ class Transitions:
         state = context.state.with_target(context.state.resources[resource].group, None)
         for name, node in () if self.rules.spreads_copies else state.nodes.items():
             state = state.with_node(name, replace(node, up=True))
-        own = self._control(state, names)
-        shared = self._anonymous(own, resource)
+        alone = self._control(state, names)
+        shared = self._anonymous(alone, resource)
         return shared[0] if shared else None
 
     def substituted(self, row: Row, substitution: Mapping[Tree, Tree]) -> Row:
@@ -332,9 +347,13 @@ class Transitions:
     ) -> Edge:
         """Return the outcome of writes to `keys` that give the tree at `top` another number."""
         source, naming = shape.source, shape.naming
-        if naming and isinstance(source, Shape) and (own := self._own(context, naming.resource)):
+        if (
+            naming
+            and isinstance(source, Shape)
+            and (alone := self._alone(context, naming.resource))
+        ):
             root = placeholders(naming).checkpoint.given
-            (edge,) = self.edges(source, own, events.RegSetValueEx(top.owner, root, "", number))
+            (edge,) = self.edges(source, alone, events.RegSetValueEx(top.owner, root, "", number))
             edge = self._named_edge(edge, naming, structs.replace(edge.label, control=context))
         else:
             event = events.RegSetValueEx(top.owner, join_path(top.path), "", number)
@@ -349,9 +368,13 @@ class Transitions:
         Their labels have no meaning, because the control state takes no part.
         """
         source, naming = shape.source, shape.naming
-        if naming and isinstance(source, Shape) and (own := self._own(context, naming.resource)):
+        if (
+            naming
+            and isinstance(source, Shape)
+            and (alone := self._alone(context, naming.resource))
+        ):
             try:
-                shared = self.internal_edges(source, own, precision)
+                shared = self.internal_edges(source, alone, precision)
             except LayoutTooFine:
                 raise LayoutTooFine(couple=[shape.cell]) from None
             return [self._named_edge(edge, naming, edge.label) for edge in shared]

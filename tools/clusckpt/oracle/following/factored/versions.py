@@ -1,7 +1,21 @@
 """Symbolic trees for a burst of writes.
 
 After n unobserved writes, the stored copy can be any version of the tree and the snapshot any later
-one. Two variables, `earlier < later`, stand for all those pairs until an observation narrows them.
+one, which makes about n**2 / 2 rows. Two variables, `earlier < later`, stand for all those pairs
+until an observation narrows them. For example, five versions become two variables and the last
+tree:
+
+>>> trees = [EMPTY_KEY.with_value(Value("Port", 3, bytes([n]))) for n in range(5)]
+>>> earlier, later, last = summarized(trees)
+>>> [index for index, _ in earlier.options()], [index for index, _ in later.options()]
+([0, 1, 2], [1, 2, 3])
+
+If a line shows that the earlier one is version 1, it becomes that tree, and the later one can only
+be version 2 or 3:
+
+>>> substitution = earlier.narrowed((1,))
+>>> substitution[earlier] == trees[1], [index for index, _ in substitution[later].options()]
+(True, [2, 3])
 
 A shape treats trees with different numbers as different, but a tree can return to an earlier
 version. Where the rules compare a variable, `Version.split` first separates the equal case.
