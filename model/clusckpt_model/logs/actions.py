@@ -50,7 +50,7 @@ class AtMost:
 
 
 class Var(NamedTuple):
-    """A variable. Without a name it is a whole table, to which only a table can be assigned."""
+    """A variable: one entry of a table. Without a name it stands for the whole table."""
 
     table: Hashable
     name: Hashable = None
@@ -174,8 +174,11 @@ class Action:
     """One way to take a line, or a hidden step.
 
     Attributes:
-        event: what the reference model calls it.
-        subject: the group whose work ends here, or the call whose late effect this is.
+        event: the corresponding event of the reference model.
+        guards: the conditions that must all hold for the action to be possible.
+        effects: the assignments that it makes.
+        subject: the group whose work this action ends. For the late effect of a call that never
+            returned, it is the moment of that call.
     """
 
     event: AnyEvent = field(default_factory=Observe)
@@ -205,7 +208,9 @@ class Action:
         """Add the guards of another action, and its effects under a condition."""
         self.guards += other.guards
         if (tests := _tests(when)) is not None:
-            self.effects += [Effect(var, value, tests + own) for var, value, own in other.effects]
+            self.effects += [
+                Effect(var, value, tests + condition) for var, value, condition in other.effects
+            ]
         return self
 
     def without(self, guard: str) -> "Action":

@@ -89,7 +89,7 @@ class Resource:
         self.open_writes = f"open writes of {name}"  # a table
 
     def died_on(self, node: Folded) -> Var:
-        """Return whether its last lifetime on a node ended without a line."""
+        """Return the variable that is set if its last lifetime on a node ended without a line."""
         return Var(self._table, ("died on", node))
 
 
@@ -152,8 +152,10 @@ class Log:
         self.resources, self.checkpoints = dict[Folded, Resource](), list[Checkpoint]()
         for _, entry in sorted(start.resources.items()):
             resource = self._add_resource(entry.name, entry.group, sorted(entry.possible_owners))
-            for _, own in sorted(entry.checkpoints.items()):
-                self._add_root(resource, own.given, own.folded_root or container_path(own.given))
+            for _, listed in sorted(entry.checkpoints.items()):
+                self._add_root(
+                    resource, listed.given, listed.folded_root or container_path(listed.given)
+                )
         self._index: dict[Hashable, list[Moment]] = defaultdict(list)
         for moment in self.other_lines:
             self._learn(moment)
@@ -227,9 +229,9 @@ class Log:
 
         The subject is a resource, a group, a node, or a pair of a resource and a node.
         """
-        own = self._index.get((kind, subject), ())
-        index = first_not_before(own, moment) + skip
-        return own[index] if index < len(own) else None
+        lines = self._index.get((kind, subject), ())
+        index = first_not_before(lines, moment) + skip
+        return lines[index] if index < len(lines) else None
 
     def lines_after(self, moment: Moment) -> Iterator[Moment]:
         """Yield those of `other_lines` that follow a moment in every order."""
@@ -237,21 +239,26 @@ class Log:
         return (later for n in indexes if precedes(moment, later := self.other_lines[n]))
 
     def is_just_after(self, moment: Moment, kind: type, subject: Hashable, seconds: float) -> bool:
-        """Return whether such a line may have happened in the seconds before a moment."""
-        own = self._index.get((kind, subject), ())
-        index = first_not_before(own, moment)
-        nearest = (m for m in own[max(index - 1, 0) : index + 1] if not precedes(moment, m))
+        """Return whether a line of one kind may have happened at most `seconds` before a moment."""
+        lines = self._index.get((kind, subject), ())
+        index = first_not_before(lines, moment)
+        nearest = (m for m in lines[max(index - 1, 0) : index + 1] if not precedes(moment, m))
         return any(self.is_near(other, moment, seconds) for other in nearest)
 
     def is_near(self, one: Moment, other: Moment | None, seconds: float = PENDING_SECONDS) -> bool:
-        """Return whether the second moment exists, and may begin so soon after the first."""
+        """Return whether `other` exists, and may begin at most `seconds` after `one` ends."""
         if other is None:
             return False
         return other.begin <= one.end + seconds + (one.clock != other.clock) * self.skew
 
     def _table(self, place: Hashable, path: FoldedPath) -> int:
-        """Return the table of a key on a node or in a copy. Each root has its own, for copying."""
-        roots = (own.path for own in self.checkpoints if lies_under(own.path, path))
+        """Return the number of the table that has a key on a node or in a copy.
+
+        Each root has a separate table, so that a capture or a restore can assign whole tables.
+        """
+        roots = (
+            checkpoint.path for checkpoint in self.checkpoints if lies_under(checkpoint.path, path)
+        )
         return self.data_tables.setdefault(
             (place, max(roots, key=len, default=())), len(self.data_tables)
         )
@@ -279,11 +286,14 @@ class Log:
         for name, resource in self.resources.items():
             entry = self.start.resources.get(name)
             values[resource.state] = OFFLINE if entry else DELETED
-            for own in resource.checkpoints[: len(entry.checkpoints) if entry else 0]:
-                values[own.listed] = True
+            for checkpoint in resource.checkpoints[: len(entry.checkpoints) if entry else 0]:
+                values[checkpoint.listed] = True
                 for item, data in items[self.start.owner_of(name)]:
-                    if lies_under(own.path, item[0]):
-                        values[self.item(own, *item)], values[own.has_copy] = data, True
+                    if lies_under(checkpoint.path, item[0]):
+                        values[self.item(checkpoint, *item)], values[checkpoint.has_copy] = (
+                            data,
+                            True,
+                        )
         tables: dict[Hashable, dict[Hashable, object]] = defaultdict(dict)
         for var, value in values.items():
             if value is not None:

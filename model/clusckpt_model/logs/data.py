@@ -38,7 +38,9 @@ _AGAIN: Final = "restored, but it may be restored again"
 def copied(log: Log, root: FoldedPath, source: Hashable, target: Hashable) -> Action:
     """Replace the tree of a root in one place by that of another."""
     action = Action()
-    for inner in dict.fromkeys(own.path for own in log.checkpoints if lies_under(root, own.path)):
+    for inner in dict.fromkeys(
+        checkpoint.path for checkpoint in log.checkpoints if lies_under(root, checkpoint.path)
+    ):
         action.sets(Var(log.table(target, inner)), Var(log.table(source, inner)))
     return action
 
@@ -47,73 +49,95 @@ def _created(log: Log, node: Folded, path: FoldedPath) -> Action:
     return Action(effects=[Effect(log.item(node, path[: n + 1]), True) for n in range(len(path))])  # noqa: FBT003
 
 
-def written_back(log: Log, own: Checkpoint, node: Folded) -> Action:
-    """Write a stored copy to a node, if there is one. That changes the tree of other instances."""
-    action = copied(log, own.path, own, node).includes(_created(log, node, own.path[:-1]))
+def written_back(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
+    """Return the action that writes a stored copy, if there is one, to a node.
+
+    For another resource with an overlapping root, that is a change which it may capture.
+    """
+    action = copied(log, checkpoint.path, checkpoint, node).includes(
+        _created(log, node, checkpoint.path[:-1])
+    )
     for other in log.checkpoints:
-        if other.resource is not own.resource and overlap(own.path, other.path):
+        if other.resource is not checkpoint.resource and overlap(checkpoint.path, other.path):
             action.includes(_touched(log, other, node))
             is_due = [log.reading.restore_triggers_capture, *_is_watched(log, other, node)]
             action.sets(other.due, AtMost(AT_ONCE), when=is_due)
-    return Action().includes(action, when=own.has_copy.is_set)
+    return Action().includes(action, when=checkpoint.has_copy.is_set)
 
 
-def _is_watched(log: Log, own: Checkpoint, node: Folded) -> list[Test | bool]:
-    """Return the condition under which a change must be captured. A container is only saved."""
-    resource, is_monitored = own.resource, log.reading.monitors_containers or not own.is_container
+def _is_watched(log: Log, checkpoint: Checkpoint, node: Folded) -> list[Test | bool]:
+    """Return the condition under which a change on a node must be captured.
+
+    A key container is not monitored unless the reading says so.
+    """
+    resource, is_monitored = (
+        checkpoint.resource,
+        log.reading.monitors_containers or not checkpoint.is_container,
+    )
     return [
         is_monitored,
-        own.restored.is_set,
+        checkpoint.restored.is_set,
         resource.group.owner.is_(node),
         resource.state.is_(ONLINE),
     ]
 
 
-def _touched(log: Log, own: Checkpoint, node: Folded) -> Action:
-    """A change may be captured, even if the resource is starting or stopping.
+def _touched(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
+    """Return the action that allows a capture of a change, without requiring one.
 
-    Some readings forbid that. But an application can log `Started` late and `Stopped` early.
+    That includes a change while the resource is starting or stopping. Some readings forbid its
+    capture, but an application can log `Started` late and `Stopped` early.
     """
-    is_allowed = bool(own.resource.starters) or not log.reading.overwrites_pending_changes
-    is_restored = [is_allowed, *_is_watched(log, own, node)[:-1]]
-    return Action().sets(own.due, AtMost(OPTIONAL), when=is_restored)
+    is_allowed = bool(checkpoint.resource.starters) or not log.reading.overwrites_pending_changes
+    is_restored = [is_allowed, *_is_watched(log, checkpoint, node)[:-1]]
+    return Action().sets(checkpoint.due, AtMost(OPTIONAL), when=is_restored)
 
 
-def transfers(log: Log, own: Checkpoint, *, has_snapshots: bool) -> Iterator[Action]:
+def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Iterator[Action]:
     """Yield the hidden steps of a checkpoint. A capture can read first, and store later."""
-    resource, names, snapshot = own.resource, (own.resource.name, own.given), ("snapshot", own)
+    resource, names, snapshot = (
+        checkpoint.resource,
+        (checkpoint.resource.name, checkpoint.given),
+        ("snapshot", checkpoint),
+    )
     has_room = QUORUM_IS_FULL.is_unset
     for node in resource.hosts:
-        here, exists = resource.group.owner.is_(node), log.item(node, own.path).is_set
+        here, exists = resource.group.owner.is_(node), log.item(node, checkpoint.path).is_set
         is_owed = [
             here,
             resource.state.is_(STARTING),
-            own.restored.is_(None, _AGAIN),
-            own.listed.is_set,
+            checkpoint.restored.is_(None, _AGAIN),
+            checkpoint.listed.is_set,
         ]
         restore = Action(events.RestoreCheckpoint(*names)).needs("restore", is_owed)
         yield (
-            restore.includes(written_back(log, own, node)).sets(own.restored).clears(*own.deadlines)
+            restore.includes(written_back(log, checkpoint, node))
+            .sets(checkpoint.restored)
+            .clears(*checkpoint.deadlines)
         )
 
-        is_intact = log.reading.may_monitor_recreated_root or own.severed.is_unset
-        can_read = [here, own.restored.is_set, is_intact, exists, own.due.is_set]
+        is_intact = log.reading.may_monitor_recreated_root or checkpoint.severed.is_unset
+        can_read = [here, checkpoint.restored.is_set, is_intact, exists, checkpoint.due.is_set]
         capture = Action(events.CaptureCheckpoint(*names)).needs("capture", [*can_read, has_room])
-        capture.includes(copied(log, own.path, node, own))
-        yield capture.sets(own.has_copy).clears(*own.deadlines)
+        capture.includes(copied(log, checkpoint.path, node, checkpoint))
+        yield capture.sets(checkpoint.has_copy).clears(*checkpoint.deadlines)
 
-        failure = Action().needs("capture", ~exists, own.severed.is_set, ~has_room)
-        yield failure.needs("capture", [here, own.due.is_below(OPTIONAL)]).sets(own.due, OPTIONAL)
+        failure = Action().needs("capture", ~exists, checkpoint.severed.is_set, ~has_room)
+        yield failure.needs("capture", [here, checkpoint.due.is_below(OPTIONAL)]).sets(
+            checkpoint.due, OPTIONAL
+        )
         if has_snapshots:
             read = Action(events.TakeSnapshot(*names)).includes(
-                copied(log, own.path, node, snapshot)
+                copied(log, checkpoint.path, node, snapshot)
             )
-            read.needs("capture", [*can_read, own.snapshot_due.is_unset])
-            yield read.sets(own.snapshot_due, own.due).clears(own.due)
+            read.needs("capture", [*can_read, checkpoint.snapshot_due.is_unset])
+            yield read.sets(checkpoint.snapshot_due, checkpoint.due).clears(checkpoint.due)
     if has_snapshots:
-        store = Action(events.StoreSnapshot(*names)).includes(copied(log, own.path, snapshot, own))
-        store.needs("capture", [own.snapshot_due.is_set, has_room])
-        yield store.sets(own.has_copy).clears(own.snapshot_due)
+        store = Action(events.StoreSnapshot(*names)).includes(
+            copied(log, checkpoint.path, snapshot, checkpoint)
+        )
+        store.needs("capture", [checkpoint.snapshot_due.is_set, has_room])
+        yield store.sets(checkpoint.has_copy).clears(checkpoint.snapshot_due)
 
 
 @lru_cache(maxsize=1024)
@@ -122,7 +146,7 @@ def _content(written: WrittenValue | None) -> object:
 
 
 class _NextStart(NamedTuple):
-    """How a write or a read on some node lies to the next `Started` line of a resource.
+    """How a write or a read on some node relates to the next `Started` line of a resource.
 
     Attributes:
         is_here: that line is on the same node.
@@ -149,7 +173,7 @@ class Accesses:
     """The actions for the writes and reads of one log."""
 
     def __init__(self, log: Log) -> None:
-        """Find the data that occurs only once, and all that each deletion of a tree can delete."""
+        """Index the writes: how often each data occurs, and what is below each deleted key."""
         self._log, self._covering = log, cache(self._find_covering)
         self._change, self._author = cache(self._find_change), cache(self._author_guards)
         self._written = {
@@ -173,7 +197,7 @@ class Accesses:
 
     @property
     def written_data(self) -> Iterable[tuple[Item, object]]:
-        """Each item with each data that it has at the start or that a line gives it."""
+        """Every pair of a value or key and its data, from the initial state or from a write."""
         return self._counts.keys()
 
     def path_of(self, event: Write) -> FoldedPath:
@@ -194,7 +218,7 @@ class Accesses:
 
     def _find_covering(self, path: FoldedPath, *, or_below: bool = False) -> list[Checkpoint]:
         covers = overlap if or_below else lies_under
-        return [own for own in self._log.checkpoints if covers(own.path, path)]
+        return [checkpoint for checkpoint in self._log.checkpoints if covers(checkpoint.path, path)]
 
     def _find_change(self, node: Folded, path: FoldedPath, kind: type) -> _Change:
         log, is_tree = self._log, kind is events.RegDeleteTree
@@ -202,18 +226,21 @@ class Accesses:
         action = Action() if is_tree or kind is events.RegDeleteValue else _created(log, node, path)
         action.clears(*(log.item(node, *item) for item in self._below[path]), when=is_tree)
         on_change, deadlines = Action(), Action()
-        for own in checkpoints:
-            resource, is_watched = own.resource, _is_watched(log, own, node)
-            action.includes(_touched(log, own, node))
-            deadlines.sets(own.due, when=is_watched)
-            is_severed = is_tree and lies_under(path, own.path) and log.rules.severs_deleted_roots
+        for checkpoint in checkpoints:
+            resource, is_watched = checkpoint.resource, _is_watched(log, checkpoint, node)
+            action.includes(_touched(log, checkpoint, node))
+            deadlines.sets(checkpoint.due, when=is_watched)
+            is_severed = (
+                is_tree and lies_under(path, checkpoint.path) and log.rules.severs_deleted_roots
+            )
             action.sets(
-                own.severed, when=[is_severed, *is_watched, log.item(node, own.path).is_set]
+                checkpoint.severed,
+                when=[is_severed, *is_watched, log.item(node, checkpoint.path).is_set],
             )
             # The sources let a change undo a restore, but `Started` is taken at its word.
             is_early = [not resource.starters, resource.state.is_(STARTING), *is_watched[1:-1]]
             undone = None if log.reading.overwrites_pending_changes else _AGAIN
-            on_change.sets(own.restored, undone, when=is_early)
+            on_change.sets(checkpoint.restored, undone, when=is_early)
         return _Change(checkpoints, action.effects, on_change.effects, deadlines.effects)
 
     def write(
@@ -227,16 +254,21 @@ class Accesses:
         (path, name), data = written = self._written[moment]
         change, target = self._change(node, path, type(event)), log.item(node, path, name)
         sign, effect, returns = Action(event), Action(event), None
-        for own in change.checkpoints:
-            start = self._next_start(own.resource, moment, node)
-            alive, alone, early = self._author(own, node, path, start)
+        for checkpoint in change.checkpoints:
+            start = self._next_start(checkpoint.resource, moment, node)
+            alive, alone, early = self._author(checkpoint, node, path, start)
             sign.guards += alive.guards + alone.guards
             effect.guards += early.guards
             if start.is_overtaken and moment.begin < moment.end:
                 returns = (returns or Action()).includes(alone)
-            if self._has_requests and own.resource.is_logging:
-                has_left = own.resource.started_on.is_not(node), *self._others(own, node, path)
-                sign.needs("request", ~own.resource.leave_by.is_below(moment.begin), *has_left)
+            if self._has_requests and checkpoint.resource.is_logging:
+                has_left = (
+                    checkpoint.resource.started_on.is_not(node),
+                    *self._others(checkpoint, node, path),
+                )
+                sign.needs(
+                    "request", ~checkpoint.resource.leave_by.is_below(moment.begin), *has_left
+                )
 
         # Writing the same data again is not a change. Data that occurs only once is always one.
         is_unique = name is not None and data is not None and self._counts[written] == 1
@@ -269,13 +301,17 @@ class Accesses:
         )
 
     def _leave_open(self, moment: Moment, change: _Change, call: Action, effect: Action) -> Action:
-        """A write that never returned belongs to the runs that cover its key, or to its node."""
+        """Return the hidden step in which a write that never returned takes effect.
+
+        `call` is extended to record the write as open. It stays open until the lifetimes that cover
+        its key have ended or, if none was running, until its node crashes.
+        """
         of_node = Var(("open writes", moment.node), moment.first)
         of_node_since, begin = self._since(of_node.table), AtMost(moment.begin)
         call.sets(of_node).sets(of_node_since, begin)
         owners = [of_node]
         for resource in dict.fromkeys(
-            r for own in change.checkpoints for r in own.resource.starters
+            r for checkpoint in change.checkpoints for r in checkpoint.resource.starters
         ):
             owners.append(Var(resource.open_writes, moment.first))
             is_running = [resource.state.is_(*RUNNING), resource.group.owner.is_(moment.node)]
@@ -307,21 +343,23 @@ class Accesses:
                 )
         return _NextStart(is_here, is_far, overlaps, is_overtaken)
 
-    def _others(self, own: Checkpoint, node: Folded, path: FoldedPath) -> list[list[Test]]:
+    def _others(self, checkpoint: Checkpoint, node: Folded, path: FoldedPath) -> list[list[Test]]:
         """Return the options for "another running instance covers the key on that node"."""
-        others = (other for other in self._covering(path) if other.resource is not own.resource)
+        others = (
+            other for other in self._covering(path) if other.resource is not checkpoint.resource
+        )
         return [[*_is_running(other.resource, node), other.restored.is_set] for other in others]
 
     def _author_guards(
-        self, own: Checkpoint, node: Folded, path: FoldedPath, start: _NextStart
+        self, checkpoint: Checkpoint, node: Folded, path: FoldedPath, start: _NextStart
     ) -> tuple[Action, Action, Action]:
         """Return the guards on who can make a write, and on whether it can survive a start."""
-        resource, others = own.resource, self._others(own, node, path)
+        resource, others = checkpoint.resource, self._others(checkpoint, node, path)
         alive, alone, early, here = Action(), Action(), Action(), resource.group.owner.is_(node)
         if not resource.group.is_logging:
             return alive, alone, early
         is_starting = [start.overlaps, resource.state.is_(STARTING, ONLINE), here]
-        excuses = own.listed.is_unset, _is_running(resource, node), is_starting, *others
+        excuses = checkpoint.listed.is_unset, _is_running(resource, node), is_starting, *others
         alive.needs("sign of life", resource.unnoticed_on.is_not(node), *excuses)
         for starter in resource.starters:
             is_alone = starter.died_on(node).is_unset, starter.started_on.is_(None, node)
@@ -331,7 +369,7 @@ class Accesses:
         # After a death, a pending poll can be one that lags behind the old lifetime's `Started`.
         reasons.append([*is_confirmed, start.is_here or resource.died_on(node).is_unset])
         is_over = [resource.state.is_not(STARTING), *is_confirmed]
-        early.needs("early write", is_over, own.restored.is_unset, ~here, *reasons)
+        early.needs("early write", is_over, checkpoint.restored.is_unset, ~here, *reasons)
         return alive, alone, early
 
     def read(self, moment: Moment, seen: Observation) -> Action:
@@ -348,45 +386,67 @@ class Accesses:
         for name, copies in seen.stored.items():
             for root, copy in copies.items():
                 data.includes(self._copy_matches(log.resources[fold(name)], root, copy, seen))
-        covered = {(own, node): path for node, path in keys for own in self._covering(path)}
-        for (own, node), path in covered.items():
+        covered = {
+            (checkpoint, node): path for node, path in keys for checkpoint in self._covering(path)
+        }
+        for (checkpoint, node), path in covered.items():
             if not isinstance(moment.line.event, events.RunEvent):
-                reader.includes(self._reader(moment, own, node, path))
-            elif log.resource_of(moment.line.event) not in own.resource.starters:
-                reader.guards += self._reader(moment, own, node, path).guards
+                reader.includes(self._reader(moment, checkpoint, node, path))
+            elif log.resource_of(moment.line.event) not in checkpoint.resource.starters:
+                reader.guards += self._reader(moment, checkpoint, node, path).guards
         return reader.includes(data)
 
-    def _reader(self, moment: Moment, own: Checkpoint, node: Folded, path: FoldedPath) -> Action:
-        """A read can see a restore only shortly before `Started`, and can be a sign of life."""
-        resource, action = own.resource, Action()
+    def _reader(
+        self, moment: Moment, checkpoint: Checkpoint, node: Folded, path: FoldedPath
+    ) -> Action:
+        """Return the guards and effects that a read has besides the check of its data.
+
+        A read can see a restore only shortly before `Started`, and it can show that the application
+        is still running.
+        """
+        resource, action = checkpoint.resource, Action()
         start, here = self._next_start(resource, moment, node), resource.group.owner.is_(node)
         is_confirmed = resource.unconfirmed.is_unset
-        action.needs("restore", not start.is_far, is_confirmed, own.restored.is_unset, ~here)
+        action.needs("restore", not start.is_far, is_confirmed, checkpoint.restored.is_unset, ~here)
         if isinstance(moment.line.event, events.Observe) and moment.clock == node:
             is_new = (start.is_here and not start.is_far) or is_confirmed
-            excuses = own.listed.is_unset, [is_new, resource.state.is_(STARTING, ONLINE), here]
-            others = self._others(own, node, path)
+            excuses = (
+                checkpoint.listed.is_unset,
+                [is_new, resource.state.is_(STARTING, ONLINE), here],
+            )
+            others = self._others(checkpoint, node, path)
             action.needs("sign of life", resource.unnoticed_on.is_not(node), *excuses, *others)
         # A write that is slow to return has happened by now, so its delay has begun.
-        is_due = [own.due.is_below(OPTIONAL), resource.state.is_(ONLINE), here]
-        return action.sets(own.due, AtMost(self._deadline(moment.end)), when=is_due)
+        is_due = [checkpoint.due.is_below(OPTIONAL), resource.state.is_(ONLINE), here]
+        return action.sets(checkpoint.due, AtMost(self._deadline(moment.end)), when=is_due)
 
     def _copy_matches(
         self, resource: Resource, root: str, copy: ObservedTree | None, seen: Observation
     ) -> Action:
-        named = [own for own in resource.checkpoints if fold(own.given) == fold(root)]
+        named = [
+            checkpoint
+            for checkpoint in resource.checkpoints
+            if fold(checkpoint.given) == fold(root)
+        ]
         if copy is None:
-            return Action().needs("data", [own.has_copy.is_unset for own in named])
-        action = Action().needs("data", *(own.has_copy.is_set for own in named))
-        for own in named[:1]:  # Its keys are spelled in the view in which the root was added.
-            tree = {own.path + key_path(key)[len(key_path(root)) :]: copy[key] for key in copy}
-            action.includes(self._matches(own, tree, seen))
+            return Action().needs("data", [checkpoint.has_copy.is_unset for checkpoint in named])
+        action = Action().needs("data", *(checkpoint.has_copy.is_set for checkpoint in named))
+        for checkpoint in named[
+            :1
+        ]:  # Its keys are spelled in the view in which the root was added.
+            tree = {
+                checkpoint.path + key_path(key)[len(key_path(root)) :]: copy[key] for key in copy
+            }
+            action.includes(self._matches(checkpoint, tree, seen))
         return action
 
     def _matches(
         self, place: Hashable, tree: Mapping[FoldedPath, ObservedKey], seen: Observation
     ) -> Action:
-        """A read returns what is there. With `exact` or `whole_tree`, there is nothing else."""
+        """Return the guards that require a node or a copy to have the observed keys and values.
+
+        With `exact` or `whole_tree`, they also forbid anything that the observation does not list.
+        """
         log, items = self._log, dict[Item, object]()
         for path, values in tree.items():
             items |= {(path, fold(name)): _content(data) for name, data in (values or {}).items()}
@@ -403,7 +463,9 @@ class Accesses:
             above = (item[0][:n] for n in range(len(item[0]) + 1)) if seen.whole_tree else item[:1]
             return item not in allowed and not listed.isdisjoint(above)
 
-        inner = {own.path for path in listed for own in self._covering(path, or_below=True)}
+        inner = {
+            checkpoint.path for path in listed for checkpoint in self._covering(path, or_below=True)
+        }
         tables = sorted({log.table(place, path) for path in sorted(listed | inner)})
         action.guards += (NoneOf("data", table, is_extra) for table in tables)
         return action

@@ -151,9 +151,9 @@ class Definition:
                 for test in is_stranded:
                     action.sets(group.busy_with, moment.first, when=test)
         elif isinstance(event, events.CaptureDelayPasses):
-            for own in log.checkpoints:
-                is_captured = [~due.is_below(OPTIONAL) for due in own.deadlines]
-                action.needs("capture", is_captured, own.resource.state.is_not(ONLINE))
+            for checkpoint in log.checkpoints:
+                is_captured = [~due.is_below(OPTIONAL) for due in checkpoint.deadlines]
+                action.needs("capture", is_captured, checkpoint.resource.state.is_not(ONLINE))
         else:
             message = f"the definition does not cover {type(event).__name__}"
             raise ValueError(message)  # noqa: TRY004 - the type is valid in a trace

@@ -40,23 +40,23 @@ _MAY_REJOIN: Final = "down, but a later Started implies that it joins"
 
 
 def ended(resource: Resource, state: str) -> Action:
-    """End a run. Its captures in progress and its unknown writes end with it."""
+    """End a resource's run, and discard its captures in progress and its open writes."""
     action = Action().sets(resource.state, state).sets(Var(resource.open_writes), NO_ENTRIES)
     action.clears(resource.unconfirmed, resource.started_by, resource.may_stop, resource.may_die)
     action.clears(resource.must_stop, resource.polled, resource.stop_deadline, resource.ambiguous)
-    for own in resource.checkpoints:
-        action.clears(own.restored, own.severed, *own.deadlines)
+    for checkpoint in resource.checkpoints:
+        action.clears(checkpoint.restored, checkpoint.severed, *checkpoint.deadlines)
     return action
 
 
 def noticed(resource: Resource) -> Action:
-    """Show the end of the last lifetime, if it has ended."""
+    """Record that a line has shown the end of the resource's last lifetime, if that has ended."""
     action = Action().clears(resource.unnoticed_on)
     return action.clears(resource.started_on, resource.leave_by, when=resource.state.is_not(ONLINE))
 
 
 def confirmed(resource: Resource, *excuses: Option) -> Action:
-    """A start ends without `Started` only if it was polled or requested."""
+    """Require that a start in progress was requested or shown by a line, or has an excuse."""
     return Action().needs(
         "abandon", resource.unconfirmed.is_unset, resource.wanted.is_set, *excuses
     )
@@ -65,28 +65,30 @@ def confirmed(resource: Resource, *excuses: Option) -> Action:
 def fully_restored(resource: Resource, guard: str) -> Action:
     """Require a restore of every checkpoint."""
     action = Action()
-    for own in resource.checkpoints:
-        action.needs(guard, own.restored.is_set, own.listed.is_unset)
+    for checkpoint in resource.checkpoints:
+        action.needs(guard, checkpoint.restored.is_set, checkpoint.listed.is_unset)
     return action
 
 
 def seen_online(log: Log, moment: Moment, resource: Resource, guard: str) -> Action:
     """Show a resource and its providers online. That can be just before their `Started` lines."""
     action = Action()
-    for own in (*resource.providers, resource):
-        action.clears(own.unconfirmed)
-        if not own.is_logging:
-            action.needs(guard, own.state.is_(ONLINE))
+    for shown in (*resource.providers, resource):
+        action.clears(shown.unconfirmed)
+        if not shown.is_logging:
+            action.needs(guard, shown.state.is_(ONLINE))
             continue
-        action.needs(guard, own.state.is_(ONLINE, STARTING)).includes(fully_restored(own, guard))
-        action.sets(own.state, ONLINE).includes(noticed(own))
+        action.needs(guard, shown.state.is_(ONLINE, STARTING)).includes(
+            fully_restored(shown, guard)
+        )
+        action.sets(shown.state, ONLINE).includes(noticed(shown))
         # Without an owner, a line after a `Started` could excuse any offline change by two deaths.
-        is_first = not log.is_just_after(moment, events.Started, own, inf)
+        is_first = not log.is_just_after(moment, events.Started, shown, inf)
         is_clear = is_first or bool(moment.line.observed and moment.line.observed.owners)
-        early = Action().sets(own.wanted).sets(own.may_stop).sets(own.may_die, when=is_clear)
-        early.sets(own.ambiguous, when=[not is_clear, own.unnoticed_on.is_set])
-        early.sets(own.started_by, moment.end + PENDING_SECONDS + log.skew)
-        action.includes(early, when=own.state.is_(STARTING))
+        early = Action().sets(shown.wanted).sets(shown.may_stop).sets(shown.may_die, when=is_clear)
+        early.sets(shown.ambiguous, when=[not is_clear, shown.unnoticed_on.is_set])
+        early.sets(shown.started_by, moment.end + PENDING_SECONDS + log.skew)
+        action.includes(early, when=shown.state.is_(STARTING))
     return action
 
 
@@ -112,12 +114,19 @@ def started(log: Log, moment: Moment, resource: Resource) -> Action:
 
 
 def _either_order(log: Log, moment: Moment, resource: Resource) -> Action:
-    """A restore that another one overwrites leaves no trace, so it could excuse a missing one."""
-    action, own = Action(), (resource, *resource.providers)
-    roots = [checkpoint.path for owner in own for checkpoint in owner.checkpoints]
+    """Restrict when another instance of a shared key may have restored before this start.
+
+    A restore that a second one overwrites cannot be observed, so an assumed one could hide a
+    missing restore. The other start must be confirmed, have a logged cause, or be nearly
+    simultaneous.
+    """
+    action, starting = Action(), (resource, *resource.providers)
+    roots = [checkpoint.path for owner in starting for checkpoint in owner.checkpoints]
     for theirs in log.checkpoints:
         other = theirs.resource
-        if other in own or not (other.starters and any(overlap(theirs.path, r) for r in roots)):
+        if other in starting or not (
+            other.starters and any(overlap(theirs.path, r) for r in roots)
+        ):
             continue
         excuses: list[Option] = [other.unconfirmed.is_unset, theirs.restored.is_unset]
         for starter in other.starters:
@@ -141,7 +150,11 @@ def logged_ends(log: Log, moment: Moment, resource: Resource, node: Folded) -> l
 
 
 def _may_die(log: Log, moment: Moment, resource: Resource) -> bool:
-    """Guard "death": a later line needs this lifetime to end, and no line of its own ends it."""
+    """Return whether a lifetime may end without a line (the guard "death").
+
+    It may if a later line needs it to have ended, and no `Stopped`, `Died`, failure or crash ends
+    it before that line.
+    """
     ends = logged_ends(log, moment, resource, moment.node)
     restart = log.next(moment, events.Started, (resource, moment.node))
     for end in ends:
@@ -159,10 +172,12 @@ def _stopping(log: Log, resource: Resource) -> Action:
     """Begin a stop. The save replaces the deadline of any earlier change."""
     action = Action().sets(resource.state, STOPPING).clears(resource.started_by)
     save = AT_ONCE if log.reading.overwrites_pending_changes else EVENTUALLY
-    for own in resource.checkpoints:
-        for deadline in own.deadlines:
+    for checkpoint in resource.checkpoints:
+        for deadline in checkpoint.deadlines:
             action.sets(deadline, OPTIONAL, when=deadline.is_set)
-        action.sets(own.due, save, when=[log.rules.saves_at_offline, own.restored.is_set])
+        action.sets(
+            checkpoint.due, save, when=[log.rules.saves_at_offline, checkpoint.restored.is_set]
+        )
     return action
 
 
@@ -208,12 +223,14 @@ def crash(log: Log, moment: Moment, node: Folded) -> Action:
             action.clears(group.target, when=is_hit).sets(
                 group.busy_with, moment.first, when=is_hit
             )
-        for own in group.members:
-            action.includes(confirmed(own, ~here))
-            action.includes(ended(own, OFFLINE), when=[here, own.state.is_(*RUNNING)])
-            action.sets(own.stale, own.state, when=here).sets(own.cause, EXPECTED, when=here)
-            action.clears(own.died_on(node))
-            for place in (own.started_on, own.unnoticed_on):
+        for member in group.members:
+            action.includes(confirmed(member, ~here))
+            action.includes(ended(member, OFFLINE), when=[here, member.state.is_(*RUNNING)])
+            action.sets(member.stale, member.state, when=here).sets(
+                member.cause, EXPECTED, when=here
+            )
+            action.clears(member.died_on(node))
+            for place in (member.started_on, member.unnoticed_on):
                 action.clears(place, when=place.is_(node))
     return action
 
@@ -233,7 +250,10 @@ def hidden_steps(log: Log) -> Iterator[Action]:
 
 
 def _starts(resource: Resource) -> Iterator[Action]:
-    """A resource with a log may begin to start at any time, but a later line must confirm that."""
+    """Yield the hidden steps that begin a start and, for a resource without a log, finish it.
+
+    A resource with a log may begin to start at any time, but a later line must confirm that.
+    """
     group, state = resource.group, resource.state
     can_be_confirmed = [bool(resource.starters), group.owner.is_(*sorted(group.shown_on))]
     is_needed = (other.state.is_(STARTING) for other in resource.dependents)
@@ -259,12 +279,12 @@ def _starts(resource: Resource) -> Iterator[Action]:
 
 
 def _is_captured(resource: Resource) -> list[Test]:
-    """Under a reading that captures at once, not even a hidden step comes first."""
-    return [~own.due.is_below(0) for own in resource.checkpoints]
+    """Return the tests that no capture is due at once. Such a capture precedes a stop or death."""
+    return [~checkpoint.due.is_below(0) for checkpoint in resource.checkpoints]
 
 
 def _stops(log: Log, resource: Resource) -> Iterator[Action]:
-    """A stop begins when it is asked for, and ends when every root has been saved."""
+    """Yield the hidden steps that begin a requested stop, and end it once every root is saved."""
     state, dependents = resource.state, resource.dependents
     begin = Action(events.TakeOffline(resource.name))
     begin.needs("stop", resource.group.target.is_set, resource.must_stop.is_set)
@@ -274,7 +294,11 @@ def _stops(log: Log, resource: Resource) -> Iterator[Action]:
     )
     yield begin.includes(confirmed(resource)).includes(_stopping(log, resource))
     is_last = [other.state.is_not(*RUNNING) for other in dependents]
-    is_saved = [~due.is_below(OPTIONAL) for own in resource.checkpoints for due in own.deadlines]
+    is_saved = [
+        ~due.is_below(OPTIONAL)
+        for checkpoint in resource.checkpoints
+        for due in checkpoint.deadlines
+    ]
     finish = Action(events.DllOffline(resource.name))
     finish.needs("shutdown", [state.is_(STOPPING), *is_last, *is_saved])
     finish.includes(ended(resource, OFFLINE))
@@ -284,7 +308,11 @@ def _stops(log: Log, resource: Resource) -> Iterator[Action]:
 
 
 def _moves(log: Log, group: Group) -> Iterator[Action]:
-    """A group with a log may move once between two of its lines, to a node that a line shows."""
+    """Yield the hidden steps that change the owner of a group.
+
+    Without a request, a group with a log may move once between two of its lines, and only to a node
+    that some line shows.
+    """
     target, silent = group.target, [r for r in group.members if not r.is_logging]
     is_free = [group.pinned.is_unset, target.is_unset]
     is_lost = [[group.owner.is_(node), down(node).is_set] for node in log.nodes]
@@ -295,20 +323,25 @@ def _moves(log: Log, group: Group) -> Iterator[Action]:
         move.needs("move", target.is_(node), is_unlogged, *is_lost)
         move.needs("move", [down(node).is_unset, group.owner.is_not(node), *is_idle])
         move.sets(group.owner, node).clears(target).sets(group.pinned, when=target.is_not(node))
-        for own in group.members:
-            move.clears(own.held, own.stale).sets(own.cause, EXPECTED, when=own.cause.is_set)
+        for member in group.members:
+            move.clears(member.held, member.stale).sets(
+                member.cause, EXPECTED, when=member.cause.is_set
+            )
         yield move
     if silent:  # They have to stop first, and a line has to show the move that they stop for.
         has_stopped = (r.state.is_not(STARTING, ONLINE) for r in group.members if r.is_logging)
         leave = Action().needs("move", [*is_free, group.moved_unseen.is_unset, *has_stopped])
-        for own in silent:
-            is_off = own.wanted.is_unset, own.held.is_set, own.unnoticed_on.is_set
-            leave.needs("move", own.state.is_(ONLINE, FAILED), *is_off)
+        for member in silent:
+            is_off = member.wanted.is_unset, member.held.is_set, member.unnoticed_on.is_set
+            leave.needs("move", member.state.is_(ONLINE, FAILED), *is_off)
         yield leave.sets(target, _ANYWHERE).sets(group.moved_unseen, when=group.is_logging)
 
 
 def _deaths(resource: Resource) -> Iterator[Action]:
-    """A resource without a log may die with one of its group that has one."""
+    """Yield the hidden steps in which a resource dies, or abandons a start, without a line.
+
+    A resource without a log may die only after a member of its group that has a log.
+    """
     group, state = resource.group, resource.state
     for node in resource.hosts:
         here, death = group.owner.is_(node), Action(events.Died(resource.name))

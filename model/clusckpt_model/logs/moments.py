@@ -26,7 +26,7 @@ _LATE: Final = attrgetter("late")
 
 
 class Part(IntEnum):
-    """Other lines can come between the parts of one line."""
+    """The parts of one line, in order. Other lines can come between them."""
 
     EFFECT = 0
     RETURN = 1
@@ -116,8 +116,8 @@ def moments_of(header: Header, lines: Sequence[TraceLine]) -> list[Moment]:
     clocks = defaultdict(list)
     for moment in moments:
         clocks[moment.first[0], moment.clock].append(moment)
-    for own in clocks.values():
-        (_allow_ties if by_time else _keep_file_order)(own)
+    for same_clock in clocks.values():
+        (_allow_ties if by_time else _keep_file_order)(same_clock)
     _estimate_missing_times(moments)
     return moments
 
@@ -130,11 +130,14 @@ def _clock_of(line: TraceLine, node: Folded) -> Folded:
 
 
 def _allow_ties(moments: Sequence[Moment]) -> None:
-    """Threads log in any order, so a call may overlap one that begins as it returns."""
-    own = [m for m in moments if m.line.event.traits.origin == "application"]
-    calls = [m for m in own if m.line.done is not None]
+    """Let a call overlap one that begins at the time of its return, if the log has threads.
+
+    Threads write their lines in any order, so the file order cannot break that tie.
+    """
+    of_application = [m for m in moments if m.line.event.traits.origin == "application"]
+    calls = [m for m in of_application if m.line.done is not None]
     if any(b[0] < a[1] for a, b in pairwise(sorted((m.begin, m.end) for m in calls))):
-        fixed = {m.begin for m in own if isinstance(m.line.event, events.RunEvent)}
+        fixed = {m.begin for m in of_application if isinstance(m.line.event, events.RunEvent)}
         begins = {m.begin for m in calls} - fixed
         for moment in calls:
             moment.last = (*moment.last[:2], inf) if moment.end in begins else moment.last

@@ -42,10 +42,10 @@ class Poll(NamedTuple):
         if seen is None:
             return cls(None, None, {})
         parts = seen.owners, seen.groups, seen.states
-        owners, labels, states = ({fold(name): own[name] for name in own} for own in parts)
-        own = {r: states[fold(r.name)] for r in group.members if fold(r.name) in states}
+        owners, labels, states = ({fold(name): part[name] for name in part} for part in parts)
+        of_members = {r: states[fold(r.name)] for r in group.members if fold(r.name) in states}
         owner = owners.get(fold(group.name))
-        return cls(None if owner is None else fold(owner), labels.get(fold(group.name)), own)
+        return cls(None if owner is None else fold(owner), labels.get(fold(group.name)), of_members)
 
     def shows(self, *labels: str) -> bool:
         """Return whether the group or a member is in one of some states."""
@@ -62,12 +62,12 @@ def polled(log: Log, moment: Moment, group: Group) -> Action:
     if owner:
         action.includes(_owner(log, moment, group, owner))
     if label in {ONLINE, OFFLINE} or (label and len(group.members) == 1):
-        for own in group.members:
-            action.includes(_state(log, moment, own, label or "", own.state.is_(DELETED)))
+        for member in group.members:
+            action.includes(_state(log, moment, member, label or "", member.state.is_(DELETED)))
     elif label:
         action.includes(_mixed_state(log, moment, group, label))
-    for own, state in states.items():
-        action.includes(_state(log, moment, own, state))
+    for member, state in states.items():
+        action.includes(_state(log, moment, member, state))
     return action
 
 
@@ -86,9 +86,9 @@ def _owner(log: Log, moment: Moment, group: Group, owner: Folded) -> Action:
     is_busy = (resource.state.is_(*RUNNING) for resource in group.members)
     action.needs("linger", group.left.is_not(owner), is_excused, *is_busy)
     action.clears(group.moved_unseen).clears(group.left, when=group.left.is_not(owner))
-    for own in group.members:
-        has_left = [own.started_on.is_not(owner), own.unnoticed_on.is_not(owner)]
-        action.includes(noticed(own), when=has_left)
+    for member in group.members:
+        has_left = [member.started_on.is_not(owner), member.unnoticed_on.is_not(owner)]
+        action.includes(noticed(member), when=has_left)
     return action
 
 
@@ -97,19 +97,23 @@ def _mixed_state(log: Log, moment: Moment, group: Group, label: str) -> Action:
     action, members = Action(), group.members
     for state in (label,) if label in {FAILED, PENDING} else (ONLINE, OFFLINE):
         action.needs(
-            "poll", *(way for own in members for way in _may_show(log, moment, own, state))
+            "poll", *(way for member in members for way in _may_show(log, moment, member, state))
         )
     excluded = {FAILED: (), PENDING: (FAILED,)}.get(label, (FAILED, STOPPING))
-    for own in members:
-        action.needs("poll", own.state.is_not(*excluded)).includes(noticed(own))
-        is_starting = [label == PENDING, own.state.is_(STARTING)]
-        action.includes(_seen_running(log, moment, own), when=label == PENDING)
-        action.sets(own.polled, STARTING, is_starting)
+    for member in members:
+        action.needs("poll", member.state.is_not(*excluded)).includes(noticed(member))
+        is_starting = [label == PENDING, member.state.is_(STARTING)]
+        action.includes(_seen_running(log, moment, member), when=label == PENDING)
+        action.sets(member.polled, STARTING, is_starting)
     return action
 
 
 def _seen_running(log: Log, moment: Moment, resource: Resource) -> Action:
-    """Confirm a start. A poll that may only lag behind `Started` excuses no write long after it."""
+    """Confirm a start, because a poll shows the resource as running.
+
+    Shortly after a `Started` line, the poll may still be about that earlier start. It is then
+    marked as ambiguous, so that it cannot excuse a much later write.
+    """
     seen, start = moment.line.observed, log.next(moment, events.Started, resource)
     may_lag = log.is_just_after(moment, events.Started, resource, PENDING_SECONDS)
     is_clear = not may_lag or log.is_near(moment, start) or bool(seen and seen.owners)
@@ -119,11 +123,17 @@ def _seen_running(log: Log, moment: Moment, resource: Resource) -> Action:
 
 
 def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[Option]:
-    """The cluster learns of a start after the application does, and of a stop before it."""
+    """Return the conditions, any one of which lets a poll show a resource in a state.
+
+    A poll can disagree with the application's lines, because the cluster learns of a start after
+    the application does, and of a stop before it.
+    """
     state, group, is_logging = resource.state, resource.group, resource.is_logging
     if label == PENDING:
         return [
-            way for own in (STARTING, STOPPING) for way in _may_show(log, moment, resource, own)
+            way
+            for pending in (STARTING, STOPPING)
+            for way in _may_show(log, moment, resource, pending)
         ]
     ways: list[Option] = [state.is_(label)]
     if label == ONLINE:

@@ -78,8 +78,8 @@ def _moves(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
         can_host = [node in group.hosts, group.owner.is_not(node), down(node).is_unset]
         action = Action(moment.line.event).needs("request", [*can_host, *is_calm])
         action.needs("move", group.moved_unseen.is_unset)
-        for own in group.members:
-            action.sets(own.cause, EXPECTED).includes(_asked_to_leave(log, moment, own))
+        for member in group.members:
+            action.sets(member.cause, EXPECTED).includes(_asked_to_leave(log, moment, member))
         yield action.sets(group.target, node).sets(group.left, group.owner)
 
 
@@ -98,25 +98,27 @@ def _resource_requests(log: Log, moment: Moment, resource: Resource) -> Iterator
     common = Action().needs("request", resource.state.is_(*before))
     if is_start:
         common.needs("request", *([group.owner.is_(n), down(n).is_unset] for n in resource.hosts))
-    for own in (resource, *others):
+    for affected in (resource, *others):
         if is_start:
-            common.sets(own.cause, REQUESTED, when=own.state.is_not(*RUNNING)).includes(
-                noticed(own)
+            common.sets(affected.cause, REQUESTED, when=affected.state.is_not(*RUNNING)).includes(
+                noticed(affected)
             )
-            common.clears(own.held, own.must_stop, own.gave_up_on)
+            common.clears(affected.held, affected.must_stop, affected.gave_up_on)
         else:
-            common.sets(own.must_stop, when=own.state.is_(ONLINE)).sets(own.held).clears(own.cause)
-            common.includes(_asked_to_leave(log, moment, own))
+            common.sets(affected.must_stop, when=affected.state.is_(ONLINE)).sets(
+                affected.held
+            ).clears(affected.cause)
+            common.includes(_asked_to_leave(log, moment, affected))
     # No source says whether the persistent state of the others changes too.
     for changed in ([resource, *others], [resource])[: 1 + bool(others)]:
         action = Action(moment.line.event).includes(common)
-        for own in changed:
-            action.sets(own.wanted, is_start or None)
+        for affected in changed:
+            action.sets(affected.wanted, is_start or None)
         yield action
 
 
 def _asked_to_leave(log: Log, moment: Moment, resource: Resource) -> Action:
-    """If no later line ends a lifetime, it stops unlogged, and within three minutes."""
+    """Let a resource stop without a line, within three minutes, if no later line ends its run."""
     later = [log.next(moment, kind, resource) for kind in (events.Started, events.Stopped)]
     later += (end for node in log.nodes for end in logged_ends(log, moment, resource, node))
     is_last = [resource.is_logging and not any(later), resource.state.is_(ONLINE)]
@@ -128,7 +130,7 @@ def refused(log: Log, moment: Moment, group: Group) -> Action:
     """Take a request that the state of the cluster rules out."""
     event, resource = moment.line.event, log.resource_of(moment.line.event)
     members = [resource] if resource else group.members
-    reasons: list[Option] = [own.state.is_(STARTING, STOPPING) for own in members]
+    reasons: list[Option] = [member.state.is_(STARTING, STOPPING) for member in members]
     reasons += (
         [down(node).is_set for node in log.nodes],
         (resource or False) and resource.state.is_(DELETED),
@@ -147,9 +149,10 @@ def refused(log: Log, moment: Moment, group: Group) -> Action:
 
 
 def returned(log: Log, moment: Moment, group: Group) -> Action:
-    """Status 0 means that a request was carried out, and 997 that it has begun.
+    """Return the guards on the state in which a request returns.
 
-    An application can log its own line later than that, unless the request has `done`.
+    Status 0 means that the request was carried out, and 997 that it has begun. An application can
+    log its `Started` or `Stopped` line later than that, unless the request has `done`.
     """
     event, status, action = moment.line.event, status_of(moment.line), Action()
     resource, is_done = log.resource_of(event), status == Status.ERROR_SUCCESS
@@ -157,8 +160,10 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
         return action
     if resource is None:
         action.needs("request", not is_done, group.target.is_unset)
-        for own in (r for r in group.members if is_done and not r.is_logging):
-            action.needs("request", own.state.is_not(OFFLINE), own.wanted.is_unset, own.held.is_set)
+        for member in (r for r in group.members if is_done and not r.is_logging):
+            action.needs(
+                "request", member.state.is_not(OFFLINE), member.wanted.is_unset, member.held.is_set
+            )
         return action
     if isinstance(event, events.OfflineClusterResource):
         may_wait = not is_done and bool(resource.dependents)
@@ -204,24 +209,25 @@ def settled(log: Log, moment: Moment, group: Group) -> Action:
         action.needs("settled", is_superseded, is_homeless, *is_home)
     is_away: list[Option] = [[group.owner.is_(node), down(node).is_set] for node in log.nodes]
     is_failure = isinstance(moment.line.event, events.FailClusterResource)
-    for own in (resource for resource in group.members if not resource.is_logging):
-        state = own.state
-        rests: list[Option] = [[state.is_(ONLINE), own.must_stop.is_unset], state.is_(DELETED)]
+    for member in (resource for resource in group.members if not resource.is_logging):
+        state = member.state
+        rests: list[Option] = [[state.is_(ONLINE), member.must_stop.is_unset], state.is_(DELETED)]
         rests += (
-            [state.is_(OFFLINE, FAILED), why] for why in (own.wanted.is_unset, own.held.is_set)
+            [state.is_(OFFLINE, FAILED), why]
+            for why in (member.wanted.is_unset, member.held.is_set)
         )
         rests += (
             [is_failure, state.is_(FAILED)],
-            own.unconfirmed.is_set,
-            group.owner.is_not(*own.hosts),
+            member.unconfirmed.is_set,
+            group.owner.is_not(*member.hosts),
         )
-        for other in own.providers:  # It waits for a provider that will not come by itself.
+        for other in member.providers:  # It waits for a provider that will not come by itself.
             is_absent = other.state.is_not(ONLINE) if other.is_logging else other.held.is_set
             rests.append([state.is_not(ONLINE, STOPPING), is_absent])
-        for other in own.dependents:  # It waits for an application to stop.
+        for other in member.dependents:  # It waits for an application to stop.
             rests.append([other.is_logging, state.is_(ONLINE, STOPPING), other.state.is_(*RUNNING)])
         action.needs("settled", is_superseded, *is_away, group.target.is_set, *rests)
-        action.sets(own.held, when=[state.is_(FAILED), ~is_superseded])
+        action.sets(member.held, when=[state.is_(FAILED), ~is_superseded])
     return action
 
 
@@ -247,9 +253,12 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
     is_slow = not isinstance(event, REQUESTS) or status_of(moment.line) == Status.ERROR_IO_PENDING
     is_failure, unfinished = isinstance(event, events.FailClusterResource), moment
     nearby = (log.next(moment, kind, group) for kind in REQUESTS)
-    requests, looks_finished = [own for own in nearby if own and precedes(moment, own)], False
+    requests, looks_finished = (
+        [request for request in nearby if request and precedes(moment, request)],
+        False,
+    )
     for later in _later_lines(log, moment, group):
-        if looks_finished and any(not precedes(later, own) for own in requests):
+        if looks_finished and any(not precedes(later, request) for request in requests):
             break  # What this line shows may be the work of the next request.
         poll = Poll.of(later.line.observed, group)
         is_unfinished = _shows_unfinished(log, moment, later, poll, group)
