@@ -14,13 +14,21 @@ The packages are the stages, and each imports only earlier ones:
 ambiguity with a trace, and `api` has the wrappers that `clusckpt` exports.
 
 To see how `check --strict` rejects docs/examples/lost-change.jsonl, read these in turn:
-`decision.whole_trace.decide`, `decision.passes.take_passes`, `BaseFollower.follow_all` in
-`following.follower`, `LineApplier.result` in `following.factored.states`, `Diagnosis.rejection`
-beside it, `following.rejection.wrong_observation`, and `blame.violations.report_of`. For a timed
-log, read `decision.histories` after `take_passes`.
+
+1. `decision.whole_trace.decide` calls `decision.passes.take_passes`, whose first pass creates an
+   `OrdinaryFollower`. That follower gives this verdict.
+2. Its inherited `BaseFollower.follow_all`, in `following.follower`, loops over the lines.
+3. `LineApplier.result`, in `following.factored.states`, finds that line 5 leaves no state.
+4. `Diagnosis.rejection` and `following.rejection.wrong_observation` list the allowed values.
+5. `blame.violations.report_of` chooses the rule.
+
+For a timed log, read `decision.histories` after `take_passes`.
 
 Other packages import only from this package and its direct members, never from their modules.
-`replay` checks a trace under one reading, and `judge` under several:
+
+`replay` and `judge` are simpler entry points that do not call `decide`. They skip the ordinary run,
+and accept any run that the rules allow, as `decision.passes.full_report` does. `replay` checks a
+trace under one reading, and `judge` under several:
 
 >>> from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource

@@ -114,7 +114,9 @@ class WrongKey:
         """Return whether the line ends a start in which the key was restored, and then written."""
         name = resource_of(self._event)
         states = (old.state.resources.get(name) for old in self._before)
-        was_pending = any(own and own.state is ResourceState.ONLINE_PENDING for own in states)
+        was_pending = any(
+            resource and resource.state is ResourceState.ONLINE_PENDING for resource in states
+        )
         return was_pending and is_online_trigger(self._event) and _RESTORE in self._changes
 
     def _registry(self, *, or_restore: bool) -> Blame:

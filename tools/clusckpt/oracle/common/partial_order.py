@@ -37,9 +37,9 @@ def ample_steps(
     """
     enabled = list(internal_events(state, rules))
     for name in _independent_pending(state, online):
-        own = [event for event in enabled if _belongs_to(event, state.resources[name])]
-        if own:
-            return own
+        of_resource = [event for event in enabled if _belongs_to(event, state.resources[name])]
+        if of_resource:
+            return of_resource
     return enabled
 
 
@@ -74,7 +74,7 @@ def _belongs_to(event: InternalEvent, resource: Resource) -> bool:
 
 def shares_data(state: ClusterState, name: Folded) -> bool:
     """Return whether another resource has a checkpoint on anything that this resource restores."""
-    own = state.resources[name].checkpoints.values()
+    checkpoints = state.resources[name].checkpoints.values()
     if not state.resources[name].checkpoints:
         return False
     others = (
@@ -83,7 +83,9 @@ def shares_data(state: ClusterState, name: Folded) -> bool:
         if other != name
         for entry in resource.checkpoints.values()
     )
-    return any(_checkpoints_overlap(checkpoint, other) for other in others for checkpoint in own)
+    return any(
+        _checkpoints_overlap(checkpoint, other) for other in others for checkpoint in checkpoints
+    )
 
 
 def _checkpoints_overlap(checkpoint: Checkpoint, other: Checkpoint) -> bool:

@@ -127,6 +127,7 @@ class Gaps:
         return "; and ".join(self._parts()) or NOTHING
 
     def _parts(self) -> Iterator[str]:
+        """Yield one phrase for each kind of fact that the trace should also record."""
         header = self._trace.header
         if header.missing:
             yield LOG_MISSING_EVENTS

@@ -199,7 +199,11 @@ class _CauseFinder:
             )
 
     def _shown_delay(self) -> float:
-        """Return the longest delay that the ordinary run still rejects, of the obvious ones."""
+        """Return a capture delay that the trace is known to need at least.
+
+        The two longest gaps between recent lines are tried. A gap counts if the violation remains
+        with a slightly shorter delay. If neither does, the result is the delay of the ordinary run.
+        """
         times = [line.at for line in self._earlier if line.at is not None][-_RECENT_TIMES:]
         bound = capture_seconds(self._trace.header)
         for gap in sorted((later - earlier for earlier, later in pairwise(times)), reverse=True)[

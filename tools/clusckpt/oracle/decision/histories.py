@@ -82,7 +82,7 @@ class GuardSearch:
 
     @property
     def holds_for_every_run(self) -> bool:
-        """Whether that proof has used nothing that is only true of the ordinary run."""
+        """Whether the proof that there is no run uses nothing that only the ordinary run needs."""
         is_stated = self._trace.header.capture_delay is not None
         return self._problem.has_only_time_limits and (is_stated or not self.needs_deadlines)
 
@@ -98,15 +98,19 @@ class GuardSearch:
         """
         log, run, event = self._problem.log, self._found.run, start.moment.line.event
         resource = log.resource_of(event) if isinstance(event, events.Started) else None
-        own = [
+        starts_and_stops = [
             (position, moment)
             for position, (moment, action, _, _) in enumerate(run)
             if moment and isinstance(action.event, events.RunEvent)
             if log.resource_of(action.event) is resource and moment is not start.moment
         ]
-        if not (resource and own[1:] and isinstance(own[-1][1].line.event, events.Stopped)):
+        if not (
+            resource
+            and starts_and_stops[1:]
+            and isinstance(starts_and_stops[-1][1].line.event, events.Stopped)
+        ):
             return None
-        (position, _), (_, stop) = own[-2:]
+        (position, _), (_, stop) = starts_and_stops[-2:]
         rest, taken = copy(self._problem), {moment for moment, *_ in run[:position]}
         rest.initial, rest.final = run[position].before, Action()
         rest.moments = [
@@ -156,7 +160,7 @@ class GuardSearch:
 
     @cached_property
     def _plans(self) -> tuple[bool, ...]:
-        """Whether the model gets the restores and captures of the run: the first way to try."""
+        """The values of `is_planned` with which to replay the run, in order; see `RunSteps`."""
         if self._trace.rules.has_side_effects or not (self._is_standard and self._history.is_timed):
             return (False,)
         return (True, False) if self._history.is_long_with_shared_keys else (False, True)

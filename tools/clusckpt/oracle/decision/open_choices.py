@@ -221,8 +221,8 @@ class ChoiceSearch:
                     self.is_complete = False
 
     def _neighbours(self, rules: Rulebook, conflict: Conflict) -> Iterator[Rulebook]:
-        own = differences(self.base, rules)
-        for name, choice in (*own, *(entry[:2] for entry in OPEN_CHOICES)):
+        base_choices = differences(self.base, rules)
+        for name, choice in (*base_choices, *(entry[:2] for entry in OPEN_CHOICES)):
             if name not in self.fixed and conflict.choices.get(name, choice) != choice:
                 yield varied(self.base, with_choice(rules.reading, name, choice))
 

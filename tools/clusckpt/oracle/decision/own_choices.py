@@ -106,6 +106,6 @@ class OwnChoices:
                 other.reading.restores_all_or_nothing and self._is_large(trace.header.cluster)
             )
             if can_show and (report := self._replay(trace, other)).violation:
-                own = conflict_of(prepare(trace.header, trace.lines, other), report).choices
-                self._contradictions.append(Conflict(own, 0).blaming([*changed.items()]))
+                choices = conflict_of(prepare(trace.header, trace.lines, other), report).choices
+                self._contradictions.append(Conflict(choices, 0).blaming([*changed.items()]))
                 yield self._contradictions[-1]

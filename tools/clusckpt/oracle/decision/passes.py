@@ -68,7 +68,7 @@ class Findings:
 
     @property
     def binds_every_run(self) -> bool:
-        """Whether that proof also holds for a slow cluster."""
+        """Whether the proof that there is no ordinary run also rules out every other run."""
         header, search = self.trace.header, self.search
         return bool(
             self.is_refuted and search and not header.missing and search.holds_for_every_run
@@ -102,7 +102,7 @@ def _quick(found: Findings) -> None:
 
 
 def _with_look_ahead(found: Findings) -> None:
-    """Follow it exactly, and hold back the work that later lines show to be unfinished."""
+    """Follow the ordinary run exactly, and delay the work that later lines show as unfinished."""
     trace, quick, history = found.trace, found.ordinary, found.trace.history
     if quick.kind is VerdictKind.CONFORMS or found.is_refuted or (history and history.is_timed):
         return
@@ -137,7 +137,7 @@ def _ordinary_report(
 
 
 def _without_guesses(found: Findings) -> None:
-    """Take both passes again if a guess may be why they found no run."""
+    """Repeat the first two passes without guesses, if a guess may be why they found no run."""
     if found.has_guessed and found.ordinary.kind is not VerdictKind.CONFORMS:
         found.may_guess = False
         _quick(found)
@@ -255,7 +255,12 @@ def shared_quick_pass(traces: Sequence[PreparedTrace]) -> dict[str, Report]:
 
 @dataclass(slots=True)
 class CountedLines:
-    """Lines that notice whether any was inserted, which saves a pass to count the others."""
+    """Wraps the lines of a trace, and notes during iteration whether any of them was inserted.
+
+    An inserted line, such as an implied failure, has the same number as its neighbour. A report
+    must count only the lines of the file. If none was inserted, its counts are right already, and
+    the trace need not be read again.
+    """
 
     lines: Iterable[TraceLine]
     _has_insertions: bool = False

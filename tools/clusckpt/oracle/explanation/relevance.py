@@ -124,12 +124,12 @@ class Focus:
         mismatch = self._mismatch
         if mismatch is None or not mismatch.seen or mismatch.expected is None:
             # The violation can be about whether the key exists, or about a key container.
-            own = [
+            relevant = [
                 index
                 for index in writes
                 if self._is_below(_keys(self._named[index])) or self._named[index] & self.subjects
             ]
-            yield from (*own[:1], *own[-1:], _last(filter(self._deletes_key, writes)))
+            yield from (*relevant[:1], *relevant[-1:], _last(filter(self._deletes_key, writes)))
 
     def _changes(self, name: Folded) -> Iterator[tuple[int, Data]]:
         """Yield each call that sets or deletes a value of the key on any node, and its result."""

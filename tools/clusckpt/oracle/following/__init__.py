@@ -3,12 +3,15 @@
 A *follower* consumes a trace line by line, and *rejects* a line that leaves it no state. Start
 with `follower`, which has the loop, and `explicit.line`, which applies a line to listed states.
 
-| Class | Module | Follows |
+| Class | Module | Purpose |
 |---|---|---|
-| `Follower` | `follower` | every run, with a list of states; tests compare the others with it |
-| `ProductFollower` | `factored.follower` | every run, root by root; the base of the next two |
-| `FactoredFollower` | `bounds.follower` | every run, also if there are too many states |
-| `OrdinaryFollower` | `ordinary.follower` | only the ordinary run |
+| `BaseFollower` | `follower` | the loop over the lines; the abstract base of all the others |
+| `Follower` | `follower` | follows every run with a list of states; the reference for tests |
+| `ProductFollower` | `factored.follower` | follows every run, root by root; base of the next two |
+| `FactoredFollower` | `bounds.follower` | adds lower and upper bounds, for too many states |
+| `OrdinaryFollower` | `ordinary.follower` | follows only the ordinary run |
+
+Despite its name, `FactoredFollower` is not in `factored`, which has only its base class.
 
 `missing` extends them to logs that omit events, and `factory` chooses one for a trace.
 `rejection` has what they return: the observed and the allowed values, but no rule.

@@ -28,9 +28,9 @@ def accepted_lines(lines: Iterable[TraceLine], report: Report) -> Iterator[Trace
     for assumption in report.assumed:
         assumed[assumption.line].append(assumption)
     for line in report.run or lines:
-        own = assumed.pop(line.number, [])
-        before = [event for item in own if item.before for event in item.events]
-        after = [event for item in own if not item.before for event in item.events]
+        at_line = assumed.pop(line.number, [])
+        before = [event for item in at_line if item.before for event in item.events]
+        after = [event for item in at_line if not item.before for event in item.events]
         yield from (TraceLine(line.number, event) for event in before)
         if not after:
             yield line

@@ -21,7 +21,11 @@ _MAX_HELD_LINES: Final = 100_000
 
 
 def with_stated_delay(header: Header, lines: Iterable[TraceLine]) -> Iterable[TraceLine]:
-    """Apply the header's bound. If a change can be missing or misplaced, it proves nothing."""
+    """Insert `CaptureDelayPasses` lines where the header's `capture_delay` implies them.
+
+    The lines stay as they are if a change can be missing or misplaced, because the bound then
+    proves nothing.
+    """
     if header.capture_delay is None or not is_exact(header):
         return lines
     return WithCaptureDelay(lines, header.capture_delay)

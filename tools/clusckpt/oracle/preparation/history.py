@@ -48,7 +48,7 @@ class History:
         """Whether checkpoints share keys, and there are too many lines to try every restore."""
         resources = initial_state(self.header).resources.values()
         roots = sorted(
-            own.folded_root for r in resources for own in r.checkpoints.values() if own.root
+            entry.folded_root for r in resources for entry in r.checkpoints.values() if entry.root
         )
         return len(self.lines) > _FEW_LINES and any(starmap(lies_under, pairwise(roots)))
 
@@ -122,7 +122,7 @@ class History:
             if isinstance(event, events.Started):
                 implied = [events.Died(event.resource), events.MoveClusterGroup(group, event.node)]
                 implied.append(events.OnlineClusterResource(event.resource))
-            yield from ((structs.replace(bare, event=own),) for own in implied[:-1])
+            yield from ((structs.replace(bare, event=call),) for call in implied[:-1])
             seen = structs.replace(step.observed or Observation(), owners={group: event.node})
             yield (structs.replace(bare, event=implied[-1], observed=seen),)
         elif moment.line.returned != UNKNOWN:

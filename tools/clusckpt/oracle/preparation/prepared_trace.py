@@ -17,9 +17,17 @@ from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
 
 @dataclass(frozen=True, slots=True)
 class Exceptions:
-    """Departures from the ordinary run. They serve to find out why it rejects a trace.
+    """Ways in which a run may depart from the ordinary run.
 
-    `slow` has the resources that may take any time, each with the line from which on it may.
+    If the ordinary run rejects a trace, `decision.causes` allows these departures to find out which
+    of them the trace needs.
+
+    Attributes:
+        slow: the resources that may take any time to start or stop, each with the number of the
+            line from which that is allowed.
+        unseen_restarts: whether a resource may restart, or a group move, although no line shows it.
+        late_captures: whether a capture may take longer than the capture delay.
+        failed_restores: whether a restore may fail although no line logs the failure.
     """
 
     slow: Mapping[Folded, int] = field(default_factory=dict)

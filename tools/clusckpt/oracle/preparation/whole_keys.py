@@ -101,8 +101,8 @@ class ValueNames:
         registry = {node: whole(tree, ["native"]) for node, tree in seen.registry.items()}
         # The keys of a stored copy are spelled in the view in which the root was added.
         stored = {
-            name: {root: copy and whole(copy, ["native", "32"]) for root, copy in own.items()}
-            for name, own in seen.stored.items()
+            name: {root: copy and whole(copy, ["native", "32"]) for root, copy in copies.items()}
+            for name, copies in seen.stored.items()
         }
         seen = replace(seen, registry=registry, stored=stored, exact=False, whole_tree=False)
         return replace(line, observed=seen)
@@ -115,8 +115,8 @@ class ValueNames:
             path, parent = key_path(key), parse_path(key)
             others, is_complete = self._to_list(self._subkeys, key, views)
             if not is_complete:
-                own = whole[key] = WholeKey(whole[key] or {})
-                own.subkeys = frozenset(other[-1] for other in listed if other[:-1] == path)
+                whole_key = whole[key] = WholeKey(whole[key] or {})
+                whole_key.subkeys = frozenset(other[-1] for other in listed if other[:-1] == path)
             for folded, name in sorted(others.items()):
                 if (*path, folded) not in listed:
                     whole[intern(SEPARATOR.join((*parent, name)))] = None

@@ -120,14 +120,15 @@ def dependency_edges(
 
 
 def _resource_edges(resource: Resource, platform: Platform) -> Iterator[tuple[Entity, Entity]]:
-    own: Entity = ("resource", fold(resource.name))
-    yield own, ("group", fold(resource.group))
-    yield from ((own, ("resource", fold(name))) for name in resource.dependencies)
+    subject: Entity = ("resource", fold(resource.name))
+    yield subject, ("group", fold(resource.group))
+    yield from ((subject, ("resource", fold(name))) for name in resource.dependencies)
     yield from (
-        (own, ("container", container_id(container))) for container in resource.crypto_checkpoints
+        (subject, ("container", container_id(container)))
+        for container in resource.crypto_checkpoints
     )
     for root in resource.registry_checkpoints:
-        yield from ((own, entity) for entity in key_entities(root.key, root.view, platform))
+        yield from ((subject, entity) for entity in key_entities(root.key, root.view, platform))
 
 
 def _ancestor_edges(keys: Iterable[FoldedPath]) -> Iterator[tuple[Entity, Entity]]:
@@ -187,7 +188,9 @@ def _direct_dependencies(
     """Return the targets, the resources that checkpoint them, their dependents and groups."""
     data_edges = [edge for edge in edges if all(kind in ("key", "container") for kind, _ in edge)]
     covered = _connected_to(connected_sets(data_edges), targets)
-    relevant = {own for own, entity in edges if own[0] == "resource" and entity in covered}
+    relevant = {
+        subject for subject, entity in edges if subject[0] == "resource" and entity in covered
+    }
     relevant |= {entity for entity in targets if entity[0] == "resource"}
     while (
         more := {
@@ -198,7 +201,7 @@ def _direct_dependencies(
         - relevant
     ):
         relevant |= more
-    groups = {entity for own, entity in edges if own in relevant and entity[0] == "group"}
+    groups = {entity for subject, entity in edges if subject in relevant and entity[0] == "group"}
     return covered | relevant | groups | targets
 
 

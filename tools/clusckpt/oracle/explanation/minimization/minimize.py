@@ -119,9 +119,9 @@ def _wrong_value_subsets(lines: Lines, violating: TraceLine) -> Iterator[Lines]:
         for index, line in enumerate(earlier)
         if isinstance(line.event, RegSetValueEx)
     }
-    own = [index for index, write in writes.items() if fold(write.name) in names]
-    last_by_value = {(writes[index].key, fold(writes[index].name)): index for index in own}
-    for kept in (last_by_value.values(), own):
+    same_name = [index for index, write in writes.items() if fold(write.name) in names]
+    last_by_value = {(writes[index].key, fold(writes[index].name)): index for index in same_name}
+    for kept in (last_by_value.values(), same_name):
         left_out = writes.keys() - kept
         yield (*(line for index, line in enumerate(earlier) if index not in left_out), last)
 

@@ -50,13 +50,13 @@ def relevant_steps(
     fewest: set[int] = set()
     for (path, name), seen in claims.items():
         effects = ((index, _effect(event, key, path, name)) for index, key, event in writes)
-        own = [(index, data) for index, data in effects if data is not _UNCHANGED]
-        same = [n for n, (_, data) in enumerate(own) if _agrees(data, seen)]
-        around = own[same[-1] : same[-1] + 2] if same else own[:1] * (seen is None)
-        few.update(index for index, _ in (*around, *own[-1:]))
-        fewest.update(index for index, _ in (*around[:1], *own[-1:]))
-        by_claim.append([index for index, _ in own])
-        origin = max(origin, own[same[-1]][0] if same and seen not in (None, _EXISTS) else 0)
+        changes = [(index, data) for index, data in effects if data is not _UNCHANGED]
+        same = [n for n, (_, data) in enumerate(changes) if _agrees(data, seen)]
+        around = changes[same[-1] : same[-1] + 2] if same else changes[:1] * (seen is None)
+        few.update(index for index, _ in (*around, *changes[-1:]))
+        fewest.update(index for index, _ in (*around[:1], *changes[-1:]))
+        by_claim.append([index for index, _ in changes])
+        origin = max(origin, changes[same[-1]][0] if same and seen not in (None, _EXISTS) else 0)
     # In a mixture of versions, it matters what the other values were when the newest was written.
     for indexes in by_claim:
         few.update(indexes[: bisect(indexes, origin)][-1:])
@@ -158,10 +158,10 @@ def _reduced(step: TraceLine, claims: _Claims) -> TraceLine:
     registry: dict[str, ObservedTree] = defaultdict(dict)
     for node, tree in seen.registry.items():
         for key, values in tree.items():
-            if own := {
+            if claimed := {
                 n: v for n, v in (values or {}).items() if (key_path(key), fold(n)) in claims
             }:
-                registry[node][key] = own
+                registry[node][key] = claimed
     seen = replace(seen, registry=dict(registry), stored={}, containers={})
     returned = None if step.event.traits.is_write else step.returned
     return replace(step, returned=returned, observed=None if seen == Observation() else seen)

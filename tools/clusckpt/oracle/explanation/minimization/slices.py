@@ -94,7 +94,13 @@ def slice_of(
 def _steps_to_slice(
     trace: PreparedTrace, steps: Sequence[TraceLine], violation: Violation, *, is_strict: bool
 ) -> tuple[Sequence[TraceLine], Violation] | None:
-    """Return the steps of a history to minimize, and their violation as a plain trace."""
+    """Choose the steps of a history from which minimization starts.
+
+    If the history has several orders, these are the first subset from `relevant_steps` that
+    violates the same rule at its last line. Otherwise, or if no subset does, they are all the
+    steps. The violation that is returned with them has the line numbers of `_plain_run`. The result
+    is None if only a guard rejects the last step, because no plain trace can show that.
+    """
     header, history = trace.header, trace.history
     follower = OrdinaryFollower if is_strict else follower_for
     if isinstance(steps[-1], Step) and steps[-1].broken:
@@ -105,15 +111,17 @@ def _steps_to_slice(
         has_bound = header.capture_delay is not None and not is_strict
         timed = [*WithCaptureDelay(subset, longest_delay(header))] if has_bound else subset
         plain = _plain_run(timed)
-        own = report_of(follower(exact_header(header), trace.rules).follow_all(plain)).violation
-        if own and own.line == plain[-1].number and own.rule in rules:
-            return timed, own
+        reproduced = report_of(
+            follower(exact_header(header), trace.rules).follow_all(plain)
+        ).violation
+        if reproduced and reproduced.line == plain[-1].number and reproduced.rule in rules:
+            return timed, reproduced
     last = _plain_run(steps)[-1]
     return steps, replace(violation, line=last.number, event=type(last.event).__name__)
 
 
 def _plain_run(steps: Sequence[TraceLine]) -> list[TraceLine]:
-    """Return steps as a trace of its own, which has only their order."""
+    """Convert steps to consecutively numbered lines, which are checked in exactly this order."""
     lines = [
         TraceLine(
             number,

@@ -111,7 +111,10 @@ class FactoredFollower(ProductFollower):
             self._now.source = lines
 
     def expect_steps(self, expected: Sequence[Step], *, is_ordered: bool) -> None:
-        """Name the steps of a history. The bounds know neither their plans nor other orders."""
+        """Announce the steps of a history, and follow them with the high limit and no bounds.
+
+        The bounds cannot handle planned restores and captures, or steps in another order.
+        """
         super().expect_steps(expected, is_ordered=is_ordered)
         now = self._now
         self._has_bounds, now.is_thorough, now.lines = False, True, list(expected)

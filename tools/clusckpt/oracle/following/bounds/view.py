@@ -191,9 +191,11 @@ class View:
         relaxation = self._others_may_fail, [*map(self._persistent_states, self.tied)]
         rejection = None
         if alternatives != _NO_EVENT or seen != Observation() or relaxation != self._relaxation:
-            own = TraceLine(line.number, line.event, line.returned if is_exact else None, seen)
+            projected = TraceLine(
+                line.number, line.event, line.returned if is_exact else None, seen
+            )
             slow_move = is_pending_move(line) and not self._is_settled
-            rejection = self._apply(own, alternatives, slow_move=slow_move)
+            rejection = self._apply(projected, alternatives, slow_move=slow_move)
             self._relaxation, self._earlier = relaxation, seen
         outline.end_line(line, shown)
         return rejection
@@ -241,7 +243,7 @@ class View:
         if name is not None and not self._has(name):
             return self._stops_of_dependents(event), False
         if (stops := self._stops_of_dependents(event)) != _NO_EVENT:
-            return [(*first, *own) for first in stops for own in ((), (event,))], False
+            return [(*first, *call) for first in stops for call in ((), (event,))], False
         if hasattr(event, "group") and fold(event.group) not in self._groups:
             return _NO_EVENT, False
         if isinstance(event, events.MoveClusterGroup):
@@ -281,7 +283,11 @@ class View:
         return self.outline.restores_can_fail or not self.outline.failed <= self._unit.resources
 
     def _persistent_states(self, name: Folded) -> tuple[bool, ...]:
-        """Return the values that a tied resource's persistent state has to be tried with."""
+        """Return the persistent states to try for a resource: True for Online, False for Offline.
+
+        The resource is *tied*: it has a provider or a dependent that the view leaves out. Such a
+        dependent can make it start, which the view imitates with the persistent state Online.
+        """
         persistent = self.outline.persistent
         if persistent[name]:
             return (True,)

@@ -41,12 +41,17 @@ class _Stored(NamedTuple):
         if self.paths == (path,):
             return _Stored(self.checkpoint, self.paths, (tree,))
         pairs = zip(self.paths, self.trees, strict=True)
-        trees = tuple(tree if own == path else old for own, old in pairs)
+        trees = tuple(tree if key == path else old for key, old in pairs)
         return _Stored(self.checkpoint, self.paths, trees)
 
 
 class Deadlines:
-    """The current copies, and the outdated ones with the index of the line that outdated each."""
+    """Tracks how long each possible stored copy has been out of date, to drop the overdue ones.
+
+    For example, the capture delay is 60 seconds, and the copy has Port = 1. A write of Port = 2 at
+    time 10 outdates that copy, and a write of Port = 3 at time 50 outdates the copy with 2. At time
+    80 the copy with 1 is overdue, but the copy may still have 2 or 3.
+    """
 
     def __init__(self, seconds: float) -> None:
         """Set the longest capture delay."""
@@ -72,7 +77,7 @@ class Deadlines:
     def fork(self) -> "Deadlines":
         """Return a copy that can follow other lines."""
         other = shallow_copy(self)
-        outdated = defaultdict(dict, {key: {**own} for key, own in self._outdated.items()})
+        outdated = defaultdict(dict, {key: {**copies} for key, copies in self._outdated.items()})
         vars(other).update(
             _times=self._times.copy(),
             _examined=self._examined.copy(),
@@ -82,7 +87,10 @@ class Deadlines:
         return other
 
     def outdating_times(self) -> dict[object, float]:
-        """Return when each copy was outdated; never, for a current one."""
+        """Return the time at which each copy was outdated.
+
+        It is infinite for a current copy, and minus infinity for an overdue one.
+        """
         times = list(self._times)
         found: dict[object, float] = {}
         for checkpoint, current in self._current.items():
@@ -228,6 +236,7 @@ def _in_control(state: ClusterState) -> list[_Stored]:
 
 
 def _in_cells(cells: Iterable[CellStates]) -> set[_Stored]:
+    """Return every copy and snapshot in the rows of some cells, with each version of a variable."""
     rows = {row for states in cells for row in states.rows}
     spend(5 + 3 * len(rows))
     copies = {copy for row in rows for copy in _in_row(row)}
@@ -244,6 +253,7 @@ def _versions(copy: _Stored) -> Iterator[_Stored]:
 
 
 def _in_row(row: Row) -> list[_Stored]:
+    """Return the copies and snapshots of one row. Their trees may be variables."""
     shape, trees = row
     return [
         _Stored(checkpoint, paths, tuple(trees[n] if isinstance(n, int) else n for n in numbers))
@@ -255,8 +265,8 @@ def _in_row(row: Row) -> list[_Stored]:
 def _in_shape(shape: Shape) -> list[_Stored]:
     """Return the copies of a shape, with numbers in place of trees."""
     if shape.naming and isinstance(shape.source, Shape):
-        (own,), paths = shape.cell.checkpoints, (shape.naming.checkpoint.folded_root,)
-        return [_Stored(own, paths, copy.trees) for copy in _in_shape(shape.source)]
+        (only,), paths = shape.cell.checkpoints, (shape.naming.checkpoint.folded_root,)
+        return [_Stored(only, paths, copy.trees) for copy in _in_shape(shape.source)]
     found = []
     for checkpoint, root, copy in _copies(shape.state):
         parts: dict[FoldedPath, object] = {root: copy}

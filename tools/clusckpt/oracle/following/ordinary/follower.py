@@ -49,7 +49,10 @@ class OrdinaryProgress(FactoredProgress):
 
 
 def position_of(index: int, line: TraceLine) -> int:
-    """Return the key of a line in `unfinished`. That of a step is the same in every order."""
+    """Return the key under which `unfinished` has the entry for a line.
+
+    A step of a history is identified by its rank, because its index depends on the order.
+    """
     return -2 - line.rank if isinstance(line, Step) else index
 
 

@@ -139,17 +139,19 @@ class _Reader:
             if found.get(group, node) is not None:
                 found[group] = node
         name = resource_of(event)
-        own = fold(getattr(event, "group", "")) or self._groups.get(name, name)
-        if isinstance(event, _MoveStep) and own in before:
+        subject = fold(getattr(event, "group", "")) or self._groups.get(name, name)
+        if isinstance(event, _MoveStep) and subject in before:
             # After a failure, a failover to another node is no part of the move.
-            if not hasattr(event, "node") or before[own] in {None, fold(event.node)}:
-                found[own] = None
+            if not hasattr(event, "node") or before[subject] in {None, fold(event.node)}:
+                found[subject] = None
         elif event.traits.origin != "service" and not call_failed(line):
             if event.traits.can_change("owners"):
-                found.pop(own, None)
+                found.pop(subject, None)
             elif event.traits.can_change("states"):
                 # The event may be why a resource is pending. Only an owner still shows the move.
-                shown = {group: owners.get(group) for group in found if not own or group == own}
+                shown = {
+                    group: owners.get(group) for group in found if not subject or group == subject
+                }
                 found |= {group: node for group, node in shown.items() if node}
                 found = {group: node for group, node in found.items() if node or group not in shown}
         return {
@@ -210,7 +212,7 @@ class _Reader:
                 | events.FailoverClusterGroup()
                 | events.FailbackClusterGroup()
             ):
-                ended = {other for other, own in self._groups.items() if own == group}
+                ended = {other for other, its_group in self._groups.items() if its_group == group}
                 is_failover = isinstance(event, events.FailoverClusterGroup)
                 failovers = failovers | {group} if is_failover else failovers - {group}
             case _:
