@@ -61,27 +61,29 @@ def overwrite_advice(
 class _Start:
     """One start, as it affects a resource that is running on the node.
 
-    A run can have many writes between the first step of a start and the last. `own` is what the
-    running resource would have without the start: its earlier data, with those writes. So a value
-    that a write has replaced is not `lost`.
+    A run can have many writes between the first step of a start and the last. `undisturbed` is the
+    data that the running resource would have without the start: its earlier data, with those
+    writes. So a value that a write has replaced is not `lost`.
     """
 
     parties: _Parties
     line: int
     roots: list[FoldedPath]
-    own: _Data
+    undisturbed: _Data
     is_logged: bool = False
     lost: tuple[str, ...] = ()
 
     def apply(self, write: events.RegistryWrite, path: FoldedPath) -> None:
         if isinstance(write, events.RegDeleteTree):
-            self.own = {at: item for at, item in self.own.items() if not lies_under(path, at[0])}
+            self.undisturbed = {
+                at: item for at, item in self.undisturbed.items() if not lies_under(path, at[0])
+            }
         elif isinstance(write, events.RegDeleteValue):
-            self.own.pop((path, fold(write.name)), None)
+            self.undisturbed.pop((path, fold(write.name)), None)
         elif isinstance(write, events.RegSetValueEx) and any(
             lies_under(root, path) for root in self.roots
         ):
-            self.own[path, fold(write.name)] = _item(write.key, write.name, write.value)
+            self.undisturbed[path, fold(write.name)] = _item(write.key, write.name, write.value)
 
     def describe(self, trace: TraceFile) -> str:
         victim, starter, node = self.parties
@@ -131,7 +133,7 @@ class _OverwriteWatcher:
                 start = _Start(parties, line.number, roots, _data(before, node, entries))
             kept = {(at, item[0]) for at, item in _data(after, node, entries).items()}
             start.lost = tuple(
-                text for at, (data, text) in start.own.items() if (at, data) not in kept
+                text for at, (data, text) in start.undisturbed.items() if (at, data) not in kept
             )
             start.line, start.is_logged = line.number, start.is_logged or is_logged
             self._latest[parties] = start

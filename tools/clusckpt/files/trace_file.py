@@ -72,7 +72,11 @@ def open_trace(path: str | Path) -> Iterator[OpenTrace]:
 def _parsed(
     parser: CachingLineParser, numbered: Iterable[tuple[int, str]], path: str
 ) -> Iterator[TraceLine]:
-    """Yield the lines. A call in two lines can end anywhere, so the rest is then read at once."""
+    """Parse and yield the lines one at a time.
+
+    If a call was logged in two lines, the second can come anywhere. So at the first such line, the
+    rest of the file is read at once.
+    """
     lines = (parser.parsed(text, number) for number, text in numbered)
     for line in lines:
         if isinstance(line, HalfLine):
@@ -157,7 +161,10 @@ class _RereadableLines:
 
 
 def _is_small(path: str | Path) -> bool:
-    """Count characters, because the size of a gzip file says little about its contents."""
+    """Return whether a file's text is short enough to keep in memory.
+
+    The characters are counted, because the size of a gzip file says little about its contents.
+    """
     with text_lines(path) as every:
         sizes = accumulate(len(line) for _, line in every)
         return all(size <= MAX_KEPT_CHARACTERS for size in sizes)

@@ -163,7 +163,10 @@ class Watch:
         return seen
 
     def _unlisted_roots(self, seen: Observation) -> Iterator[SystemFault]:
-        """A test may have no subkey below a root. Only the parent then shows a wrong list."""
+        """Yield a fault for each existing root that its parent key does not list as a subkey.
+
+        If a test creates no subkey below a root, only this check can detect a wrong list.
+        """
         resources = self._start.cluster.resources if not self.note else ()
         roots = [root.key for resource in resources for root in resource.registry_checkpoints]
         for (node, tree), root in product(seen.registry.items(), roots):

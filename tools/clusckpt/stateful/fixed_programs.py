@@ -22,7 +22,10 @@ _DEFAULT_EXAMPLES: Final = 100
 
 @dataclass
 class FixedPrograms:
-    """`histories` are the programs that have yet to run, and `failed` is one that has failed."""
+    """The progress of one machine through its fixed programs.
+
+    `histories` are the programs that have yet to run, and `failed` is one that has failed.
+    """
 
     machine: str
     has_run_catalogue: bool = False
@@ -33,7 +36,8 @@ class FixedPrograms:
     def is_due(passed: int, cluster: Cluster) -> bool:
         """Return whether small histories replace the walk on a cluster, after `passed` examples.
 
-        They have one root, so a full run first gives up the walks that have only one too.
+        The small histories use one root. So in a run with at least the default number of examples,
+        they begin earlier on clusters with one root, whose walks add the least.
         """
         has_one_root = sum(len(r.registry_checkpoints) for r in cluster.resources) <= 1
         is_early = has_one_root and settings().max_examples >= _DEFAULT_EXAMPLES

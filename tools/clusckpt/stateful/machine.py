@@ -399,7 +399,7 @@ class CheckpointMachine(Operations, PrintingMachine):
                 self._run_program(self._simplest, program, is_unused=False)
 
     def _history_programs(self) -> list[HistoryProgram]:
-        """Use three nodes if `cluster` can draw them, so that two can be down."""
+        """Return the small histories, for a cluster with three nodes if one can be drawn."""
         cluster = simplest(self._clusters, has_third_node) or self._simplest
         operations = [name for name in OPERATIONS if name not in self.left_out]
         start = ResetParams(cluster, first_registry(cluster))

@@ -24,15 +24,18 @@ def first_registry(cluster: Cluster) -> dict[str, WrittenTree]:
 
 
 def has_third_node(cluster: Cluster | None) -> bool:
-    """Return whether two nodes of a cluster can be down. None ends a search at once."""
+    """Return whether a cluster has a root and at least three nodes, so that two can be down.
+
+    The result is also true for None, so that a search with `simplest` ends at once.
+    """
     return cluster is None or bool(cluster.nodes[2:] and roots_of(cluster))
 
 
 @lru_cache(maxsize=16)
 def simplest(strategy: st.SearchStrategy[Any], fits: Callable[[Any], bool] | None = None) -> Any:  # noqa: ANN401 - what it draws
-    """Return a strategy's simplest value that fits, or None.
+    """Return a strategy's simplest value that satisfies `fits`, or None if none is found.
 
-    It takes a thread, because tests must not be nested.
+    The search runs in another thread, because Hypothesis does not allow one test inside another.
     """
     how = hypothesis.settings(
         database=None,

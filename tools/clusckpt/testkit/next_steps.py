@@ -75,7 +75,11 @@ def regression_test(trace: Trace, factory: str) -> list[str]:
 
 
 def _loops(rows: Sequence[Sequence[object]]) -> Iterator[tuple[str, list[str], Sequence[object]]]:
-    """Yield for each run its `for` clause, if it needs one, its fields as source, and a row."""
+    """Group rows into loops, and yield three things for each.
+
+    They are its `for` clause (empty for a single row), the Python expression of each field, and its
+    first row.
+    """
     for run in counted_runs(rows):
         first, last = rows[run[0]], rows[run[-1]]
         parts = [a != b and numbered_part(a) for a, b in zip(first, last, strict=True)]

@@ -86,7 +86,7 @@ class WritableDiGraph(nx.DiGraph, WritableGraph):  # type: ignore[type-arg]
 
 
 def _is_read_by_pydot() -> bool:
-    """Return whether `to_pydot` reads the property that asks."""
+    """Return whether the property that calls this function is being read by `to_pydot`."""
     return sys._getframe(2).f_code.co_name == "to_pydot"  # noqa: SLF001 - documented, despite its name
 
 

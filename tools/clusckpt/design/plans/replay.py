@@ -135,7 +135,7 @@ def with_captures(runs: Iterable[Run], keys: Sequence[FoldedPath], rules: Rulebo
 
 
 def after_captures(states: Iterable[ClusterState], key: str) -> set[ClusterState]:
-    """Return the states, and all that background captures of a key can make of them."""
+    """Return these states and every state that background captures of the key can reach."""
     runs = with_captures(map(Run, states), [key_path(key)], WINDOWS_OBSERVED_RULES)
     return {run.state for run in runs}
 

@@ -32,7 +32,7 @@ class Placement(NamedTuple):
 
     @property
     def reasons(self) -> str:
-        """What follows the nodes in a sentence, or an empty string."""
+        """The clause that follows the nodes in a sentence, such as ", limited by ...", if any."""
         limits = f", limited by {'; '.join(self.limits)}" if self.limits else ""
         return limits + (f"; its copies reach {self.copies}" if self.copies else "")
 

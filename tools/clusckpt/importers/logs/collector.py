@@ -90,7 +90,7 @@ class LogCollector:
             self.passed.add(line)
 
     def skip_lines(self, first: int, lines: Iterable[str], used: Container[int]) -> None:
-        """Skip each of some consecutive lines whose number is not in `used`."""
+        """Number the lines from `first`, and record those not in `used` as not understood."""
         for number, line in enumerate(lines, first):
             if number not in used:
                 self.skip(number, line)

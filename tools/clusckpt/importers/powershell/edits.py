@@ -114,7 +114,11 @@ def edits_in_line(line: str) -> list[CheckpointEdit]:
 def target_of(
     command: Node, bound: Mapping[str, Argument], evaluator: Evaluator
 ) -> tuple[str, bool]:
-    """Return the cluster that a command names, and whether the command may do nothing there."""
+    """Return the target cluster, and whether the command may be skipped.
+
+    It may be skipped because of -Confirm, -WhatIf or an empty pipeline, or if its arguments are
+    unclear.
+    """
     try:
         asks = any(evaluator.text(bound.get(n, "false")) != "false" for n in ("confirm", "whatif"))
         piped = piped_into(command)

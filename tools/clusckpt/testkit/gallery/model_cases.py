@@ -101,7 +101,7 @@ ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
 )
 """For each bug, the other rules that a verdict may name, with the reasons.
 
-These are expected results for testing `oracle/blame.py`. The oracle never reads them.
+These are expected results for testing `clusckpt.oracle.blame`. The oracle never reads them.
 """
 
 

@@ -153,7 +153,7 @@ class ReferenceCluster(ModelCluster):
         return spelled_as(key, self._spellings) if is_linked else key
 
     def _use(self, key: str) -> str:
-        """Return `_in_model`, and keep that spelling, in case a checkpoint is added later."""
+        """Return a key's path in the model, and remember it for a checkpoint added later."""
         key = self._in_model(key)
         if not spelling_fault(key) and may_be_linked(path := parse_path(key)):
             self._spellings = tuple(dict.fromkeys((*self._spellings, path)))

@@ -1,12 +1,15 @@
-"""Fixed programs that take one root through a series of trees. Both routes run all of them.
+"""Fixed programs that take one root through a series of trees.
 
 Most bugs in a sequence of calls need only a return to an earlier state, such as a value that is
-deleted and then written again. A random walk seldom does that. So every default run covers each
-*small history*: three of four tiny trees in a row, once for each kind of transfer between them.
-It also covers every three transfers in a row, such as a failover, a move and a restart.
+deleted and then written again. A random walk seldom does that. So every default run of `conform`
+and of the state machine covers each *small history*: a sequence of three trees, each chosen from
+four tiny ones. Between two trees comes a *transfer*: a failover, a restart, a move or a capture.
+Each of the 64 sequences is run once with each kind of transfer. The programs also cover every
+sequence of three kinds, such as a failover, a move and a restart.
 
-Histories share their calls. The trees are in the order of a de Bruijn sequence, in which each three
-occur exactly once. For two trees that is 0001011100: its windows are 000, 001, 010, 101 and so on.
+To save calls, the histories overlap. The trees are written in the order of a de Bruijn sequence, in
+which every sequence of three occurs exactly once. For two trees that is 0001011100, whose windows
+are 000, 001, 010, 101 and so on: ten trees instead of 24 cover all eight histories.
 """
 
 from collections.abc import Collection, Iterator, Sequence
@@ -26,7 +29,7 @@ from clusckpt_spec.formats.values import WrittenValue
 _T = TypeVar("_T")
 
 _STEPS_PER_PROGRAM: Final = 16
-"""Such a program costs about as much as a random one, so it can take its place."""
+"""With this many trees, a program costs about as much as the random program that it replaces."""
 
 _NEEDS: Final = {
     "failover": {"wait", "crash", "join"},
@@ -34,10 +37,10 @@ _NEEDS: Final = {
     "move": {"move"},
     "capture": {"wait"},
 }
-"""The operations for each kind of transfer. The earlier a kind, the better it shows a capture."""
+"""The operations that each kind of transfer needs. Kinds that reveal a capture best come first."""
 
 _LARGE: Final = 70
-"""The values and the subkeys of a large tree. Together they are above the usual limit of 128."""
+"""A large tree has this many values and this many subkeys, to exceed a typical limit of 128."""
 
 Tree = dict[tuple[str, str], WrittenValue]
 """The values under a root, by subkey and name. The root's own subkey is the empty string."""
@@ -51,7 +54,7 @@ class HistoryProgram(NamedTuple):
 
 
 def histories_text(ran: int, possible: int) -> str:
-    """Return what a pass says about the small histories."""
+    """Return the phrase in which a passing report states how many small histories were run."""
     if ran < possible:
         return f"only {ran} of {possible} small histories"
     return f"all {ran} small histories: any three of four tiny trees, by each kind of transfer"
@@ -73,7 +76,8 @@ def _large_trees(one: WrittenValue, two: WrittenValue) -> list[Tree]:
 def _near_trees() -> list[Tree]:
     """Return trees between which each value changes as little as possible, and changes back.
 
-    Then the values rest during several captures, after which a journal may be compacted.
+    The last trees leave those values unchanged for several captures, so that an implementation with
+    a journal has a chance to compact it.
     """
     pairs = [(value, near.change(value)) for near in NEAR_COPIES for value in near.originals]
     before, after = (
@@ -84,7 +88,7 @@ def _near_trees() -> list[Tree]:
 
 
 def de_bruijn(size: int) -> list[int]:
-    """Return a cycle of numbers that has every three of them in a row once (Martin, 1934).
+    """Return a cycle in which every triple of numbers below `size` occurs once (Martin, 1934).
 
     >>> de_bruijn(2)
     [0, 0, 0, 1, 1, 1, 0, 1]
@@ -146,13 +150,16 @@ def history_programs(
 
 
 def _pieces(items: Sequence[_T], overlap: int) -> Iterator[list[_T]]:
-    """Cut a cycle into programs. Each also has the first items of the next, to end its windows."""
+    """Cut a cycle into pieces of one program each.
+
+    Each piece also has the first `overlap` items of the next, so that no history is lost at a cut.
+    """
     for first in range(0, len(items), _STEPS_PER_PROGRAM):
         yield [*islice(cycle(items), first, first + _STEPS_PER_PROGRAM + overlap)]
 
 
 class _Writer:
-    """Makes the calls for one tree after another. It knows where the resource is."""
+    """Generates the calls for a series of trees, and tracks the owner and the stopped nodes."""
 
     def __init__(
         self, start: ResetParams, *, keeps_a_value: bool = False, can_wait: bool = False
@@ -195,7 +202,11 @@ class _Writer:
         self._down |= {*stopped, owner}
 
     def _changes(self, old: Tree, new: Tree) -> Iterator[AnyEvent]:
-        """Yield the calls that turn one tree into another. A subkey that loses anything goes."""
+        """Yield the calls that turn one tree into another.
+
+        If a value is removed below a subkey of the root, that whole subkey is deleted, and its
+        remaining values are written again.
+        """
         removed = [place for place in old if place not in new]
         tops = dict.fromkeys(SEPARATOR + key.split(SEPARATOR)[1] for key, _ in removed if key)
         yield from (events.RegDeleteTree(self._owner, self._root + top) for top in tops)

@@ -467,7 +467,7 @@ class Walk:
         yield from self._stop()
 
     def repeat_request(self) -> Bursts:
-        """Make a request that has nothing to do."""
+        """Ask for the state or the owner that the resource already has."""
         if one_in(3, self._choices.node):
             yield [events.MoveClusterGroup(self._group, self._owner)]
         elif self._resource in self._cluster.online:

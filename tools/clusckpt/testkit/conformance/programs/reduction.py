@@ -76,7 +76,11 @@ _MAX_WASTED_AFTER_STALL: Final = 8 * _MAX_WEIGHT
 
 @dataclass
 class _Attempts:
-    """Runs the attempts of each pass until it stalls. The later passes then get only a few."""
+    """Tests smaller programs, and limits the work that is spent on those that do not fail.
+
+    A shrinking pass *stalls* if it wastes too much work without a success. After that, the later
+    passes have a lower limit.
+    """
 
     fails: Callable[[Program], bool]
     has_stalled: bool = False
@@ -114,7 +118,7 @@ def _simplified(
     program: Program, fails: _Attempts, *passes: Callable[[Program], Iterable[Program]]
 ) -> Program:
     def is_better(new: Program) -> bool:
-        """Two names of the initial state can become the same, which makes it invalid."""
+        """Return whether a changed program still fails, and is valid: its names may now clash."""
         is_valid = new.start == program.start or not next(header_faults(new.header), None)
         return new != program and is_valid and fails(new)
 
