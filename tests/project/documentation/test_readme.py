@@ -26,11 +26,9 @@ def blocks(language):
     return re.findall(rf"^```{language}\n(.*?)^```", README, re.DOTALL | re.MULTILINE)
 
 
-def test_the_two_commands_follow_the_picture():
+def test_the_two_commands_precede_the_first_section():
     """Both are scripts of the repository."""
-    scripts = re.findall(
-        r"^bash (\S+)", README.partition("![")[2].partition("\n## ")[0], re.MULTILINE
-    )
+    scripts = re.findall(r"^bash (\S+)", README.partition("\n## ")[0], re.MULTILINE)
 
     assert scripts == [".ci/demo", ".ci/test"]
     assert all((REPOSITORY / script).is_file() for script in scripts)
@@ -55,7 +53,7 @@ def test_the_pytest_example_fails_only_with_a_bug(pytester, bug, outcome):
     (example,) = blocks("python fragment")
     pytester.makepyfile(f"{page('examples/replicator.py')}\n{bug}\n{example}")
 
-    pytester.runpytest_subprocess("--clusckpt-strict").assert_outcomes(**{outcome: 1})
+    pytester.runpytest_subprocess().assert_outcomes(**{outcome: 1})
 
 
 def test_the_faulty_replicator_fails_with_names_as_they_were_written():
