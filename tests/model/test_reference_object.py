@@ -17,6 +17,7 @@ from clusckpt_model.initial import registry_checkpoint
 from clusckpt_spec.formats.events import ClusterResourceControl, LoseStoredCopy
 from clusckpt_spec.readings import READINGS
 from tests.support.design.collisions.aliased_designs import aliased_design
+from tests.support.selection import case
 
 KEY, BOX = "Software\\Acme", "1\\\\Box"
 LINK_DESIGN = Path(__file__).parents[1] / "data/designs/registry-link.json"
@@ -81,7 +82,9 @@ def loses_data(start, design, victim, other, node):
     )
 
 
-@pytest.mark.parametrize(("reading", "first"), [("mscs-page", 0), ("windows-observed", 100)])
+@pytest.mark.parametrize(
+    ("reading", "first"), [("mscs-page", 0), case("windows-observed", 100, thorough=True)]
+)
 def test_data_is_lost_exactly_where_review_finds_a_collision(reading, first):
     results = []
     for seed in range(first, first + 60):

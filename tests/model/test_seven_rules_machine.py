@@ -47,7 +47,7 @@ from tests.support.expected_cluster import (
     plain_name,
     subtree,
 )
-from tests.support.selection import sampled
+from tests.support.selection import case, sampled
 
 NODES, OWNERS = ("N1", "N2", "N3"), {"G1": "N1", "G2": "N2"}
 KEYS = ("APP", "APP\\DB", "APP\\DB\\LOG", "WEB")
@@ -472,7 +472,9 @@ def run(rulebook, model=step, number=0, size=SIZE):
 
 
 @pytest.mark.parametrize(
-    "rulebook", [MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES], ids=["mscs-page", "windows-observed"]
+    "rulebook",
+    [MSCS_PAGE_RULES, case(WINDOWS_OBSERVED_RULES, thorough=True)],
+    ids=["mscs-page", "windows-observed"],
 )
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN", "CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE", "CKPT-IN-BACKUP", "CKPT-INSTANCES")

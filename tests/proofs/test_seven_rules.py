@@ -260,6 +260,7 @@ def test_restored_is_documented_as_set_by_a_failed_restore():
         assert "failed" in row
 
 
+@pytest.mark.thorough
 def test_rule_one_does_not_use_the_inconsistent_flag():
     """`inconsistent` outlives the resource, so rule 1 is proved without it."""
     (query,) = load_queries(DATA / "permanent_exemption.py")

@@ -83,6 +83,7 @@ def test_conflicts_match_the_definition(cluster: Cluster) -> None:
     assert found(cluster) == defined(cluster)
 
 
+@pytest.mark.thorough
 @pytest.mark.rule("CKPT-INSTANCES")
 @given(clusters().filter(somewhere))
 @settings(max_examples=40)

@@ -13,9 +13,14 @@ from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from tests.support.drive import rules_with
 from tests.support.machines import bounded, check_model
 from tests.support.monitors.run import Run, start_run
+from tests.support.selection import case
 
 
-@pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
+@pytest.mark.parametrize(
+    "reading",
+    [case(r, thorough=r.name not in {"mscs-page", "windows-observed"}) for r in READINGS.values()],
+    ids=READINGS,
+)
 @pytest.mark.rule("CKPT-ONLINE-STATES", "CKPT-OFFLINE-STATES", "CKPT-MOVE-GROUP", "CKPT-FAILOVER")
 @pytest.mark.rule("CKPT-NAMES-CASELESS", "CKPT-CRYPTO-CONTAINERS")
 def test_model_violates_no_rule(reading: Reading) -> None:
@@ -24,6 +29,7 @@ def test_model_violates_no_rule(reading: Reading) -> None:
     check_model(lambda state: start_run(rules, state), bounded(60, 40))
 
 
+@pytest.mark.thorough
 def test_every_kind_of_event_happens() -> None:
     """The runs of the machine have every kind of event in them, those of the service included.
 

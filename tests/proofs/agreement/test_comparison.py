@@ -56,6 +56,10 @@ SLOW = {
     "ms-cmrp, one key",
     "observed, shared root",
     "ms-cmrp, shared root",
+    "vcs-regrep",
+    "live-pair",
+    "observed, backup",
+    "observed, nested roots",
 }
 
 
