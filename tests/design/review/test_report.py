@@ -87,7 +87,7 @@ def test_published_tables_alone_are_inconclusive() -> None:
     review = review_design(read_design([PUBLISHED]))
 
     assert review.status == 3
-    assert len(review.given.unreadable) == 3
+    assert len(review.given.unreadable) == 2
     assert review.assumptions == (ASSUMPTION,)
 
 

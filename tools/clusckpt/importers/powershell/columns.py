@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from itertools import islice, pairwise, repeat, zip_longest
 from typing import Final, Self
 
-from clusckpt.files.messages import quoted
+from clusckpt.files.messages import counted, quoted
 from clusckpt.importers.powershell.objects import CmdletObject, LostValue
 from clusckpt.importers.reader import reject_if
 
@@ -207,7 +207,8 @@ class Columns:
         )
         if not self.starts:
             values = _between_pipes(line)
-            different = f"the row has {len(values)} cells but the header has {len(self.names)}"
+            cells = counted(len(values), "cell")
+            different = f"the row has {cells} but the header has {len(self.names)}"
             reject_if(not 1 < len(values) <= len(self.names), different)
             return dict(zip_longest(self.names, values, fillvalue=""))
         reject_if(

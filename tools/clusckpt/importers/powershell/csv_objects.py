@@ -15,7 +15,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import escaped, quoted
+from clusckpt.files.messages import counted, escaped, quoted
 from clusckpt.importers.backstop import is_title
 from clusckpt.importers.facts import NO_KINDS, Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT
@@ -153,7 +153,7 @@ class _CsvTables:
             if row := next((r for r in inner if self._delimiter in r and names_a_key(r)), ""):
                 self.report(line, row, "a quoted cell may contain the next rows")
         else:
-            reason = f"the row has {len(cells)} cells but the header has {count}"
+            reason = f"the row has {counted(len(cells), 'cell')} but the header has {count}"
             self.report(line, "  ".join(cells), reason)
 
 

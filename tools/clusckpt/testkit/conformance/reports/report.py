@@ -230,8 +230,8 @@ _MOST_USEFUL = (
 def _class_name(result: Result) -> str:
     """Return the name of the class under test, which may be behind `Copier.serve`."""
     tested = result.capabilities.implementation
-    is_class = tested.name.isidentifier() and not (tested.version or result.has_statuses)
-    return tested.name if is_class else ""
+    is_adapter = tested.version or result.has_statuses or "stored" in result.capabilities.observes
+    return tested.name if tested.name.isidentifier() and not is_adapter else ""
 
 
 def _additions(result: Result) -> tuple[str, ...]:
