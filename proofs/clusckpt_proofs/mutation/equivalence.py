@@ -15,26 +15,6 @@ from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
 
-def relation(system: TransitionSystem, clause: Clause) -> Term:
-    """Return the transition relation of a clause. Freed symbols are unconstrained."""
-    return z3.And(clause.guard, *_equations(system, clause))
-
-
-def _equations(system: TransitionSystem, clause: Clause) -> Iterator[Term]:
-    for entry in mutable_symbols(type(system.before)):
-        name = clause.final[entry.name]
-        if name.endswith(FREE):
-            continue
-        bound = variables(system.sorts, entry)
-        declared = clause.by_name.get(name)
-        if declared is None:
-            value = getattr(system.before, name)(*bound)
-        else:
-            value = expanded(clause, declared.body)
-        equation = getattr(system.after, entry.name)(*bound) == value
-        yield z3.ForAll(list(bound), equation) if bound else equation
-
-
 def expanded(clause: Clause, term: Term) -> Term:
     """Return the term with all updates inlined, so that it refers only to the pre-state."""
     for entry in reversed(clause.definitions):

@@ -1,7 +1,7 @@
 """The `clusckpt-certificates/1` format: the manifest and the recorded runs.
 
-These structures are the only code that the engine, which writes the format, shares with the
-re-check, which reads it. Their docstrings are the descriptions in the JSON Schema.
+The engine writes these structures, and the re-check reads them. Their docstrings are the
+descriptions in the JSON Schema.
 """
 
 from typing import Annotated, Any, Literal

@@ -4,13 +4,14 @@ import pytest
 import z3
 
 from clusckpt_proofs.finite.clause import straight_line
-from clusckpt_proofs.mutation.equivalence import equivalent, relation
+from clusckpt_proofs.mutation.equivalence import equivalent
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
+from tests.support.proofs.mutation.relation import relation
 from tests.support.proofs.mutation.toy import LAMPS, SYSTEM
 
 CALL_SYSTEM = TransitionSystem(CALLS, MSCS_PAGE, unbounded())

@@ -9,13 +9,13 @@ from clusckpt_proofs import Kind, Result, obligations, prove
 from clusckpt_proofs.agreement import ALL_SCOPES, compare
 from clusckpt_proofs.mutation.classification import Classifier, Fate
 from clusckpt_proofs.mutation.disagreement import ScopeCheck
-from clusckpt_proofs.mutation.equivalence import relation
 from clusckpt_proofs.mutation.mutants import SKIP_FRAME, Mutant, mutants
 from clusckpt_proofs.mutation.obligations import step_claims
 from clusckpt_proofs.mutation.substitution import source_clause, substituted
 from clusckpt_proofs.mutation.tasks import Task, classifier_for
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.register import RuleID
+from tests.support.proofs.mutation.relation import relation
 
 
 def _mutants(specification: str, action: str) -> tuple[Classifier, dict[str, Mutant]]:

@@ -9,7 +9,6 @@ from clusckpt_proofs import Result
 from clusckpt_proofs.agreement import ALL_SCOPES
 from clusckpt_proofs.mutation import disagreement
 from clusckpt_proofs.mutation.classification import Fate
-from clusckpt_proofs.mutation.equivalence import relation
 from clusckpt_proofs.mutation.findings import Finding, run_task
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_proofs.mutation.score import Score, run_mutation_tests
@@ -22,6 +21,7 @@ from clusckpt_proofs.mutation.tasks import (
 )
 from clusckpt_proofs.recheck.expectation import SPECIFICATIONS
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, READINGS
+from tests.support.proofs.mutation.relation import relation
 
 CALL_ACTIONS = ("pass_on", "answer", "return_from_entry_point")
 
