@@ -1,7 +1,8 @@
 """What a verdict about a design leaves out: its assumptions, and what only `review` can see."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from functools import lru_cache
 
 from clusckpt.design.advice import ALL_ADVICE, places_of_advice
 from clusckpt.design.collisions.conflicts import TooManyOverlaps, find_conflicts
@@ -10,6 +11,7 @@ from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt_model.state import CheckpointKind
 from clusckpt_proofs.queries.design import Design
 from clusckpt_proofs.queries.results import QueryResult
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import replicates
 
@@ -17,31 +19,44 @@ from clusckpt_spec.system.actions.restore import replicates
 def with_limits(
     result: QueryResult, design: Design, reading: Reading, *, is_step: bool
 ) -> QueryResult:
-    """Add the assumptions to a result. A positive answer or a proof also names what it misses."""
+    """Return a result with the assumptions that were made about the design.
+
+    A proved, unreachable or reachable result also lists the findings of `clusckpt review` that a
+    query cannot see, such as a shared key container.
+    """
     assumptions, warnings = [*result.assumptions, *design.assumptions], [*result.warnings]
     if is_step and len({member.group for member in design.members}) < len(design.members):
         assumptions.append("In a proof, the members of a group move in separate steps.")
     if result.verdict in {"proved", "unreachable", "reachable"}:
-        try:
-            analysis = find_conflicts(design.written, replicates=replicates(reading))
-        except TooManyOverlaps as error:
-            warnings.append(f"key containers are not covered, and review cannot list them: {error}")
-        else:
-            conflicts = (pair for cause in analysis.causes for pair in cause.conflicts)
-            warnings += _of_containers("share", [*conflicts])
-            warnings += _of_containers("may share", [*analysis.undecided])
-            apart = (pair for c in (*analysis.causes, *analysis.latent) for pair in c.apart)
-            if names := abbreviated_list([*dict.fromkeys(map(_named, apart))]):
-                assumptions.append(f"Only their possible owners keep these apart: {names}.")
-        assumptions += _advice(design)
+        assumed, warned = _review_limits(design.written, replicates=replicates(reading))
+        assumptions, warnings = assumptions + assumed, warnings + warned
     return replace(result, assumptions=tuple(assumptions), warnings=tuple(warnings))
+
+
+@lru_cache(maxsize=2)
+def _review_limits(cluster: Cluster, *, replicates: bool) -> tuple[list[str], list[str]]:
+    """Return the assumptions and warnings from `review`, which all queries of a design share."""
+    try:
+        analysis = find_conflicts(cluster, replicates=replicates)
+    except TooManyOverlaps as error:
+        warning = f"key containers are not covered, and review cannot list them: {error}"
+        return [*_advice(cluster)], [warning]
+    conflicts = (pair for cause in analysis.causes for pair in cause.conflicts)
+    warnings = [
+        *_of_containers("share", conflicts),
+        *_of_containers("may share", analysis.undecided),
+    ]
+    apart = (pair for cause in (*analysis.causes, *analysis.latent) for pair in cause.apart)
+    names = abbreviated_list([*dict.fromkeys(map(_named, apart))])
+    assumptions = [f"Only their possible owners keep these apart: {names}."] if names else []
+    return [*assumptions, *_advice(cluster)], warnings
 
 
 def _named(pair: Pair) -> str:
     return f"{pair.first.resource} and {pair.second.resource} ({pair.first.text})"
 
 
-def _of_containers(verb: str, pairs: list[Pair]) -> Iterator[str]:
+def _of_containers(verb: str, pairs: Iterable[Pair]) -> Iterator[str]:
     shared = [_named(pair) for pair in pairs if pair.first.root.kind is not CheckpointKind.REGISTRY]
     if shared:
         yield (
@@ -50,8 +65,8 @@ def _of_containers(verb: str, pairs: list[Pair]) -> Iterator[str]:
         )
 
 
-def _advice(design: Design) -> Iterator[str]:
-    places = places_of_advice(design.written, whole=not design.has_unlisted_resources)
+def _advice(cluster: Cluster) -> Iterator[str]:
+    places = places_of_advice(cluster, whole="resources" not in cluster.not_known)
     warned = (advice.id for advice in ALL_ADVICE if advice.id in places and advice.level != "note")
     found = [
         f"{name} ({abbreviated_list([*dict.fromkeys(p.resource.name for p in places[name])])})"
