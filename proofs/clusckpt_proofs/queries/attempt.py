@@ -35,13 +35,13 @@ from clusckpt_spec.system.terms import Term, mentioned
 
 MAX_REPLAYS: Final = 20
 
-ROUNDS: Final = (5, 11, 1000)
+SHALLOW, DEEP, UNLIMITED = 5, 11, 1000
 """Every scope is searched to these depths in turn, so that none uses up the time of the others."""
 
 
 @dataclass(frozen=True)
 class Task:
-    """A query with its options. `formula` is as it was written."""
+    """A query with its options. `formula` is as the user wrote it, before normalization."""
 
     query: Query
     formula: Term
@@ -63,36 +63,46 @@ class Place:
     def __init__(
         self, task: Task, bounds: Bounds, formula: Term, given: Constraints | None = None
     ) -> None:
-        """Search nothing yet."""
+        """Prepare the search. The solver is not called until `violations` is."""
         self.task, self.bounds, self.formula = task, bounds, normalized(formula)
         self.given = given or Constraints()
         self.search = task.search(bounds.scope, z3.Not(self.formula), self.given)
 
-    @property
-    def heading(self) -> str:
-        """The line before a run that was found here."""
-        return f"A shortest run within the bounds ({self.bounds}):"
-
-    def runs(self, depth: int, deadline: float) -> Iterator[FiniteRun]:
-        """Yield some of the shortest runs, if they have at most so many steps."""
+    def violations(self, depth: int, deadline: float) -> Iterator["Violation"]:
+        """Yield some of the shortest violating runs, if they have at most `depth` steps."""
         runs = self.search.shortest_runs(min(depth, self.bounds.steps), deadline)
         for run in islice(runs, MAX_REPLAYS):
             if not violates(run, self.formula, is_step=self.task.query.is_step):
                 message = f"the solver's run does not execute as predicted: {run.steps}"
                 raise AssertionError(message)
-            yield run
+            yield Violation(self, run)
 
-    def trace(self, run: FiniteRun, title: str) -> Trace | None:
-        """Return one of those runs as a trace of the reference model."""
-        return trace_of(run, self.formula, title, is_step=self.task.query.is_step)
 
-    def actions(self, run: FiniteRun) -> tuple[str, ...]:
-        """Return the names of a run's steps."""
-        return tuple(name for name, _ in run.steps)
+@dataclass(frozen=True)
+class Violation:
+    """A run that violates the formula of a place. It has been checked by executing it."""
 
-    def describe(self, run: FiniteRun) -> tuple[str, ...]:
-        """Return a run as text."""
-        return tuple(describe(run, state_symbols(self.formula) | {"owner", "registry", "under"}))
+    place: Place
+    run: FiniteRun
+
+    @property
+    def heading(self) -> str:
+        """The line that is printed before the run."""
+        return f"A shortest run within the bounds ({self.place.bounds}):"
+
+    @property
+    def actions(self) -> tuple[str, ...]:
+        """The names of the run's steps."""
+        return tuple(name for name, _ in self.run.steps)
+
+    def trace(self, title: str) -> Trace | None:
+        """Return the run as a trace, or None if the reference model does not reproduce it."""
+        return trace_of(self.run, self.place.formula, title, is_step=self.place.task.query.is_step)
+
+    def describe(self) -> tuple[str, ...]:
+        """Return the first state and the steps as lines of text."""
+        shown = state_symbols(self.place.formula) | {"owner", "registry", "under"}
+        return tuple(describe(self.run, shown))
 
 
 class Attempt:
@@ -102,9 +112,9 @@ class Attempt:
     extent = "It holds for any number of nodes, resources and keys."
 
     def __init__(self, task: Task) -> None:
-        """Solve nothing yet."""
-        self._task, self._query, self._system = task, task.query, task.system
-        self._places: list[Place] = []
+        """Prepare the proof. The solver is not called until `result` is."""
+        self.task, self._query, self._system = task, task.query, task.system
+        self._places: Sequence[Place] = []
         self._has_timed_out = False
         self._induction = Induction(task.system, task.effort, example=self._example)
         self._result = partial(QueryResult, task.query.name, task.system.reading.name)
@@ -124,43 +134,43 @@ class Attempt:
         # A step property is proved from invariants, so as a lemma it would add nothing to them.
         lemmas = [
             (lemma.name, self._for_proof(lemma.formula(self._system.before), lemma))
-            for lemma in self._task.lemmas
+            for lemma in self.task.lemmas
             if not lemma.is_step
         ]
-        formula = self._for_proof(self._task.formula, self._query)
+        formula = self._for_proof(self.task.formula, self._query)
         return self._induction.failure(formula, lemmas, is_step=self._query.is_step)
 
     def _scopes(self) -> list[Bounds]:
-        task = self._task
+        task = self.task
         return (
             [task.bounds] if task.bounds else default_scopes(normalized(task.formula), task.steps)
         )
 
     def _schedule(self, formula: Term) -> Iterator[tuple[Place, int]]:
         """Yield the places to search, each with a depth, and list them in `_places`."""
-        self._places += (Place(self._task, bounds, formula) for bounds in self._scopes())
-        return ((place, depth) for depth in ROUNDS for place in self._places)
+        self._places = [Place(self.task, bounds, formula) for bounds in self._scopes()]
+        return ((place, depth) for depth in (SHALLOW, DEEP, UNLIMITED) for place in self._places)
 
     def _example(self, terms: Sequence[Term], action: Action) -> FiniteRun | None:
         scopes = Scope(1, 1, 1, 4), Scope(1, 1, 2, 4), *(b.scope for b in self._scopes())
         with suppress(TimeoutError):
             for scope in dict.fromkeys(scopes):
-                search = self._task.search(scope, z3.And(terms), Constraints())
-                if run := search.single_step(action, self._task.effort.deadline):
+                search = self.task.search(scope, z3.And(terms), Constraints())
+                if run := search.single_step(action, self.task.effort.deadline):
                     return run
         return None
 
-    def _runs_violating(self, formula: Term, share: float) -> Iterator[tuple[Place, FiniteRun]]:
+    def _runs_violating(self, formula: Term, share: float) -> Iterator[Violation]:
         """Yield shortest runs from the first place that has any."""
-        effort, self._places, run = self._task.effort, [], None
+        effort, self._places, violation = self.task.effort, [], None
         deadline = effort.after(share)
         if effort.now() >= deadline or not is_finite(normalized(formula)):
             return
         try:
             for place, depth in self._schedule(formula):
-                for run in place.runs(depth, deadline):
-                    yield place, run
-                if run:
+                for violation in place.violations(depth, deadline):
+                    yield violation
+                if violation:
                     return
         except TimeoutError:
             self._has_timed_out = True
@@ -174,23 +184,23 @@ class Attempt:
         verdict = QueryVerdict.REACHABLE if self._query.asks_reachable else QueryVerdict.VIOLATED
         title = f"{self._query.name} is {verdict} under {self._system.reading.name}"
         found, trace = None, None
-        for place, run in self._runs_violating(self._task.formula, share):
-            trace = place.trace(run, title)
-            found = (place, run) if trace or not found else found
+        # Prefer a run that has a trace. If none has one, report the first run.
+        for violation in self._runs_violating(self.task.formula, share):
+            trace = violation.trace(title)
+            found = violation if trace or not found else found
             if trace:
                 break
         if found is None:
             return None
-        place, run = found
         warning = (
             "the transition system allows this run, but the reference model did not reproduce it, "
             "so there is no trace"
         )
         return self._result(
             verdict,
-            place.heading,
-            place.actions(run),
-            place.describe(run),
+            found.heading,
+            found.actions,
+            found.describe(),
             trace,
             () if trace else (warning,),
         )
@@ -201,10 +211,10 @@ class Attempt:
         return self._result(QueryVerdict.PROVED, self.extent, warnings=(*self._vacuity(),))
 
     def _vacuity(self) -> Iterable[str]:
-        never, is_step = premise_never_met(self._task.formula), self._query.is_step
+        never, is_step = premise_never_met(self.task.formula), self._query.is_step
         if never is None:
             return ()
-        proved = [] if is_step else [self._for_proof(self._task.formula, self._query)]
+        proved = [] if is_step else [self._for_proof(self.task.formula, self._query)]
         if not self._induction.assuming(
             self._for_proof(never, self._query), proved, is_step=is_step
         ):
@@ -215,7 +225,7 @@ class Attempt:
         return (f"its premise was not met in any searched run ({searched}); it may hold vacuously",)
 
     def _warnings(self) -> Iterator[str]:
-        formula = normalized(self._task.formula)
+        formula = normalized(self.task.formula)
         outside = "the formula is outside the decidable fragment"
         for name in dict.fromkeys(self._induction.unproved):
             yield f"the lemma {name} was not proved, so it was not used"
@@ -227,7 +237,7 @@ class Attempt:
             yield f"{outside}: its quantifiers create the sort cycle {' -> '.join(cycle)}"
 
     def _describe_example(self, example: FiniteRun, symbols: frozenset[str]) -> tuple[str, ...]:
-        return tuple(describe(example, state_symbols(self._task.formula) | symbols))
+        return tuple(describe(example, state_symbols(self.task.formula) | symbols))
 
     def _undecided(self, failure: Failure) -> QueryResult:
         bounds = "; ".join(map(str, self._searched()))
@@ -246,7 +256,7 @@ class Attempt:
                 f"{searched} Induction fails {where}, in a cluster of a size that was not "
                 "searched.",
             )
-        system, formula = self._system, normalized(self._task.formula)
+        system, formula = self._system, normalized(self.task.formula)
         guard = action.clause(system.before, *action.arguments(system.sorts)).guard
         return result(
             QueryVerdict.NOT_INDUCTIVE,

@@ -3,12 +3,20 @@
 import math
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Final, cast
 
 import z3
 
-from clusckpt_proofs.queries.attempt import ROUNDS, Attempt, Place, Task
+from clusckpt_proofs.queries.attempt import (
+    DEEP,
+    SHALLOW,
+    UNLIMITED,
+    Attempt,
+    Place,
+    Task,
+    Violation,
+)
 from clusckpt_proofs.queries.bounded import MAX_SIZE, FiniteRun
 from clusckpt_proofs.queries.building import SYMBOLS
 from clusckpt_proofs.queries.design import Design, Part
@@ -28,10 +36,16 @@ from clusckpt_spec.system.state import State
 from clusckpt_spec.system.terms import Term
 
 _MAX_REJECTIONS: Final = 3
+"""The search in a part ends when this many of its runs have failed on the whole design."""
+
 _SHARE_FOR_SEARCH: Final = 0.7
+"""The share of the remaining effort that the search may use. The rest is for the slow proof."""
 
 _STEPS_PER_MEMBER: Final = 3
-"""A group adds about so many steps for each further member: to start it, stop it, or move it."""
+"""About how many steps each further member of a group adds to a run, to start, stop or move it."""
+
+_MAX_EXAMPLE_MEMBERS: Final = MAX_SIZE
+"""The most resources of a design for which a failed induction step is shown as an example."""
 
 
 class _PartPlace(Place):
@@ -40,12 +54,11 @@ class _PartPlace(Place):
     def __init__(
         self, attempt: "DesignAttempt", part: Part, written: Term, *, is_first: bool
     ) -> None:
-        task, self.part, self._attempt, self._written = attempt.task, part, attempt, written
+        task, self.part, self._attempt, self.written = attempt.task, part, attempt, written
         facts = SearchFacts(cast("State", task.system.before), attempt.design, part)
         formula = facts.translated(written, has_parameters=bool(task.query.variables))
         given = facts.constraints(cast("State", task.system.after))
         super().__init__(task, bounds_of(part, task.steps, is_first=is_first), formula, given)
-        self._checked: dict[int, tuple[FiniteRun, DesignRun]] = {}
         self._had_runs = self._breaks_a_group = False
         alone = replace(given, always=(), at_end=(), each_step=())
         goal = z3.Not(self.formula)
@@ -53,22 +66,22 @@ class _PartPlace(Place):
 
     @property
     def needs_groups(self) -> bool:
-        """Whether it has a run, but only one that splits a group or disregards a dependency."""
+        """Whether the part has violating runs only if groups and dependencies are ignored."""
         return self._breaks_a_group and not self._had_runs
 
-    def settles(self, other: Part) -> bool:
-        """Return whether a larger part would only have such runs too. That is a guess."""
+    def makes_redundant(self, other: Part) -> bool:
+        """Return whether another part is not worth searching. This is a heuristic.
+
+        If all runs of this part break the rules of groups, a part that includes its resources
+        probably has only such runs too, unless the formula is about keys.
+        """
         names = {member.name for member in self.part.members}
-        reads_keys = any("key" in SYMBOLS[name].domain for name in state_symbols(self._written))
+        reads_keys = any("key" in SYMBOLS[name].domain for name in state_symbols(self.written))
         return self.needs_groups and not reads_keys and names <= {m.name for m in other.members}
 
-    @property
-    def heading(self) -> str:
-        names = ", ".join(member.name for member in self.part.members)
-        return f"A run of this design, with the fewest steps for {names}:"
-
-    def runs(self, depth: int, deadline: float) -> Iterator[FiniteRun]:
-        # A run that only breaks a group rules out a proof. A real one is hardly much longer.
+    def violations(self, depth: int, deadline: float) -> Iterator[Violation]:
+        # First search without the rules of groups. If that finds a run, no proof can succeed, and
+        # a run that follows the rules is unlikely to be much longer, so the depth is reduced.
         if search := self._without_groups:
             self._breaks_a_group = bool(search.shortest(min(depth, self.bounds.steps), deadline))
             self.search.searched = max(self.search.searched, search.searched)
@@ -77,29 +90,42 @@ class _PartPlace(Place):
                 self.bounds = replace(self.bounds, steps=min(self.bounds.steps, most))
                 self._without_groups = None
         rejections = 0
-        for run in () if self._had_runs else super().runs(depth, deadline):
+        for found in () if self._had_runs else super().violations(depth, deadline):
             self._had_runs = True
-            whole = self._attempt.on_design(self.part, run)
-            if whole.refutes(self.task.query, self._written):
-                self._checked[id(run)] = run, whole
-                yield run
+            whole = self._attempt.on_design(self.part, found.run)
+            if whole.refutes(self.task.query, self.written):
+                yield _DesignViolation(self, found.run, whole)
             elif (rejections := rejections + 1) == _MAX_REJECTIONS:
                 return
 
-    def trace(self, run: FiniteRun, title: str) -> Trace | None:
-        return self._checked[id(run)][1].trace(self.formula, title, is_step=self.task.query.is_step)
 
-    def actions(self, run: FiniteRun) -> tuple[str, ...]:
-        return self._checked[id(run)][1].actions
+@dataclass(frozen=True)
+class _DesignViolation(Violation):
+    """A run of a part, with its replay on the whole design, which violates the formula too."""
 
-    def describe(self, run: FiniteRun) -> tuple[str, ...]:
+    place: _PartPlace
+    whole: DesignRun
+
+    @property
+    def heading(self) -> str:
+        names = ", ".join(member.name for member in self.place.part.members)
+        return f"A run of this design, with the fewest steps for {names}:"
+
+    @property
+    def actions(self) -> tuple[str, ...]:
+        return self.whole.actions
+
+    def trace(self, title: str) -> Trace | None:
+        return self.whole.trace(self.place.formula, title, is_step=self.place.task.query.is_step)
+
+    def describe(self) -> tuple[str, ...]:
         # The paths show which key is under which, and the steps show each change.
-        read = state_symbols(self._written)
+        read = state_symbols(self.place.written)
         has_data = any(SYMBOLS[name].range == "data" for name in read)
         shown = (read | {"owner", *["registry"] * has_data}) - {"under"}
-        _, *lines = describe(run, shown)
+        _, *lines = describe(self.run, shown)
         heading = "state of the resources that matter (false and absent entries are omitted):"
-        return heading, *self._checked[id(run)][1].with_names(lines)
+        return heading, *self.whole.with_names(lines)
 
 
 class DesignAttempt(Attempt):
@@ -107,26 +133,32 @@ class DesignAttempt(Attempt):
 
     subject = "No run of this design"
     extent = "It holds in every run of this design, with any registry contents."
+    _places: list[_PartPlace]
 
     def __init__(
         self, task: Task, design: Design, names: Collection[Name], excluded: Collection[str]
     ) -> None:
-        """`names` are those of the query and its lemmas, and `excluded` the removed actions."""
-        super().__init__(task)
-        self.task, self.design, self._excluded = task, design, excluded
-        self._use(named_part(design, names), FIRST_TRY)
+        """Prepare a quick proof.
 
-    def _use(self, named: Part, patience: float) -> None:
+        `names` are the nodes, resources and keys that the query and its lemmas name. `excluded` are
+        the actions that are assumed never to happen.
+        """
+        super().__init__(task)
+        self.design, self._excluded = design, excluded
+        self._prepare_proof(named_part(design, names), FIRST_TRY)
+
+    def _prepare_proof(self, named: Part, time_limit: float) -> None:
+        """Give the next proof a constant for each resource and root of a part, and a time limit."""
         self._facts = ProofFacts(cast("State", self._system.before), self.design, named)
         self._induction = replace(
             self._induction,
             facts=self._facts.axioms,
-            at_rest=[self._facts.groups_are_together],
-            patience=patience,
+            between_moves=[self._facts.groups_are_together],
+            time_limit=time_limit,
         )
 
     def on_design(self, part: Part, run: FiniteRun) -> DesignRun:
-        """Return a run of a part as one of the design."""
+        """Return a run of a part, ready to be replayed on the whole design."""
         return DesignRun(self.design, part, run, self._excluded)
 
     def result(self) -> QueryResult:
@@ -135,10 +167,12 @@ class DesignAttempt(Attempt):
             return self._proved()
         if (violation := self._violation(_SHARE_FOR_SEARCH)) is not None:
             return violation
-        whole, places = self.design.whole, self._part_places
+        whole, places = self.design.whole, self._places
         can_name = max(len(whole.members), len(whole.roots)) <= MAX_NAMED
         needs_groups = any(place.needs_groups for place in places)
-        self._use(whole if can_name else self._facts.part, FIRST_TRY if needs_groups else math.inf)
+        self._prepare_proof(
+            whole if can_name else self._facts.part, FIRST_TRY if needs_groups else math.inf
+        )
         if (failure := self._failure()) is None:
             return self._proved()
         if failure.example and not self.design.is_large:
@@ -158,32 +192,36 @@ class DesignAttempt(Attempt):
             warnings=(*self._warnings(),),
         )
 
-    @property
-    def _part_places(self) -> list[_PartPlace]:
-        return cast("list[_PartPlace]", self._places)
-
     def _for_proof(self, formula: Term, query: Query, /) -> Term:
         return normalized(self._facts.translated(formula, has_parameters=bool(query.variables)))
 
     def _schedule(self, formula: Term) -> Iterator[tuple[Place, int]]:
-        """The first part is nearly always the right one, so it is searched before others exist."""
+        """Yield the parts to search, each with a depth.
+
+        The first part nearly always has the run, so it is searched deeply before the solver chooses
+        another. The others get a shallow search first, and then all are searched deeper.
+        """
         chooser = PartChooser(
             self._system, self._facts, formula, self._for_proof(formula, self._query)
         )
         parts: set[Part] = set()
         for part in chooser.parts(self.task.effort):
-            if part not in parts and not any(place.settles(part) for place in self._part_places):
+            if part not in parts and not any(place.makes_redundant(part) for place in self._places):
                 self._places.append(_PartPlace(self, part, formula, is_first=not parts))
-                yield self._places[-1], ROUNDS[not parts]
+                yield self._places[-1], SHALLOW if parts else DEEP
                 parts.add(part)
-        yield from ((place, depth) for depth in ROUNDS[1:] for place in self._places)
+        yield from ((place, depth) for depth in (DEEP, UNLIMITED) for place in self._places)
 
     def _example(self, terms: Sequence[Term], action: Action) -> FiniteRun | None:
-        """A step is an example only if the proof has the same constants as the search."""
+        """Return a step on which the induction fails, for the slow proof of a small design.
+
+        `terms` use the constants of the proof. The search can use them only if the proof has a
+        constant for every resource of the design.
+        """
         part = replace(self._facts.part, spare_keys=1)
-        is_small = len(part.members) <= MAX_SIZE and len(part.roots) <= MAX_KEYS
+        is_small = len(part.members) <= _MAX_EXAMPLE_MEMBERS and len(part.roots) <= MAX_KEYS
         if (
-            self._induction.patience > FIRST_TRY
+            self._induction.time_limit > FIRST_TRY
             and is_small
             and part.members == self.design.members
         ):
@@ -201,5 +239,5 @@ class DesignAttempt(Attempt):
         return tuple(self.on_design(self._facts.part, example).with_names(lines))
 
     def _vacuity(self) -> Iterable[str]:
-        self._induction.patience = FIRST_TRY
+        self._induction.time_limit = FIRST_TRY
         return super()._vacuity()

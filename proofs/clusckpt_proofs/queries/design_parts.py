@@ -5,7 +5,8 @@ the design. For "no resource runs on N4", that state has a resource which N4 can
 then that resource, its first owner and N4. The state may be unreachable, so a few are tried, and
 each part is also tried with a resource that shares a key with it.
 
-These are guesses. A wrong one costs an answer, but `whole_design` keeps it from giving a wrong one.
+The choice is a heuristic. A poor choice can leave a query undecided, but it cannot cause a wrong
+verdict, because `whole_design` checks every run that is found.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -39,9 +40,11 @@ from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term, memoized
 
 MAX_NAMED: Final = 64
-"""A proof knows that every resource or root exists only if there are at most so many."""
+"""The most resources, and the most roots, for which a proof declares one constant each."""
 
-MAX_KEYS: Final = MAX_SIZE + 2
+_MAX_MEMBERS, MAX_KEYS = MAX_SIZE + 1, MAX_SIZE + 2
+"""An extended part, or a whole design, is searched only up to this many resources and roots."""
+
 _MAX_STATES: Final = 3
 _SECONDS_PER_STATE: Final = 5
 _IS_EXACT: Final = attrgetter("is_exact")
@@ -56,7 +59,7 @@ _OF_PLACEMENT: Final = {
     "covers",
     "under",
 }
-"""The invariants that read only these symbols and those of the formula narrow the choice."""
+"""Only invariants over these symbols and those of the formula constrain the violating state."""
 
 
 def named_part(design: Design, names: Iterable[Name]) -> Part:
@@ -91,7 +94,7 @@ class _Choice:
 
 
 class PartChooser:
-    """The parts for one formula."""
+    """Chooses the parts of a design in which to search for a violation of one formula."""
 
     def __init__(
         self, system: TransitionSystem, facts: ProofFacts, written: Term, formula: Term
@@ -112,11 +115,15 @@ class PartChooser:
         larger = (self._part(self._extended(choice)) for choice in choices[:2])
         whole = replace(self._design.whole, spare_keys=1)
         for part in (*larger, whole):
-            if len(part.members) <= MAX_SIZE + 1 and len(part.roots) <= MAX_KEYS:
+            if len(part.members) <= _MAX_MEMBERS and len(part.roots) <= MAX_KEYS:
                 yield part
 
     def _choices(self, effort: Effort) -> Iterator[_Choice]:
-        """All invariants together would make the solver too slow to find a state."""
+        """Yield the elements of one violating state after another, each with other resources.
+
+        The states satisfy only some of the invariants, because the solver would be too slow with
+        all of them. If no state is found, the only choice is what the formula names.
+        """
         system, facts, s = self._system, self._facts, self._facts.s
         invariants = (
             entry.formula(s) for entry in system.specification.invariants_under(s.reading)
@@ -178,8 +185,10 @@ class PartChooser:
         members += [shared[1]] if shared else islice(others, 1)
         keys = [*choice.keys, *islice(_nested_roots(shared or members), 1)]
         for member in members:
-            has_root = _with_roots(Part((), (member,)), keys).roots
-            keys += member.roots if "Key" in self._universal else member.roots[: not has_root]
+            if "Key" in self._universal:
+                keys += member.roots
+            elif not _with_roots(Part((), (member,)), keys).roots:
+                keys += member.roots[:1]  # Without a root, the member cannot affect any key.
         return _Choice(choice.nodes, members, keys, max(choice.spare_keys, 1))
 
     def _part(self, choice: _Choice) -> Part:
@@ -197,7 +206,7 @@ class PartChooser:
 
 
 def _preferred_model(terms: list[Term], preferred: list[Term], effort: Effort) -> z3.ModelRef:
-    """Return a model, or None. Preferences are given up from the last one on."""
+    """Return a model of `terms` and of the longest possible prefix of `preferred`, or None."""
     deadline = min(effort.now() + _SECONDS_PER_STATE, effort.after(0.25))
     with suppress(TimeoutError):
         for count in reversed(range(len(preferred) + 1)):
@@ -217,7 +226,7 @@ def _nested_roots(members: Sequence[Member]) -> Iterator[str]:
 
 @memoized
 def _arguments_in(formula: Term) -> frozenset[Name]:
-    """Return the names that a formula does more with than compare them with a variable."""
+    """Return the names in a formula, except those that are only compared, as in `r != "Pay"`."""
     parts = formula.children()
     if (z3.is_eq(formula) or z3.is_distinct(formula)) and not any(p.children() for p in parts):
         return frozenset()

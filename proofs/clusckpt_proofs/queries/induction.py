@@ -20,7 +20,7 @@ FIRST_TRY: Final = 0.5
 """Seconds for an unbounded query before a finite scope is tried. Z3 is slow to find models."""
 
 _AT_ONCE: Final = 5
-"""Seconds for a proof about a design that needs no induction."""
+"""Seconds for the attempt to prove a formula about a design from the invariants alone."""
 
 
 class Failure(NamedTuple):
@@ -33,22 +33,23 @@ class Failure(NamedTuple):
 
 @dataclass
 class Induction:
-    """The means of a proof.
+    """The settings of an induction proof.
 
     Attributes:
         facts: further axioms, which describe a design.
-        at_rest: what is true of the states that a formula is about, but not after every action.
-        example: looks for a small step that satisfies some terms.
-        patience: the most seconds for one step of the proof.
-        unproved: the names of the lemmas that had to be dropped.
+        between_moves: facts that hold only while no group is halfway through a move. A query is
+            about such states, but the induction step may not assume these facts.
+        example: searches a small scope for a step of an action that satisfies some terms.
+        time_limit: the seconds allowed for the initial states, and for each action.
+        unproved: the names of the lemmas that could not be proved, and so were not used.
     """
 
     system: TransitionSystem
     effort: Effort
     facts: Sequence[Term] = ()
-    at_rest: Sequence[Term] = ()
+    between_moves: Sequence[Term] = ()
     example: Callable[[Sequence[Term], Action], FiniteRun | None] = lambda *_: None
-    patience: float = math.inf
+    time_limit: float = math.inf
     unproved: list[str] = field(default_factory=list)
 
     def failure(
@@ -63,33 +64,34 @@ class Induction:
             assumed = [*hypothesis, *(lemma for _, lemma in kept)]
             if failure := self.assuming(formula, assumed, is_step=is_step):
                 return failure
-            # A lemma is assumed in every state of the system, so `at_rest` must not prove it.
+            # A lemma is assumed in every state of the system, so `between_moves` must not prove it.
             failing = (n for n, (_, lemma) in enumerate(kept) if self._steps(lemma, assumed))
             if (failed := next(failing, None)) is None:
                 return None
             self.unproved.append(kept.pop(failed)[0])
 
     def assuming(self, formula: Term, assumed: Sequence[Term], *, is_step: bool) -> Failure | None:
-        """Return why a formula is not proved, if some others hold before each step."""
-        at_rest = () if is_step or assumed else self.at_rest
-        return self._steps(formula, assumed, at_rest, is_step=is_step)
+        """Try to prove a formula, assuming others before each step. Return None on success."""
+        between_moves = () if is_step or assumed else self.between_moves
+        return self._steps(formula, assumed, between_moves, is_step=is_step)
 
     def _steps(
         self,
         formula: Term,
         assumed: Sequence[Term],
-        at_rest: Sequence[Term] = (),
+        between_moves: Sequence[Term] = (),
         *,
         is_step: bool = False,
     ) -> Failure | None:
         system, negation = self.system, z3.Not(formula)
         axioms = [*system.axioms.values()]
-        # The first test needs no induction; what it cannot show at once is left to the others.
-        at_once = [*axioms, system.invariant, *at_rest, negation]
-        if self._solve(at_once, min(self.patience, _AT_ONCE) if self.facts else FIRST_TRY) is False:
+        # If the shipped invariants already imply the formula, no induction is needed.
+        at_once = [*axioms, system.invariant, *between_moves, negation]
+        seconds = min(self.time_limit, _AT_ONCE) if self.facts else FIRST_TRY
+        if self._solve(at_once, seconds) is False:
             return None
         initially = [*axioms, system.initial, negation]
-        if not is_step and (satisfiable := self._solve(initially, self.patience)) is not False:
+        if not is_step and (satisfiable := self._solve(initially, self.time_limit)) is not False:
             return Failure(None, bool(satisfiable))
         claim, hypothesis = (
             (formula, []) if is_step else (in_next_state(system, formula), [formula])
@@ -101,14 +103,17 @@ class Induction:
             example = (
                 self.example(terms, action) if all(map(is_finite, (formula, *assumed))) else None
             )
-            if not (satisfiable or example) and self.patience > FIRST_TRY:
-                satisfiable = self._solve(terms, self.patience)
+            if not (satisfiable or example) and self.time_limit > FIRST_TRY:
+                satisfiable = self._solve(terms, self.time_limit)
             if example or satisfiable is not False:
                 return Failure(action, bool(satisfiable or example), example)
         return None
 
     def _solve(self, terms: Sequence[Term], seconds: float) -> bool | None:
-        """Return whether terms are satisfiable, or None. Half the remaining time is kept back."""
+        """Return whether terms are satisfiable, or None on a timeout.
+
+        One call uses at most half of the remaining effort, so that some is left for the search.
+        """
         solver, effort = z3.Solver(), self.effort
         solver.add(*self.facts, *terms)
         with suppress(TimeoutError):
