@@ -69,7 +69,7 @@ def rows(cases: Sequence[Case], sizes: Mapping[str, int], reader: Reader) -> Int
     return Interpretation(logic, sizes, leaf, reader=reader)
 
 
-_CONSTANTS = {"absent": 0, "empty": 1}
+CONSTANTS = {"absent": 0, "empty": 1}
 """The element numbers of the constants, fixed without loss of generality."""
 
 
@@ -144,8 +144,8 @@ class FiniteInstance:
             self.solver.pop()
 
     def _leaf(self, name: str, sort: str, arguments: tuple[int, ...]) -> Value:
-        if name in _CONSTANTS:
-            return _CONSTANTS[name]
+        if name in CONSTANTS:
+            return CONSTANTS[name]
         if sort == "Bool":
             return self._bit(name, arguments, 0)
         return self._chain(name, arguments, sizes(self.scope)[sort])
@@ -168,8 +168,8 @@ class FiniteInstance:
 
     def _decode(self, model: z3.ModelRef, action: Action, fixed: Mapping[str, int]) -> Case:
         def number(name: str, sort: str, arguments: tuple[int, ...]) -> Table:
-            if name in _CONSTANTS or name in fixed:
-                return {**_CONSTANTS, **fixed}[name]
+            if name in CONSTANTS or name in fixed:
+                return {**CONSTANTS, **fixed}[name]
             if sort == "bool":
                 return self._is_set(model, name, arguments, 0)
             chain = range(sizes(self.scope)[sort.capitalize()] - 1, 0, -1)

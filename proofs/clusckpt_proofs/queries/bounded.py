@@ -11,7 +11,7 @@ import z3
 
 from clusckpt_proofs.finite.conditions import Logic, TermAlgebra
 from clusckpt_proofs.finite.evaluation import Value
-from clusckpt_proofs.finite.instance import sizes
+from clusckpt_proofs.finite.instance import CONSTANTS, sizes
 from clusckpt_proofs.finite.interpretation import Interpretation
 from clusckpt_proofs.queries.building import SYMBOLS
 from clusckpt_proofs.queries.effort import BOOLEAN, Effort
@@ -26,7 +26,6 @@ from clusckpt_spec.system.terms import Term, mentioned
 
 MAX_SIZE: Final = 4
 _NEXT: Final = "_next"
-_CONSTANTS: Final = {"absent": 0, "empty": 1}
 _RIGID: Final = {name for name, symbol in SYMBOLS.items() if symbol.role is Role.RIGID}
 
 _COSTS: Final = {
@@ -35,7 +34,10 @@ _COSTS: Final = {
     "crash": 40,
     "lose_copy": 48,
 }
-"""How unusual an action is. The number of faults counts most, and then their kind."""
+"""The cost of each unusual action. Of the shortest runs, the cheapest is reported.
+
+The costs make the number of faults count most, and then their kind.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,8 +115,8 @@ class Encoding:
     """
 
     def __init__(self, system: TransitionSystem, scope: Scope, symbols: Iterable[str]) -> None:
-        """Encode nothing yet."""
-        self.constants = {**_CONSTANTS}
+        """Prepare an encoding. Terms are translated when they are first needed."""
+        self.constants = {**CONSTANTS}
         self.system, self._scope, self._sizes = system, scope, sizes(scope)
         self._symbols = {
             *symbols,
@@ -191,7 +193,7 @@ class Encoding:
 
         tables = {
             name: table(name, (*symbol.domain, symbol.range)) for name, symbol in SYMBOLS.items()
-        } | _CONSTANTS
+        } | CONSTANTS
         rigid = {name: tables[name] for name in _RIGID}
         program = Program(CHECKPOINTS, self.system.reading, self._scope, rigid, history=True)
         steps = tuple(
@@ -217,7 +219,7 @@ encoding_for = lru_cache(maxsize=16)(Encoding)
 
 
 class Search:
-    """The search for a run to one goal. It has no run of up to `searched` steps."""
+    """The search for a run to one goal. Runs of up to `searched` steps have been ruled out."""
 
     def __init__(
         self, encoding: Encoding, given: Constraints, goal: Term, effort: Effort, *, is_step: bool
@@ -281,7 +283,10 @@ class Search:
         ]
 
     def _least_unusual(self, model: z3.ModelRef, terms: Sequence[Term], deadline: float) -> Term:
-        """Return the lowest bound on a run's cost that is found in a part of the remaining time."""
+        """Return a constraint that admits only runs as cheap as the cheapest one found.
+
+        The search for cheaper runs uses at most a third of the remaining time.
+        """
         depths = range(self.searched + 1)
         costs = [(_bit(name, "!", n), cost) for name, cost in _COSTS.items() for n in depths]
         deadline = (2 * self._effort.now() + deadline) / 3

@@ -48,17 +48,17 @@ class Member:
     """Its direct and indirect dependencies."""
     roots: tuple[str, ...]
     doubtful_roots: tuple[str, ...] = ()
-    """If the view of its roots is unknown: every key that they can be."""
+    """If the registry view of its checkpoints is unknown, their roots in both views."""
     has_unlisted_roots: bool = False
 
     @property
     def has_a_place(self) -> bool:
-        """Whether it has an owner, or its group can have one."""
+        """Whether the file gives it an owner, or some node may be able to host its group."""
         return self.owner is not None or not self.targets.nowhere
 
     @property
     def is_exact(self) -> bool:
-        """Whether a proof can name it: its roots are known, and it has a place."""
+        """Whether a query can name it: all its roots are known, and it can have an owner."""
         return self.has_a_place and not (self.doubtful_roots or self.has_unlisted_roots)
 
     def reach(self, *, replicates: bool) -> Reach:
@@ -88,7 +88,7 @@ class Design:
     source: str
     written: Cluster
     cluster: Cluster
-    """The same, with the symbolic links in its keys resolved."""
+    """The cluster of `written`, with the symbolic links in its keys resolved."""
     members: tuple[Member, ...]
     selected: int
 
@@ -124,7 +124,11 @@ class Design:
 
     @cached_property
     def _users(self) -> dict[tuple[str, FoldedPath], list[Member]]:
-        """The resources that may have a root "at" a key, "below" it, or "anywhere"."""
+        """An index of the resources by where they may have a root.
+
+        `("at", path)` lists those with a root at that key, and `("below", path)` those with a root
+        below it. `("anywhere", ())` lists those that may have roots that are not in the file.
+        """
         users = defaultdict(list)
         for member in self.members:
             for path in {*map(folded_path, (*member.roots, *member.doubtful_roots))}:
@@ -181,12 +185,12 @@ class Design:
         return [known for known in self.spellings(name.sort) if fold(known) == fold(name.text)]
 
     def named(self, names: Iterable[Name], sort: str) -> list[str]:
-        """Return what those of some valid names denote that are of one sort."""
+        """Return the nodes, resources or keys that the names of one sort denote."""
         return [*dict.fromkeys(self.meanings(n)[0] for n in sorted(names) if n.sort == sort)]
 
     @property
     def assumptions(self) -> tuple[str, ...]:
-        """The sentences that a verdict about this design repeats."""
+        """The assumptions that are printed with every verdict about this design."""
         chosen = [member.name for member in self.members[: self.selected]]
         names = ", ".join(chosen) if len(chosen) <= MAX_SIZE else abbreviated_list(chosen)
         unknown = abbreviated_list([m.name for m in self.members if not m.hosts.known])
@@ -258,7 +262,7 @@ def _select(source: str, cluster: Cluster, names: Iterable[str]) -> Sequence[Res
 
 
 def _members(cluster: Cluster, resources: Iterable[Resource]) -> Iterator[Member]:
-    """Describe resources, with the first spelling of each key on the path of a root."""
+    """Yield a member for each resource. A key that has several spellings gets the first."""
     nodes = {fold(node): node for node in cluster.nodes}
     groups = {fold(group.name): group for group in cluster.groups}
     targets, hosts = hosts_of_groups(cluster), hosts_of_resources(cluster)

@@ -58,7 +58,7 @@ class DesignRun:
 
     @cached_property
     def _cluster(self) -> Cluster:
-        """The file, with the run's choice for each owner that the file leaves open."""
+        """The design, with the owners and possible owners that it omits taken from the run."""
         design, part, tables = self._design, self._part, self._tables
         rows = zip(part.members, tables["owner"], tables["possible"], strict=True)
         owners, chosen = {}, dict[str, list[str]]()
@@ -128,7 +128,11 @@ class DesignRun:
         )
 
     def _prepare(self, action: str, name: Folded, *rest: Element) -> None:
-        """Take the steps that an action needs of the resources and roots outside the part."""
+        """Take the steps outside the part that must come before an action.
+
+        For example, before a resource starts, its dependencies start. Before it moves, the other
+        members of its group stop and move.
+        """
         design, inside = self._design, self._elements["resource"]
         member = design.by_name[name]
         mates = [
@@ -217,7 +221,10 @@ class DesignRun:
         return Trace(header, trace.lines) if has_passed else None
 
     def _whole_header(self, small: Header) -> Header:
-        """The lines spell each root as the registry has it, so the header has to do the same."""
+        """Return the header of a part's trace, extended to the whole design.
+
+        The lines of the trace give each root as its path in the registry, so the header does too.
+        """
         members, paths = self._design.by_name, self._elements["key"]
         resources = tuple(
             replace(

@@ -42,7 +42,7 @@ _SELECTED: Final = z3.Function("design_selected", unbounded().resource, z3.BoolS
 FIRST_OWNER: Final = z3.Function("design_first_owner", unbounded().resource, unbounded().node)
 
 NUMBER: Final = z3.Function("design_number", unbounded().resource, z3.IntSort())
-"""The position of a resource among the members. One that the file does not list has any other."""
+"""The index of a resource in `Design.members`. It is out of range for an unlisted resource."""
 
 NEAREST_ROOT: Final = z3.Function("design_nearest_root", unbounded().key, z3.IntSort())
 """The position of the deepest root at or above a key, or -1."""
@@ -160,7 +160,7 @@ class ProofFacts(DesignTerms):
     """
 
     def _hosts_of(self, member: Member) -> Hosts:
-        """A resource that the file does not list can keep a group off any node."""
+        """Return a member's hosts. None is certain if its group may have unlisted resources."""
         is_open = self.design.has_unlisted_resources
         return replace(member.hosts, at_least=NO_NODES) if is_open else member.hosts
 
@@ -179,7 +179,7 @@ class ProofFacts(DesignTerms):
         return bisect_left(self.roots, (*parent, f"{name}\0"), key=folded_path) - 1
 
     def classes(self, r: Term, of: Callable[[Member], _Value]) -> Iterator[tuple[Term, _Value]]:
-        """Yield each value that a function has, with the condition that resource `r` has it."""
+        """Group the members by `of`. For each group, yield "`r` is in it" and the value of `of`."""
         numbers = defaultdict(list)
         for number, member in enumerate(self.design.members):
             numbers[of(member)].append(number)
@@ -187,7 +187,7 @@ class ProofFacts(DesignTerms):
 
     @cached_property
     def axioms(self) -> list[Term]:
-        """The tables, and the places of the part's constants in them."""
+        """The tables as formulas, and the number that each constant of the part has in them."""
         (n,) = bound(self.s, "node", "n")
         numbers = {member.name: number for number, member in enumerate(self.design.members)}
         return [
@@ -201,12 +201,16 @@ class ProofFacts(DesignTerms):
 
     @cached_property
     def groups_are_together(self) -> Term:
-        """True of every state of a cluster, but not between the single moves of the system."""
+        """The formula that the members of each group have the same owner.
+
+        It holds in every state of a real cluster. It is not an invariant of the transition system,
+        which moves the members one at a time.
+        """
         s, (r, q) = self.s, bound(self.s, "resource", "r q")
         return ForAll([r, q], Implies(self._are_mates(r, q), s.owner(r) == s.owner(q)))
 
     def has_first_root(self, r: Term) -> Term:
-        """Return that the first root of a resource exists, if it has any."""
+        """Return the formula that some key is the first root of resource `r`, if `r` has roots."""
         k = z3.FreshConst(self.s.sorts.key)
         return And(
             [
@@ -273,7 +277,11 @@ class SearchFacts(DesignTerms):
     """A part of a design as a finite cluster of its own."""
 
     def constraints(self, t: State) -> Constraints:
-        """Return what makes a run of the part likely to be a run of the design."""
+        """Return the constraints that the design puts on a run of the part. `t` is the next state.
+
+        They exclude most runs that the whole design does not allow. `whole_design` rejects the
+        rest.
+        """
         s, mates = self.s, [*self._mates()]
         return Constraints(
             {

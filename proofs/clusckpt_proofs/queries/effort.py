@@ -58,7 +58,7 @@ class Effort:
 
 
 def _work_so_far(solver: z3.Solver) -> int:
-    """The count belongs to the context, so it includes the work of earlier solvers."""
+    """Return Z3's count of work. It is per context, so it includes that of earlier solvers."""
     statistics = solver.statistics()
     has_count = "rlimit count" in statistics.keys()  # noqa: SIM118 - not a dictionary
     return int(statistics.get_key_value("rlimit count")) if has_count else 0

@@ -84,7 +84,10 @@ def quantified_sorts(formula: Term) -> frozenset[str]:
 
 
 def negation_with_witnesses(formula: Term) -> tuple[Term, list[Term]]:
-    """Return the negation of a formula, and a constant for each element that it needs to exist."""
+    """Return the Skolemized negation of a formula, and its Skolem constants.
+
+    For example, "every resource is offline" gives "w is not offline" and the constant w.
+    """
     negation, old = z3.Tactic("nnf")(z3.Not(formula)).as_expr(), _constants(formula)
     # Z3 leaves the constants that it has made itself out of its models.
     made = [term for number, term in _constants(negation).items() if number not in old]

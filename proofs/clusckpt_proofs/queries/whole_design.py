@@ -62,7 +62,11 @@ class WholeDesign:
         excluded: Collection[str],
         data: Mapping[tuple[Folded, FoldedPath], int],
     ) -> None:
-        """The cluster must have every owner. `data` has the keys that do not start empty."""
+        """Start a run without steps.
+
+        Every group of `cluster` must have an owner. `data` has the initial data of some keys, by
+        node and path. The other keys start empty.
+        """
         self._reading, self._data = reading, data
         self._actions = {a.name for a in CHECKPOINTS.actions_under(reading)} - {*excluded}
         resources = {fold(resource.name): resource for resource in cluster.resources}
@@ -88,9 +92,9 @@ class WholeDesign:
             "Status": range(6),
         }
         self._likely: dict[str, Sequence[Element]] = {}
-        self._instances = 0  # of the quantifiers in a query
+        self._instances = 0  # how many instances of the query's quantifiers were evaluated
         self.steps: list[Step] = []
-        self._times = [0]  # those at which no group is halfway through a move
+        self._times = [0]  # the step counts at which no group is halfway through a move
         self._entries: dict[tuple[str, tuple[Element, ...]], list[Element]] = {}
         self._rigid, self._mates = cache(self._rigid_entry), cache(self._members_of_group)
 
@@ -145,7 +149,10 @@ class WholeDesign:
             return False
 
     def _respects_groups(self, step: Step, *, is_split: bool) -> bool:
-        """The actions know no groups and no dependencies, so their rules are stated here."""
+        """Return whether groups and dependencies allow a step. The actions ignore both.
+
+        `is_split` means that a group is halfway through a move, which must then be continued.
+        """
         action, (name, *rest) = step[0], step[1] or (None,)
         if is_split:
             last, (mover, target) = self.steps[-1]
