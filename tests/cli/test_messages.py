@@ -88,9 +88,9 @@ def test_explain_states_facts_and_lists_questions():
 @pytest.mark.parametrize("form", ["text", "markdown", "html"])
 def test_review_marks_resources_whose_group_may_collide(form):
     """SQL Server uses the key that its network name checkpoints."""
-    lines = run("review", str(SQL), "--format", form).stdout.replace("<li>", "\n").splitlines()
+    text = " ".join(run("review", str(SQL), "--format", form).stdout.split())
 
-    assert any("SQL Server (FIN)" in line and "has an undecided pair" in line for line in lines)
+    assert "their group can lose: SQL Server (FIN), " in text
 
 
 _FAILING_ADAPTER = """

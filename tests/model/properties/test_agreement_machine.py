@@ -12,6 +12,7 @@ from tests.support.selection import sampled
 KEYS = ("A", "A\\B", "A\\B\\C", "D")
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "reading", sampled(READINGS.values(), READINGS["windows-observed"]), ids=READINGS
 )

@@ -60,6 +60,8 @@ SLOW = {
     "live-pair",
     "observed, backup",
     "observed, nested roots",
+    "nested roots, saved",
+    "lost copies",
 }
 
 
