@@ -94,6 +94,29 @@ def test_timer_capture_happens_only_after_the_delay() -> None:
     assert (before, stored(system)) == (1, 2)
 
 
+def test_a_stop_completes_with_its_save() -> None:
+    """Unlike a timer capture, the save of a resource that is going offline needs no delay."""
+    stop = OfflineClusterResource("R")
+
+    def slowest(state, event, rules):
+        outcomes = step(state, event, rules)
+        unsaved = frozenset(
+            found
+            for found in outcomes
+            if found.status.name == "ERROR_IO_PENDING" and not found.state.resources["R"].saved
+        )
+        return unsaved if event == stop else outcomes
+
+    rules = rules_with({AmbiguityID.A2: "saved", AmbiguityID.A3: "either"}, WINDOWS_OBSERVED)
+    system = ModelSystem(rules, behaviour=slowest)
+    system.reset(START)
+    system.call(OnlineClusterResource("R"))
+    system.call(RegSetValueEx("N1", KEY, "Mode", 2))
+    system.call(stop)
+
+    assert (states(system)["R"], stored(system)) == ("Offline", 2)
+
+
 def test_equal_sets_and_maps_serialize_identically() -> None:
     """Insertion order does not affect the text."""
     names = [f"name {number}" for number in range(50)]
@@ -167,3 +190,18 @@ def test_roots_of_one_name_in_two_views_are_both_restored() -> None:
 
     assert cluster.state("R") == "Online"
     assert {key: cluster.read_key("N2", key) for key in views} == views
+
+
+def test_a_request_for_one_resource_starts_no_failover() -> None:
+    """In the same state, a crash does start one."""
+    asked = []
+
+    def record(_state, event):
+        asked.append(event)
+
+    (crashed,) = step(two_nodes(), crash := NodeCrash("N1"))
+    settle(crashed, crash, MSCS_PAGE_RULES, record)
+    after_a_crash = len(asked)
+    settle(crashed, OnlineClusterResource("A"), MSCS_PAGE_RULES, record)
+
+    assert len(asked) == after_a_crash > 0

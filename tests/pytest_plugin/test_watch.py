@@ -8,7 +8,7 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, UndecidedWarning
-from tests.support.plain_cluster import PlainCluster
+from tests.support.plain_cluster import OPTIONAL, PlainCluster, cluster_class
 
 KEY, PATH = "Software\\Acme", ("software", "acme")
 
@@ -188,3 +188,16 @@ def test_an_operation_on_a_thread_of_the_object_is_not_a_pass(oracle):
 
     with pytest.warns(UndecidedWarning, match=r"a thread of the object called move"):
         oracle.warn()
+
+
+def test_every_key_that_was_written_is_read_again(oracle):
+    """Without `list_subkeys`, only the calls show which subkeys must exist."""
+    system = oracle.watch(
+        cluster_class("capture without subkeys", set(OPTIONAL) - {"list_subkeys"})
+    )
+    system.online("SQL")
+    system.set_value("N1", KEY, "Port", 2)
+    system.set_value("N1", f"{KEY}\\Sub", "Port", 3)
+
+    with pytest.raises(RuleBroken, match="Sub"):
+        system.move("G", "N2")

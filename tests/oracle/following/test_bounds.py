@@ -201,3 +201,14 @@ def test_only_the_progress_record_changes_as_a_follower_reads():
     assert {name for name, value in vars(follower).items() if before.get(name) is not value} <= {
         "_now"
     }
+
+
+def test_without_views_an_unwritten_value_in_the_last_line_is_still_rejected():
+    run = GroupRun(Random(2), RULES, 2, "all")
+    run.start()
+    run.move(run.names)
+    *earlier, last = lines = run.with_last_value("R1", 999)
+    follower = FactoredFollower(run.header, RULES)
+    follower.follow_all(earlier)
+
+    assert follower._impossible_observation(lines).line == last.number  # noqa: SLF001 - else it takes 16 resources
