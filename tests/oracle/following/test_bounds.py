@@ -210,5 +210,6 @@ def test_without_views_an_unwritten_value_in_the_last_line_is_still_rejected():
     *earlier, last = lines = run.with_last_value("R1", 999)
     follower = FactoredFollower(run.header, RULES)
     follower.follow_all(earlier)
+    rejection = follower._impossible_observation(lines)  # noqa: SLF001 - a trace needs a large group
 
-    assert follower._impossible_observation(lines).line == last.number  # noqa: SLF001 - else it takes 16 resources
+    assert (rejection.line, rejection.has_unlisted) == (last.number, True)
