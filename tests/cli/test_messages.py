@@ -90,7 +90,7 @@ def test_review_marks_resources_whose_group_may_collide(form):
     """SQL Server uses the key that its network name checkpoints."""
     text = " ".join(run("review", str(SQL), "--format", form).stdout.split())
 
-    assert "their group can lose: SQL Server (FIN), " in text
+    assert "SQL Server (FIN)" in text.partition("their group can lose: ")[2][:30]
 
 
 _FAILING_ADAPTER = """

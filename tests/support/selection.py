@@ -36,6 +36,7 @@ MAIN: Final = (
     "tests/oracle/test_api.py",
     "tests/oracle/blame",
     "tests/oracle/decision/test_judgement.py",
+    "tests/oracle/decision/test_passes.py",
     "tests/oracle/preparation",
     "tests/oracle/test_replay.py",
     "tests/pytest_plugin",

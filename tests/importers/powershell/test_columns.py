@@ -166,4 +166,4 @@ def test_markdown_row_is_split_at_pipes() -> None:
 
     assert columns.cells(r"| A | `SOFTWARE\X` |") == {"resource": "A", "name": r"SOFTWARE\X"}
     assert columns.cells(r"A|SOFTWARE\a\|b") == {"resource": "A", "name": "SOFTWARE\\a|b"}
-    assert refusal("| A |", columns) == "the row has 1 cells but the header has 2"
+    assert refusal("| A |", columns) == "the row has 1 cell but the header has 2"
