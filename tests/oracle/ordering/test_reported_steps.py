@@ -1,0 +1,57 @@
+"""The steps of a report show each call as the log has it, and each read where it can be true."""
+
+from clusckpt.oracle import VerdictKind
+from clusckpt.oracle.blame import report_of
+from clusckpt.oracle.decision.passes import full_report
+from clusckpt.oracle.following.factory import follower_for
+from clusckpt.oracle.ordering.search import OrderSearch
+from clusckpt.oracle.preparation import prepare
+from clusckpt.oracle.preparation.history import History
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
+from clusckpt_spec.formats import events
+from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+
+ONLINE = {"call": "OnlineClusterResource", "resource": "A", "returned": 0}
+WRITE = {"call": "RegSetValueEx", "node": "N1", "key": KEY, "name": "X", "value": 5, "returned": 0}
+
+
+def seen(value):
+    return {"observed": {"registry": {"N1": {KEY: {"X": value}}}}}
+
+
+def accepted_steps(*lines):
+    trace = tiny_log(*lines)
+    report = full_report(prepare(trace.header, trace.lines, WINDOWS_OBSERVED_RULES))
+    assert report.kind is VerdictKind.CONFORMS
+    return report.run
+
+
+def test_calls_that_overlap_nothing_are_one_step_each_with_their_status_and_observation():
+    steps = accepted_steps("1 online A 0", WRITE | {"at": 2, "done": 3} | seen(5))
+
+    assert [(step.number, step.returned) for step in steps] == [(2, 0), (3, 0)]
+    assert steps[-1].observed
+
+
+def test_an_observation_comes_after_the_overlapping_write_that_it_saw():
+    steps = accepted_steps("1 online A 0", WRITE | {"at": 2, "done": 6} | seen(6), "4 set N1 6")
+
+    assert [(step.number, bool(step.observed)) for step in steps[1:]] == [
+        (3, False),
+        (4, False),
+        (3, True),
+    ]
+
+
+def test_a_write_without_an_outcome_that_a_read_contradicts_is_left_out():
+    """This is the model's own search. It could also put the write last, where nothing shows it."""
+    trace = tiny_log(ONLINE, WRITE | {"returned": "unknown"}, {"call": "Observe"} | seen(1))
+    history = History(trace.header, trace.lines)
+    follower = follower_for(trace.header, WINDOWS_OBSERVED_RULES)
+    follower.expect_steps(history.steps, is_ordered=False)
+    search = OrderSearch(history.ways, follower)
+
+    report = report_of(search.result().result().of_run(search.order))
+
+    assert report.kind is VerdictKind.CONFORMS
+    assert not any(isinstance(step.event, events.RegSetValueEx) for step in report.run)
