@@ -3,8 +3,10 @@
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Sequence
 from contextlib import suppress
-from functools import cache
+from functools import cache, partial
+from itertools import accumulate
 from math import inf
+from operator import attrgetter
 from typing import Final
 
 from clusckpt_model.containers import container_id
@@ -159,6 +161,11 @@ class Log:
         self._index: dict[Hashable, list[Moment]] = defaultdict(list)
         for moment in self.other_lines:
             self._learn(moment)
+        self._earliest = {
+            key: [*accumulate(reversed(lines), partial(min, key=attrgetter("early")))][::-1]
+            for key, lines in self._index.items()
+        }
+        """For each line in `_index`, the one that begins first among it and those after it."""
         for name in sorted(start.resources):
             self._add_providers(self.resources[name], name)
         for resource in self.resources.values():
@@ -242,7 +249,10 @@ class Log:
         """Return whether a line of one kind may have happened at most `seconds` before a moment."""
         lines = self._index.get((kind, subject), ())
         index = first_not_before(lines, moment)
-        nearest = (m for m in lines[max(index - 1, 0) : index + 1] if not precedes(moment, m))
+        # The lines are sorted by their ends, so a long call that overlaps may come much later.
+        longest = self._earliest.get((kind, subject), [])[index : index + 1]
+        candidates = (*lines[max(index - 1, 0) : index + 1], *longest)
+        nearest = (other for other in candidates if not precedes(moment, other))
         return any(self.is_near(other, moment, seconds) for other in nearest)
 
     def is_near(self, one: Moment, other: Moment | None, seconds: float = PENDING_SECONDS) -> bool:
