@@ -127,6 +127,29 @@ def test_cut_owners_do_not_matter_once_they_are_printed_in_full():
     )
 
 
+@pytest.mark.parametrize("name", ["Mail", "Mail and Fax Service of Litware"])
+def test_a_blank_type_below_another_container_is_a_row_of_its_own(name):
+    """Microsoft's own example has a container without a Type."""
+    rows = [(name, PROVIDER, "1", "Seal"), ("Fax", PROVIDER, "", "b5a571f2")]
+
+    assert status(shown("Get-ClusterCheckpoint", HEADER, rows, 4096)) == 0
+
+
+def test_a_key_in_another_hive_branch_is_a_row_of_its_own():
+    rows = [("Fax", KEY), ("Mail", r"Cluster\Mail")]
+
+    assert status(shown("Get-ClusterCheckpoint", HEADER[:2], rows, 4096)) == 0
+
+
+@pytest.mark.parametrize(("listed", "expected"), [("B", 3), ("BC", 0)])
+def test_two_cut_rows_need_two_checkpoints_in_the_full_listing(listed, expected):
+    def listing(ends, width):
+        rows = [("Fax", rf"{KEY}\A"), *(("Mail", rf"{KEY}\{end}") for end in ends)]
+        return shown("Get-ClusterCheckpoint", HEADER[:2], rows, width)
+
+    assert status(listing(listed, 4096), listing(listed, 4096), listing("BC", 30)) == expected
+
+
 def test_a_cut_resource_type_does_not_matter():
     row = "Mail Service", "Role of Mail Service", "Distributed Transaction Coordinator"
     output = shown("Get-ClusterResource", ("Name", "OwnerGroup", "ResourceType"), [row], 50)

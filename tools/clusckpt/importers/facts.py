@@ -34,6 +34,7 @@ class Unread:
     whether checkpoints collide. If the part may list checkpoints, `kinds` holds their possible
     kinds and `resource` their resource (empty if unknown). A complete list that the cluster
     gave elsewhere then makes up for it, if it has a checkpoint that fits the `cells` of the row.
+    The second row of an output with the same cells has `occurrence` 2, and needs two checkpoints.
     `effect` is what a command can change, or what a row would have shown.
     """
 
@@ -46,6 +47,7 @@ class Unread:
     effect: Effect = field(default=Effect.CHECKPOINTS, compare=False)
     next_step: str = field(default="", compare=False)
     cells: tuple[str, ...] = field(default=(), compare=False)
+    occurrence: int = field(default=1, compare=False)
 
 
 @dataclass(frozen=True, slots=True)

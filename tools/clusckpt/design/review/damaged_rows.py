@@ -49,10 +49,14 @@ class ClusterOutput:
         own = self._by_name.get(fold(row.resource), []) if row.resource else []
         whole: Kinds = self._whole.union(*(resource.whole for resource in own))
         candidates = own if row.resource else [r for rs in self._by_name.values() for r in rs]
-        return row.kinds <= whole and (
-            not row.cells
-            or any(could_show(row.cells, r.name, c) for r in candidates for c in _checkpoints(r))
-        )
+        # Several files may list the same checkpoint, in any letter case.
+        fitting = {
+            (fold(resource.name), fold(str(checkpoint)))
+            for resource in candidates
+            for checkpoint in _checkpoints(resource)
+            if could_show(row.cells, resource.name, checkpoint)
+        }
+        return row.kinds <= whole and (not row.cells or len(fitting) >= row.occurrence)
 
 
 def _checkpoints(resource: ResourceFacts) -> tuple[Checkpoint, ...]:

@@ -266,14 +266,15 @@ class _FactsBuilder:
             if kind != "checkpoint":
                 shown.mark_lost(name, kinds)
                 self._inventory.report(obj, str(unclear), name, is_placement=True)
-            elif not self._repeats_addition(cells_of(obj)):
+            elif not self._repeats_addition(cells := cells_of(obj)):
+                shown.damaged[cells] += 1
                 shown.mark_lost(name, kinds)
                 self._inventory.checkpoints.mark_lost(name, kinds)
                 # The key of a wrapped row is in the file, and may contradict other lists.
                 kinds = NO_KINDS if _is_wrapped(obj) else kinds
-                self._inventory.report(
-                    obj, str(unclear), name, kinds, decides=True, cells=cells_of(obj)
-                )
+                text, occurrence = obj.display_text(), shown.damaged[cells]
+                row = Unread(obj.line, text, str(unclear), resource=name, kinds=kinds)
+                self._inventory.unread.append(replace(row, cells=cells, occurrence=occurrence))
 
     def _repeats_addition(self, cells: tuple[str, ...]) -> bool:
         """Return whether a damaged row is the echo of a command that names its checkpoint."""

@@ -161,7 +161,6 @@ class Inventory:
         *,
         decides: bool = False,
         is_placement: bool = False,
-        cells: tuple[str, ...] = (),
     ) -> None:
         """Report an unreadable object. It blocks a clean verdict if it may hold checkpoints.
 
@@ -171,9 +170,7 @@ class Inventory:
         decides |= bool(kinds) or lists
         effect = Effect.PLACEMENT if is_placement and not decides else Effect.CHECKPOINTS
         text = obj.display_text()
-        self.unread.append(
-            Unread(obj.line, text, reason, decides, resource, kinds, effect, "", cells)
-        )
+        self.unread.append(Unread(obj.line, text, reason, decides, resource, kinds, effect))
 
 
 def _latest(entries: list[_Entry], *fields: str) -> list[_Entry]:

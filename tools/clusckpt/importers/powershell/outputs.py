@@ -11,6 +11,7 @@ ClusterObject, or by the command.
 
 import re
 from bisect import bisect
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final
@@ -65,11 +66,13 @@ class ShownObjects:
 
     For checkpoints, these are the names of their resources. `lost` holds, by name, the checkpoint
     kinds that unreadable objects could have; its key is None if the name is unknown.
+    `damaged` counts the unreadable checkpoint rows by their cells.
     """
 
     line: int | None
     names: dict[Folded, str] = field(default_factory=dict)
     lost: dict[Folded | None, Kinds] = field(default_factory=dict)
+    damaged: Counter[tuple[str, ...]] = field(default_factory=Counter)
 
     def mark_lost(self, name: str, kinds: Kinds = ALL_KINDS) -> None:
         """Record an unreadable object. `name` is empty if it is unknown."""

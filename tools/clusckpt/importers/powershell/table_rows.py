@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterable
+from itertools import pairwise
 
 from clusckpt.importers.powershell.checkpoints import is_checkpoint
 from clusckpt.importers.powershell.columns import (
@@ -45,7 +46,9 @@ class RowParser:
                     _mark_previous_unclear(rows, columns, number)
                 rows.append(columns.unclear_row(number, line, str(unclear)))
             return
-        missing = empty_required_column(cells) or _missing_start(rows, number, cells)
+        missing = empty_required_column(cells)
+        if rows and rows[-1].line == number - 1 and _may_be_wrapped(rows[-1], columns, cells):
+            missing = missing or _missing_start(rows[-1], cells)
         if _is_comment(line):
             if missing is None:
                 rows.append(columns.unclear_row(number, line, "the line may be a comment or a row"))
@@ -92,11 +95,22 @@ def row_with_resource(line: str) -> dict[str, object] | None:
     return row if row and "resource" in row else None
 
 
-def _missing_start(rows: list[CmdletObject], number: int, cells: dict[str, str]) -> str | None:
-    """Return what a checkpoint row lacks if all its cells may be wrapped from the line above."""
-    if (*cells,) not in CHECKPOINT_COLUMNS or not rows or rows[-1].line != number - 1:
-        return None
-    above, name = rows[-1].properties, cell_value(cells["name"])
+def _may_be_wrapped(previous: CmdletObject, columns: Columns, cells: dict[str, str]) -> bool:
+    """Return whether the Resource of a checkpoint row may be the rest of the one above it.
+
+    PowerShell narrows the first column only if all columns share the width equally. It wraps a
+    cell only if the next word does not fit.
+    """
+    widths = {end - start - 1 for start, end in pairwise(columns.starts)}
+    if columns.names not in CHECKPOINT_COLUMNS or len(widths) != 1:
+        return False
+    word = cells["resource"].partition(" ")[0]
+    return len(f"{previous.properties.get('resource')} {word}") > widths.pop()
+
+
+def _missing_start(previous: CmdletObject, cells: dict[str, str]) -> str | None:
+    """Return what a checkpoint row lacks if it is only the rest of the row above it."""
+    above, name = previous.properties, cell_value(cells["name"])
     has_type = str(above.get("type")).isdecimal()
     if cells.get("key") or cells.get("type"):
         return "Type" if has_type and not cells["type"] else None
