@@ -150,6 +150,13 @@ def test_two_cut_rows_need_two_checkpoints_in_the_full_listing(listed, expected)
     assert status(listing(listed, 4096), listing(listed, 4096), listing("BC", 30)) == expected
 
 
+@pytest.mark.parametrize("width", range(49, 58))
+def test_an_addition_counts_if_its_output_has_lost_columns(width):
+    output = table(HEADER, [("Mail", PROVIDER, "1", "Seal")], width)
+
+    assert status(DESIGN, COMMAND + output) == 1
+
+
 def test_a_cut_resource_type_does_not_matter():
     row = "Mail Service", "Role of Mail Service", "Distributed Transaction Coordinator"
     output = shown("Get-ClusterResource", ("Name", "OwnerGroup", "ResourceType"), [row], 50)

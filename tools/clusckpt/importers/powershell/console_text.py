@@ -198,7 +198,7 @@ class _ConsoleParser:
         elif self._columns is not None and not self._after_gap:
             self._read_row(self._columns, number, line)
         elif _CUT_HEADER.match(f"{line}\n{below}"):
-            self._report(number, line, f"columns are missing; print it with {PRINT_IN_FULL}")
+            self._read_cut_header(number, line)
         else:
             self._read_after_gap(number, line)
 
@@ -226,6 +226,13 @@ class _ConsoleParser:
         above, text = self._prose
         if number - above <= _TITLE_LINES and is_title(text):
             self.skipped.discard(above)
+
+    def _read_cut_header(self, number: int, line: str) -> None:
+        """Report a table that lost columns. Below an addition, it still shows that this ran."""
+        output = self.outputs[-1]
+        output.failed |= not any(c.edit and c.edit.adds for c in output.commands or ())
+        reason = f"columns are missing; print it with {PRINT_IN_FULL}"
+        self.unread.append(Unread(number, line, reason))
 
     def _read_underline(self, number: int, line: str) -> bool:
         """Consume a dashed line whose header is missing, or up to two lines above it."""
