@@ -87,9 +87,28 @@ MODULES = (
     "tests.rule_links",
     "tests.screenshot",
     "tests.slips",
+    "tests.support.benchmarks.detection",
+    "tests.support.benchmarks.fleet",
+    "tests.support.benchmarks.generators",
+    "tests.support.benchmarks.histories",
+    "tests.support.benchmarks.oracle",
+    "tests.support.benchmarks.review",
+    "tests.support.campaign",
+    "tests.support.hives",
+    "tests.support.hives.against_hivex",
+    "tests.support.installations",
+    "tests.support.mutants",
+    "tests.support.oracle.factored.campaign",
+    "tests.support.oracle.histories.agreement",
     "tests.support.oracle.histories.model_logs",
+    "tests.support.oracle.simulated_campaign",
+    "tests.support.powershell",
+    "tests.support.proofs.design_questions",
     "tests.support.proofs.large_designs",
     "tests.support.route_matrix",
+    "tests.support.rule_links",
+    "tests.support.screenshot",
+    "tests.support.verdict_mutants",
 )
 """What released documents run with `python -m`. Many write files, or take long."""
 
@@ -125,6 +144,12 @@ DOCUMENTS = {
     "0.8.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "0.8.0/review-owners.json": "clusckpt_spec.formats.review:ReviewDocument",
     "0.8.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.9.0/check-two-lines.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.9.0/check-warnings.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.9.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.9.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.9.0/review-providers.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.9.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -151,6 +176,8 @@ DATA += sorted(f"0.6.0/{path.name}" for path in RELEASED.glob("0.6.0/trace*.json
 DATA += sorted(f"0.7.0/{path.name}" for path in RELEASED.glob("0.7.0/trace*.jsonl"))
 DATA += [name for name in DOCUMENTS if name.startswith("0.8.0/")]
 DATA += sorted(f"0.8.0/{path.name}" for path in RELEASED.glob("0.8.0/trace*.jsonl"))
+DATA += [name for name in DOCUMENTS if name.startswith("0.9.0/")]
+DATA += sorted(f"0.9.0/{path.name}" for path in RELEASED.glob("0.9.0/trace*.jsonl"))
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
 ROOT = "Software\\Acme"

@@ -253,7 +253,7 @@ def test_query_functions():
 
 
 @in_folder
-@pytest.mark.parametrize("version", ["0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"])
+@pytest.mark.parametrize("version", [f"0.{minor}.0" for minor in range(3, 10)])
 def test_database_program_runs_first(version):
     """A run starts with the program that a release saved with `--database`."""
     (saved,) = documents(RELEASED / version / "database" / "CKPT-CAPTURE-ONLINE.json")

@@ -1,0 +1,10 @@
+format: clusckpt-cluster/1
+nodes: [N1, N2]
+groups: [{name: G1, owner: N1}, {name: G2, owner: N2}, {name: G3, owner: N1}, {name: G4}]
+resources:
+  - {name: Payroll, group: G1, possible_owners: [N1, N2], registry_checkpoints: [{key: Software\Acme}]}
+  - {name: Billing, group: G2, possible_owners: [N1, N2], registry_checkpoints: [{key: Software\Acme\Billing}]}
+  - {name: Reports, group: G3, possible_owners: [N1], registry_checkpoints: [{key: Software\Acme\Reports}]}
+  - {name: Web, group: G2, possible_owners: [N1, N2], registry_checkpoints: [{key: Software\Web}]}
+  - {name: Intranet, group: G4, registry_checkpoints: [{key: Software\Web}]}
+  - {name: Mail, group: G1, possible_owners: [N1, N2], registry_checkpoints: [{key: Software\Mail}]}
