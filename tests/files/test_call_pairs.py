@@ -3,6 +3,7 @@
 import gzip
 import io
 import json
+from itertools import permutations
 from pathlib import Path
 
 import jsonschema
@@ -135,6 +136,76 @@ def test_nodes_and_processes_can_use_the_same_id_at_once():
 
 def test_the_files_of_a_rotated_log_can_be_in_any_order():
     assert calls(end(1, 2, 7), begin(1, 1, 7)) == [(7, 1, 2, 0)]
+
+
+@EVERY_ROUTE
+def test_repeated_lines_are_read_once(route):
+    log = begin(1, 2, 7) + end(1, 4, 7) + begin(2, 5, 8)
+
+    assert route(HEADER + log * 3).lines == route(HEADER + log).lines
+
+
+@pytest.mark.parametrize("done", [2, 3], ids=["same tick", "later"])
+def test_repeats_can_come_in_any_order_and_file(done):
+    first, last = begin("a", 2, 7), end("a", done, 7)
+    for rest in ([first], [last], [first, last], [first, last, last]):
+        for logs in {*permutations([first + last, *rest])}:
+            trace = read(HEADER, *logs)
+            (line,), (warning,) = trace.lines, trace.warnings
+
+            assert (line.at, line.done, line.returned) == (2, done, 0)
+            assert warning.kind == "duplicate"
+            assert_facts(warning.text, str(len(rest)))
+
+
+def ticks(*entries):
+    """Return a log of calls, each an ID, the two times and a value."""
+    return "".join(begin(i, at, value) + end(i, done, value) for i, at, done, value in entries)
+
+
+@pytest.mark.parametrize(
+    "entries",
+    [
+        [(1, 2, 2, 7), (1, 2, 3, 7)],
+        [(1, 1, 2, 7), (1, 2, 2, 7)],
+        [(1, 2, 2, 7), (1, 2, 2, 8), (1, 2, 2, 7)],
+        [(1, 1, 1, 6), (1, 2, 2, 7), (2, 2, 2, 8), (1, 2, 2, 7)],
+    ],
+    ids=["new end", "new begin", "one ID", "an ID for each thread"],
+)
+def test_real_calls_that_reuse_an_id_within_a_tick_all_count(entries):
+    assert calls(ticks(*entries)) == [(value, at, done, 0) for _, at, done, value in entries]
+    assert not read(HEADER, ticks(*entries)).warnings
+
+
+def test_a_second_call_within_a_tick_can_have_another_status():
+    assert calls(ticks((1, 2, 2, 7)), begin(1, 2, 7) + end(1, 2, 7, 5)) == [
+        (7, 2, 2, 0),
+        (7, 2, 2, 5),
+    ]
+
+
+def test_a_repeat_within_a_tick_does_not_undo_a_later_write():
+    """The earlier process used the same IDs, but this one does not reuse them."""
+    earlier, first = ticks((1, 0, 0, 6)) + lifetime("Started", 1), ticks((1, 2, 2, 7))
+    lines = read(HEADER, earlier + first + ticks((2, 2, 2, 8)) + first).lines
+
+    assert [line.event.value for line in lines[2:]] == [7, 8]
+
+
+def test_a_repeated_end_does_not_end_the_next_call_with_its_id():
+    assert calls(ticks((1, 1, 2, 7), (1, 2, 3, 7)) * 2) == [(7, 1, 2, 0), (7, 2, 3, 0)]
+
+
+def test_a_repeated_begin_does_not_hide_a_lost_write():
+    log = RUNNING + begin(1, 2, 2) + ticks((2, 3, 4, 3)) + lifetime("Stopped", 5)
+
+    assert [verdict(log, started(9, "N2", value)) for value in (2, 3)] == ["violates", "conforms"]
+
+
+def test_an_end_that_differs_is_not_a_repeat():
+    with pytest.raises(UnusableInput, match="matches no call in progress"):
+        read(HEADER, ticks((1, 1, 2, 7)) + end(1, 2, 7, returned=5))
 
 
 def test_a_call_that_timed_out_has_no_end_unless_it_observes():

@@ -47,6 +47,7 @@ from clusckpt_spec.formats.trace import (
     Observation,
     Pairing,
 )
+from clusckpt_spec.formats.values import MIN_SIGNED_DWORD
 from clusckpt_spec.formats.vectors import VECTORS_FORMAT, VectorFile, VectorManifest
 from clusckpt_spec.readings import READINGS
 
@@ -80,10 +81,11 @@ def trace_schema() -> Schema:
     _, definitions = _components((Header, Observation, Moment, Pairing, *lines))
     beside = _beside_event() | definitions.pop("Moment")["properties"]
     pairing = definitions.pop("Pairing")["properties"]
-    _allow_string_lists(definitions)
+    _allow_value_notations(definitions)
     for event in lines:
         is_call = not issubclass(event, TraceOnly | RunEvent)
-        definitions[event.__name__]["properties"] |= beside | (pairing if is_call else {})
+        node = {"node": {"type": ["string", "null"]}} if issubclass(event, TraceOnly) else {}
+        definitions[event.__name__]["properties"] |= beside | (pairing if is_call else node)
     definitions["Returned"] = _returned()
     definitions["Line"] = {
         "title": "Line",
@@ -295,13 +297,16 @@ def _named_only(properties: Schema) -> Schema:
     return {"type": "object", "properties": properties, "additionalProperties": False}
 
 
-def _allow_string_lists(schema: object) -> None:
-    """Add a list of strings, which is read as a REG_MULTI_SZ, wherever a registry value can be."""
+def _allow_value_notations(schema: object) -> None:
+    """Allow a signed DWORD, and a list of strings for a REG_MULTI_SZ, wherever a value can be."""
     if isinstance(schema, list) and {"$ref": "#/$defs/RawValue"} in schema:
-        schema.append({"type": "array", "items": {"type": "string"}})
+        schema += (
+            {"type": "integer", "minimum": MIN_SIGNED_DWORD, "maximum": -1},
+            {"type": "array", "items": {"type": "string"}},
+        )
     elif isinstance(schema, list | dict):
         for part in schema.values() if isinstance(schema, dict) else schema:
-            _allow_string_lists(part)
+            _allow_value_notations(part)
 
 
 def _beside_event() -> Schema:

@@ -44,6 +44,9 @@ ByteCount = Annotated[int, msgspec.Meta(ge=0, le=0xFFFFFFFF)]
 Dword = Annotated[int, msgspec.Meta(ge=0, le=0xFFFFFFFF)]
 """The data of a REG_DWORD."""
 
+MIN_SIGNED_DWORD = -(2**31)
+"""In a trace, a DWORD can also be signed. It is converted when the line is read."""
+
 WrittenValue = str | Dword | RawValue
 """A string for REG_SZ, an integer for REG_DWORD, or a raw value for any other type."""
 

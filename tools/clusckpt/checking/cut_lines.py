@@ -40,8 +40,8 @@ _Write = events.RegistryWrite | events.CryptGenKey
 _Fields = dict[str, Any]
 
 _PARAMETERS: Final = {"node", "key", "name", "value", "view", "container", "keys", "resource"}
-_ONE_SPELLING: Final = re.compile(r'(?!"H|"SYSTEM)"?(?:[A-Z0-9_ .-]|\\\\)*\\?')
-"""Matches the start of a value without an escape, a hive prefix or an alias of a control set."""
+_ONE_SPELLING: Final = re.compile(r'(?!"H|"SYSTEM|-)"?(?:[A-Z0-9_ .-]|\\\\)*\\?')
+"""Matches the start of a value without an escape, a sign, a hive prefix or a ControlSet alias."""
 
 
 class _MayExplain(Exception):

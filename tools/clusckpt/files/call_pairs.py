@@ -3,14 +3,15 @@
 Nothing outside this package sees a `HalfLine`: a joined call is an ordinary `TraceLine`.
 """
 
-from collections.abc import Callable, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from clusckpt.files.conversion import to_struct
 from clusckpt.files.cut_json import CutObject
 from clusckpt.files.locations import Fault, FileLine
 from clusckpt.files.messages import escaped, format_value
-from clusckpt_spec.formats.events import RunEvent, TraceOnly
+from clusckpt_spec.formats.events import RunEvent, Started, TraceOnly
 from clusckpt_spec.formats.trace import UNKNOWN, Pairing, TraceLine
 
 PAIRING_FIELDS: Final = Pairing.__struct_fields__
@@ -25,6 +26,13 @@ class HalfLine(TraceLine, frozen=True):
 
     field: str = ""
     id: int | str = ""
+
+
+_Half = tuple[int, HalfLine, bool]
+"""The index of a line, the line, and whether it may be new even if it equals an earlier one.
+
+It may if its process reuses the ID, and a different event came in between.
+"""
 
 
 def pop_pairing(fields: dict[str, object]) -> dict[str, object]:
@@ -65,10 +73,11 @@ def cut_half(left: CutObject) -> str:
 
 def joined_calls(
     lines: Sequence[TraceLine], source_of: Callable[[int], FileLine]
-) -> list[TraceLine | None]:
-    """Return the lines with each call in the place of its last line, and None in that of its first.
+) -> tuple[list[TraceLine | None], list[int]]:
+    """Return the lines with each call in the place of its last line, and the numbers of repeats.
 
-    That is where a log with one line for each call has it, so equal times are ordered alike.
+    That is where a log with one line for each call has it, so equal times are ordered alike. None
+    is in the place of its first line, and of each line that a log shipper has repeated.
 
     Args:
         lines: All lines of a trace.
@@ -78,13 +87,15 @@ def joined_calls(
         UnusableInput: A second line has no first line.
     """
     joined: list[TraceLine | None] = [*lines]
-    halves = [(index, line) for index, line in enumerate(lines) if isinstance(line, HalfLine)]
+    halves = [*_halves(lines)]
+    repeats = _repeats(halves)
     running: dict[object, tuple[int, HalfLine]] = {}
-    # By time, because the files of a rotated log can be given in any order.
-    for index, line in sorted(halves, key=lambda half: half[1].at or 0):
+    for index, line, _ in halves:
         # The event names the node, so each node can count from 1.
         call = line.id, line.clock, line.event
-        if line.field == "begin":
+        if index in repeats:
+            joined[index] = None
+        elif line.field == "begin":
             # If a restarted process uses the ID again, the earlier call stays unknown.
             running[call] = index, line
             joined[index] = TraceLine(
@@ -96,7 +107,56 @@ def joined_calls(
         else:
             similar = [first for _, first in running.values() if first.id == line.id]
             raise source_of(line.number).refusal((), _no_beginning(line, similar, source_of))
-    return joined
+    return joined, sorted(lines[index].number for index in repeats)
+
+
+def _halves(lines: Sequence[TraceLine]) -> Iterator[_Half]:
+    """Yield the halves by time, because the files of a rotated log can be given in any order."""
+    starts, uses, previous = Counter[object](), defaultdict[object, set[object]](set), None
+    for index, line in sorted(enumerate(lines), key=lambda entry: entry[1].at or 0):
+        node = getattr(line.event, "node", None)
+        # A restarted process can count from 1 again without ever reusing an ID of its own.
+        starts[node] += isinstance(line.event, Started)
+        if isinstance(line, HalfLine):
+            calls = uses[node, starts[node], line.clock, line.id]
+            if line.field == "begin":
+                calls.add((line.event, line.at))
+            yield index, line, len(calls) > 1 and line.event != previous
+        previous = line.event
+
+
+def _repeats(halves: Sequence[_Half]) -> set[int]:
+    """Return the indexes of the lines that equal an earlier one and belong to no call of their own.
+
+    On a coarse clock, a real call that reuses an ID can have such lines too. So an `end` counts if
+    its call is in progress. A `begin` counts if it may be new, or if a new `end` needs it.
+    """
+    repeats, seen, running = set[int](), set[object](), set[object]()
+    # For each call, the last decision that a new `end` would show to be wrong.
+    doubtful: dict[object, int] = {}
+    unmatched: dict[object, int] = {}
+    for index, line, may_be_new in halves:
+        call, is_end = (line.id, line.clock, line.event), line.field == "end"
+        content = call, is_end, line.at, line.returned, repr(line.observed)
+        is_expected = is_end == (call in running)
+        if content not in seen:
+            doubt = doubtful.pop(call, None)
+            if is_end and not is_expected:
+                repeats ^= {index if doubt is None else doubt}
+                if doubt is None:
+                    # A file with the repeat can be given before the one with the whole call.
+                    unmatched.setdefault(content, index)
+                    continue
+            seen.add(content)
+        elif is_expected and (is_end or may_be_new):
+            doubtful[call] = index
+        else:
+            repeats.add(index)
+            if is_expected:
+                doubtful.setdefault(call, index)
+            continue
+        (running.discard if is_end else running.add)(call)
+    return repeats - {index for content, index in unmatched.items() if content not in seen}
 
 
 def _whole_call(first: HalfLine, last: HalfLine) -> TraceLine:

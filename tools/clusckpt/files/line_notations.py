@@ -10,7 +10,7 @@ from clusckpt.files.locations import Fault, FileLine, Location
 from clusckpt.files.messages import invalid
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.formats.trace import Moment, Observation
-from clusckpt_spec.formats.values import RegistryType
+from clusckpt_spec.formats.values import MIN_SIGNED_DWORD, RegistryType
 
 _DATE_AND_TIME: Final = re.compile(r"[0-9]{4}[-0-9W]+[Tt ][0-9]{2}")
 
@@ -109,13 +109,15 @@ HEADER_VALUES: Final = (("registry", _ANY, _ANY, _ANY),)
 _Path = tuple[str | None, ...]
 
 
-def with_raw_lists(content: Any, paths: tuple[_Path, ...], source: FileLine) -> Any:  # noqa: ANN401
-    r"""Return parsed JSON in which each list at the path of a registry value is a REG_MULTI_SZ.
+def with_plain_values(content: Any, paths: tuple[_Path, ...], source: FileLine) -> Any:  # noqa: ANN401
+    r"""Return parsed JSON with the registry values at some paths in their plain notation.
+
+    A list becomes a REG_MULTI_SZ. A negative number, as .NET reads a large DWORD, becomes unsigned.
 
     Raises:
         UnusableInput: An item of such a list is not a string, or contains the separator.
 
-    >>> with_raw_lists({"value": ["a", "b"]}, LINE_VALUES, FileLine("a"))
+    >>> with_plain_values({"value": ["a", "b"]}, LINE_VALUES, FileLine("a"))
     {'value': {'type': 'REG_MULTI_SZ', 'hex': '61000000620000000000'}}
     """
     for path in paths:
@@ -133,6 +135,8 @@ def _converted(content: object, path: _Path, location: Location, source: FileLin
         text = "".join(f"{item}\0" for item in content) + "\0"
         data = text.encode("utf-16-le", "surrogatepass")
         return {"type": RegistryType.REG_MULTI_SZ.name, "hex": data.hex()}
+    if not path and isinstance(content, int) and MIN_SIGNED_DWORD <= content < 0:
+        return content + 2**32
     if not path or not isinstance(content, dict):
         return content
     converted = dict(content)

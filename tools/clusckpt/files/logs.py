@@ -224,7 +224,14 @@ class _Reader:
 
     def join_calls(self) -> None:
         """Join the calls that have two lines. If one of these is cut, it needs no completion."""
-        joined, cuts, self.cuts = joined_calls(self.lines, self._source_of), self.cuts, []
+        joined, repeats = joined_calls(self.lines, self._source_of)
+        cuts, self.cuts = self.cuts, []
+        if repeats:
+            text = (
+                f'skipped {counted(len(repeats), "repeat")} of a "begin" or "end" line, from this '
+                "line on; each call was read once"
+            )
+            self.warnings.append(LogWarning("duplicate", repeats[0], text))
         for cut in cuts:
             if half := cut_half(cut.left):
                 text = f"the line is cut short; {_CUT_HALVES[half]}"

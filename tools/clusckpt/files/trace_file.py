@@ -22,7 +22,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import (
     header_without_hives,
 )
-from clusckpt.files.line_notations import HEADER_VALUES, with_raw_lists
+from clusckpt.files.line_notations import HEADER_VALUES, with_plain_values
 from clusckpt.files.locations import Fault, FileLine
 from clusckpt.files.source_text import empty_file_error, text_lines
 from clusckpt.files.trace_checks import (
@@ -80,7 +80,7 @@ def _parsed(
     lines = (parser.parsed(text, number) for number, text in numbered)
     for line in lines:
         if isinstance(line, HalfLine):
-            yield from filter(None, joined_calls([line, *lines], partial(FileLine, path)))
+            yield from filter(None, joined_calls([line, *lines], partial(FileLine, path))[0])
         else:
             yield line
 
@@ -281,7 +281,7 @@ def header_of(content: object, source: FileLine) -> Header:
     Raises:
         UnusableInput: The data is not a valid header.
     """
-    content = with_raw_lists(content, HEADER_VALUES, source)
+    content = with_plain_values(content, HEADER_VALUES, source)
     header = header_without_hives(to_struct(content, Header, source))
     if located := next(header_faults(header), None):
         raise source.refusal(*located)

@@ -27,7 +27,7 @@ from clusckpt.files.line_notations import (
     MIN_MILLISECONDS,
     in_seconds,
     times_of,
-    with_raw_lists,
+    with_plain_values,
     with_state_labels,
 )
 from clusckpt.files.locations import Fault, FileLine
@@ -44,6 +44,7 @@ from clusckpt_model.registry import content_fits_everywhere, value_of
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
     AnyEvent,
+    NodeCrash,
     RegDeleteTree,
     RegDeleteValue,
     RegSetValueEx,
@@ -125,19 +126,24 @@ def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNam
         UnusableInput: The object is not a valid event for this cluster.
     """
     source = FileLine(path, number)
-    fields = with_raw_lists(fields, LINE_VALUES, source)
+    fields = with_plain_values(fields, LINE_VALUES, source)
     returned = _parse_status(fields.pop("returned", None), source)
     seen = fields.pop("observed", None)
     when = {name: fields.pop(name) for name in Moment.__struct_fields__ if name in fields}
     moment = to_struct(when, Moment, source) if when else NO_MOMENT
-    event = event_of(fields, _event_type(fields, source), source, names)
+    kind, clock = _event_type(fields, source), moment.clock
+    if issubclass(kind, TraceOnly) and (node := fields.pop("node", None)) is not None:
+        # The node that logged the line only names its clock. It is validated as in any event.
+        event_of({"node": node}, NodeCrash, source, names)
+        clock = clock or str(node)
+    event = event_of(fields, kind, source, names)
     names.learn(event)
     observed = _parse_observation(seen, source, names)
     if isinstance(event, TraceOnly | RunEvent) and returned not in SUCCESS_OR_OMITTED:
         problem = f"a status in a line of {type(event).__name__}, which is not a call"
         raise source.refusal(("returned",), Fault(problem, "no status", 'remove "returned"'))
     at, done = times_of(moment, source)
-    return TraceLine(number, event, returned, observed, at, moment.clock, moment.extra, done)
+    return TraceLine(number, event, returned, observed, at, clock, moment.extra, done)
 
 
 def is_extended(line: TraceLine) -> bool:
@@ -209,6 +215,12 @@ def is_refused_write(line: TraceLine) -> bool:
     if isinstance(line.event, RegDeleteValue | RegDeleteTree):
         return not has_status(line, Status.ERROR_FILE_NOT_FOUND)
     return line.event.traits.is_write
+
+
+def is_successful_deletion(line: TraceLine) -> bool:
+    """Return whether a line deletes a value or a key, and shows no error."""
+    is_deletion = isinstance(line.event, RegDeleteValue | RegDeleteTree)
+    return is_deletion and line.returned in SUCCESS_OR_OMITTED
 
 
 def _event_type(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:
