@@ -175,6 +175,7 @@ class LogWarning(_Part, frozen=True):
         "no events",
         "no write",
         "logger",
+        "no target",
     ]
     line: int
     text: str

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from clusckpt.files.messages import format_value, listed, quoted
 from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.trace_line import is_successful_deletion
 from clusckpt.oracle import Violation
 from clusckpt_model.names import Folded, fold, is_under
 from clusckpt_model.registry import value_of
@@ -34,6 +35,8 @@ def log_defects(trace: TraceFile, violation: Violation | None) -> Iterator[LogWa
     lines = [line for line in trace.lines if line.at is not None or _is_run_event(line)]
     searches = [_mixed_times(lines), _several_clocks(lines if header.skew else ())]
     wrong = [line for line in lines if violation and line.number == violation.line]
+    if violation and violation.is_about_status:
+        searches.append(_missing_targets(trace, violation))
     if violation and wrong and not header.missing:
         earlier = [line for line in lines if not is_before(header, wrong[-1], line)]
         unique, repeats = _without_repeats(earlier)
@@ -155,6 +158,18 @@ def _starts_in_progress(line: TraceLine) -> dict[Folded, bool]:
     if isinstance(line.event, events.OnlineClusterResource):
         return {fold(line.event.resource): True} | polled
     return polled
+
+
+def _missing_targets(trace: TraceFile, violation: Violation) -> Iterator[LogWarning]:
+    """A deletion can only be wrong to succeed if its target did not exist."""
+    text = (
+        "nothing was there to delete, according to the other lines; log such a deletion with "
+        '"returned": 2, even if the application ignores the error, as it does with '
+        "-ErrorAction SilentlyContinue"
+    )
+    for line in trace.lines:
+        if line.number == violation.line and is_successful_deletion(line):
+            yield LogWarning("no target", line.number, text)
 
 
 def _missing_logs(trace: TraceFile, violation: Violation) -> Iterator[LogWarning]:
