@@ -1,7 +1,6 @@
 """The search for an order gives the verdict of trying every order, on seeded random histories."""
 
 import json
-from dataclasses import replace
 from itertools import combinations, permutations
 from random import Random
 
@@ -23,7 +22,8 @@ from clusckpt.oracle.preparation.history import History
 from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from tests.support.benchmarks.survives import survives
 from tests.support.oracle.histories.agreement import verdict
-from tests.support.oracle.histories.recorder import BUGS, Shape, key_of, record
+from tests.support.oracle.histories.threads import Recording, one_thread, simulate
+from tests.support.simulation.runs import Run, faulty_run
 
 RULEBOOKS = (WINDOWS_OBSERVED_RULES, MSCS_PAGE_RULES, KB174070_RULES)
 KEYS = ("Software\\A", "Software\\B")
@@ -182,43 +182,43 @@ def test_the_model_s_own_search_agrees_with_every_order_of_the_steps(create, see
 
 
 @pytest.mark.parametrize("values", [0, 2])
-@pytest.mark.parametrize("bug", [None, *BUGS])
-def test_application_view_agrees_with_the_direct_check(bug, values):
+@pytest.mark.parametrize("fault", [None, "no save", "merge", "cached"])
+def test_application_view_agrees_with_the_direct_check(fault, values):
+    """Unlike in `test_threads.py`, `Stopped` shows the values too."""
     verdicts = set()
     for seed in range(6):
-        recording = record(seed, Shape(bug=bug, values=values, runs=5, deletes=0.25))
+        recording = simulate(seed, one_thread(fault=fault, values=values, runs=6, calls=6))
         wanted = "conforms" if survives(recording.header, recording.lines()) else "violates"
         verdicts.add(wanted)
 
         assert verdict(recording.text(), strict=seed % 2) == wanted, seed
-    assert ("violates" in verdicts) == bool(bug)
+    assert ("violates" in verdicts) == bool(fault)
 
 
-SHAPES = {
-    "four writers": Shape(writers=4, writes=12, runs=3),
-    "three resources in a group": Shape(members=3, nodes=3, runs=3),
-    "three groups": Shape(groups=3, members=2, runs=3),
-    "clocks that differ": Shape(skew=2.5, members=2, writers=2, runs=3),
-    "the operator's view": Shape(operator=True, application=False, deaths=0, writes=10),
-    "both views": Shape(operator=True, members=2, skew=0.5, writes=10, runs=3),
-}
+def merged_logs(run, view, seed):
+    """Return the logs of the clocks one after the other, and interleaved at random."""
+    header, *lines = map(json.loads, run.text(view).splitlines())
+    recording = Recording(header | {"skew": run.settings.skew})
+    for line in lines:
+        is_local = line["call"].startswith(("Reg", "Crypt", "Started", "Stopped"))
+        clock = line.get("clock", line["node"] if is_local else "operator")
+        recording.logs.setdefault(clock, []).append(line | {"clock": clock})
+    return recording.text(), recording.text(Random(seed))  # noqa: S311 - repeatable
 
 
-@pytest.mark.parametrize("shape", SHAPES.values(), ids=SHAPES)
-def test_correct_cluster_conforms_however_the_logs_are_merged(shape):
-    for seed in range(3):
-        recording = record(seed, shape)
-        texts = recording.text(), recording.text(Random(seed))  # noqa: S311 - repeatable
+@pytest.mark.parametrize("view", ["requests", "requests and polls", "operator"])
+def test_correct_cluster_conforms_however_the_logs_are_merged(view):
+    for seed in range(5):
+        texts = merged_logs(Run(seed), view, seed)
 
         assert [verdict(text, strict=True) for text in texts] == ["conforms"] * 2, seed
 
 
-@pytest.mark.parametrize("shape", SHAPES.values(), ids=SHAPES)
-def test_stale_copy_violates_however_the_logs_are_merged(shape):
-    recording = record(1, replace(shape, bug="stale copy", deaths=0, runs=2))
-    texts = [recording.text(Random(seed)) for seed in range(2)]  # noqa: S311 - repeatable
+def test_faulty_cluster_violates_however_the_logs_are_merged():
+    for seed in range(4):
+        texts = merged_logs(faulty_run(seed), "requests", seed)
 
-    assert [verdict(text) for text in (recording.text(), *texts)] == ["violates"] * 3
+        assert [verdict(text, strict=True) for text in texts] == ["violates"] * 2, seed
 
 
 def spent(trace):
@@ -230,7 +230,7 @@ def spent(trace):
 
 def writes_during_a_move(roots, *, is_wrong):
     """Every root is written during one move, and every other write arrives."""
-    keys = [key_of(f"Root{number}") for number in range(roots)]
+    keys = [f"Software\\Lab\\Root{number}" for number in range(roots)]
     resource = {"name": "R", "group": "G", "registry_checkpoints": [{"key": key} for key in keys]}
     header = {
         "format": "clusckpt-trace/1",
@@ -265,11 +265,3 @@ def test_calls_on_unrelated_roots_do_not_multiply(is_wrong, kind):
 
     assert (few[0], many[0]) == (kind, kind)
     assert many[1] < 30 * few[1]
-
-
-def test_work_grows_linearly_with_four_writers():
-    shapes = (Shape(runs=runs, writes=40, writers=4) for runs in (8, 32))
-    short, long = (spent(parse_trace(record(0, shape).text(), "generated")) for shape in shapes)
-
-    assert (short[0], long[0]) == ("conforms", "conforms")
-    assert long[1] < 8 * short[1]

@@ -1,6 +1,6 @@
 """Time `clusckpt check` on what applications log, beside two direct checkers.
 
-    python -m tests.benchmarks.histories [--lines 100000] [--rounds 5] [--direct FILE]
+    python -m tests.support.benchmarks.histories [--lines 100000] [--rounds 5] [--direct FILE]
 
 All run as programs, so the times include the start-up of Python. `--direct` names another checker
 for the recorded runs, in place of `every_version.py`.
@@ -10,7 +10,6 @@ import argparse
 import os
 import subprocess
 import sys
-from dataclasses import replace
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
@@ -19,8 +18,7 @@ from rich.console import Console
 from rich.table import Table
 
 from tests.support.oracle.histories.model_logs import Setup, Simulation
-from tests.support.oracle.histories.recorder import Shape, record
-from tests.support.oracle.histories.threads import Workload, simulate
+from tests.support.oracle.histories.threads import Workload, one_thread, simulate
 
 CHECK = sys.executable, "-m", "clusckpt", "check"
 FLOOR = sys.executable, str(Path(__file__).with_name("survives.py"))
@@ -38,12 +36,11 @@ def seconds(command, path, status):
     return sum(after[2:4]) - sum(before[2:4])
 
 
-def written(path, lines, shape):
-    """Write a history of about so many lines. A bug begins near its end."""
-    runs = max(4, lines // (shape.writes + 1))
-    path.write_text(
-        record(1, replace(shape, runs=runs, bug_from=runs - 4)).text(), encoding="utf-8"
-    )
+def written(path, lines, writes, fault=None):
+    """Write a history of about so many lines from one thread. A fault begins near its end."""
+    runs = max(4, round(lines / (writes + 1.7)))  # 7 of 10 runs end with `Stopped`
+    workload = one_thread(runs=runs, calls=writes, deletions=0.15, fault=fault, fault_from=runs - 4)
+    path.write_text(simulate(1, workload).text(), encoding="utf-8")
     return path
 
 
@@ -91,11 +88,11 @@ def main():
     with TemporaryDirectory() as folder:
         one, other = Path(folder) / "one.jsonl", Path(folder) / "other.jsonl"
         for writes in (1000, 100, 10):
-            written(one, lines, Shape(writes=writes))
+            written(one, lines, writes)
             measured = compared((CHECK, one, 0), (FLOOR, one, 0), rounds)
             table.add_row(f"{writes} writes in a run / survives.py", *measured)
-        written(one, lines, Shape(writes=100, bug="stale copy"))
-        written(other, lines, Shape(writes=100))
+        written(one, lines, 100, "no save")
+        written(other, lines, 100)
         measured = compared((CHECK, one, 1), (CHECK, other, 0), rounds)
         table.add_row("a violation near the end / none", *measured)
         measured = compared(with_threads(one, lines), with_threads(other, lines // 10), rounds)

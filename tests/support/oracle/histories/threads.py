@@ -3,11 +3,10 @@
 It uses nothing of clusckpt. Each group has one resource with one tree: a dictionary of keys.
 """
 
-from dataclasses import dataclass
+import json
+from dataclasses import dataclass, field
 from itertools import count
 from random import Random
-
-from tests.support.oracle.histories.recorder import Recording
 
 FAULTS = ("no save", "merge", "cached", "torn", "prune", "deaf", "stale read", "two nodes")
 NODES = ("N1", "N2", "N3")
@@ -27,16 +26,45 @@ class Workload:
     values: int = 0
     """The number of different values; 0 for a new one in every write."""
     deletions: float = 0.25
+    creations: float = 0.1
     reads: float = 0
     time_outs: float = 0
     deaths: float = 0.3
     early_stops: float = 0
+    observes_at_stop: bool = False
+    """Whether `Stopped` shows the last tree. It needs `early_stops` to be 0."""
     skew: float = 0
     capture_delay: float | None = None
     whole: str = "whole_tree"
     fault: str | None = None
     fault_from: int = 0
     """The first run that has the fault."""
+
+
+@dataclass
+class Recording:
+    """A header, and the log of each clock."""
+
+    header: dict
+    logs: dict = field(default_factory=dict)
+
+    def lines(self, shuffle=None):
+        """Return the logs one after the other, or interleaved by a random generator."""
+        if shuffle is None:
+            return [line for log in self.logs.values() for line in log]
+        turns = [clock for clock, log in self.logs.items() for _ in log]
+        shuffle.shuffle(turns)
+        logs = {clock: iter(log) for clock, log in self.logs.items()}
+        return [next(logs[clock]) for clock in turns]
+
+    def text(self, shuffle=None):
+        """Return the trace file."""
+        return "".join(json.dumps(line) + "\n" for line in (self.header, *self.lines(shuffle)))
+
+
+def one_thread(**changes):
+    """Return a workload whose logs `survives.py` can decide: one thread writes to one key."""
+    return Workload(threads=1, keys=1, names=4, creations=0, observes_at_stop=True, **changes)
 
 
 def random_workload(seed, fault=None):
@@ -135,7 +163,9 @@ class _Application:
         if not dies:
             is_early = rng.random() < workload.early_stops
             since = rng.uniform(max((start + end) / 2, end - 1), end) if is_early else end
-            self.log(since, call="Stopped", resource=self.name, node=self.node)
+            last = seen | {"registry": {self.node: versions[-1][1]}}
+            shown = {"observed": last} if workload.observes_at_stop else {}
+            self.log(since, call="Stopped", resource=self.name, node=self.node, **shown)
         self.left[self.node], self.stored = versions[-1][1], self.captured(versions, since, dies)
         return end
 
@@ -180,7 +210,7 @@ class _Application:
             fields |= {"call": "RegDeleteValue", "name": name, "returned": 2 * (after == tree)}
             return fields, after
         tree = {max(self.root, key.rpartition("\\")[0], key=len): {}, key: {}} | tree
-        if rng.random() < 0.1:
+        if rng.random() < workload.creations:
             return fields | {"call": "RegCreateKeyEx", "returned": 0}, tree
         value = rng.randrange(workload.values) if workload.values else next(self.numbers)
         fields |= {"call": "RegSetValueEx", "name": name, "value": value, "returned": 0}
