@@ -89,8 +89,7 @@ def test_the_report_says_that_nothing_was_there_to_delete(deletion, returned, ch
     trace = check(text_of(*lines, stopped(4)))
     (warning,), (violation,) = trace.warnings, trace.violations
 
-    assert (warning.line, violation.line, violation.rule) == (4, 4, "CKPT-LOCAL-REGISTRY")
-    assert violation.or_else.rule == "CKPT-RESTORE-BEFORE-ONLINE"
+    assert (warning.line, violation.line, violation.rule) == (4, 4, "CKPT-RESTORE-BEFORE-ONLINE")
     assert_facts(warning.text, "nothing was there to delete", '"returned": 2')
 
 
@@ -100,7 +99,8 @@ def test_a_second_deletion_after_a_move_can_show_a_wrong_restore(check):
     trace = check(text_of(*lines))
 
     assert [warning.kind for warning in trace.warnings] == ["no target"]
-    assert trace.violations[0].or_else.rule == "CKPT-RESTORE-BEFORE-ONLINE"
+    (violation,) = trace.violations
+    assert "CKPT-RESTORE-BEFORE-ONLINE" in {violation.rule, violation.or_else.rule}
 
 
 def test_a_deletion_that_misses_an_existing_value_has_no_such_warning(check):

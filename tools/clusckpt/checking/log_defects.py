@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from clusckpt.files.messages import format_value, listed, quoted
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.files.trace_line import is_successful_deletion
+from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
 from clusckpt.oracle import Violation
 from clusckpt_model.names import Folded, fold, is_under
 from clusckpt_model.registry import value_of
@@ -168,7 +168,8 @@ def _missing_targets(trace: TraceFile, violation: Violation) -> Iterator[LogWarn
         "-ErrorAction SilentlyContinue"
     )
     for line in trace.lines:
-        if line.number == violation.line and is_successful_deletion(line):
+        is_deletion = isinstance(line.event, events.RegDeleteValue | events.RegDeleteTree)
+        if line.number == violation.line and is_deletion and line.returned in SUCCESS_OR_OMITTED:
             yield LogWarning("no target", line.number, text)
 
 

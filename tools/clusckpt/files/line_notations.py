@@ -109,10 +109,17 @@ HEADER_VALUES: Final = (("registry", _ANY, _ANY, _ANY),)
 _Path = tuple[str | None, ...]
 
 
-def with_plain_values(content: Any, paths: tuple[_Path, ...], source: FileLine) -> Any:  # noqa: ANN401
+def with_plain_values(
+    content: Any,  # noqa: ANN401
+    paths: tuple[_Path, ...],
+    source: FileLine,
+    *,
+    is_log: bool = True,
+) -> Any:  # noqa: ANN401
     r"""Return parsed JSON with the registry values at some paths in their plain notation.
 
-    A list becomes a REG_MULTI_SZ. A negative number, as .NET reads a large DWORD, becomes unsigned.
+    A list becomes a REG_MULTI_SZ. In a log, a negative number becomes unsigned, because that is how
+    .NET reads a large DWORD.
 
     Raises:
         UnusableInput: An item of such a list is not a string, or contains the separator.
@@ -121,11 +128,13 @@ def with_plain_values(content: Any, paths: tuple[_Path, ...], source: FileLine) 
     {'value': {'type': 'REG_MULTI_SZ', 'hex': '61000000620000000000'}}
     """
     for path in paths:
-        content = _converted(content, path, (), source)
+        content = _converted(content, path, (), source, MIN_SIGNED_DWORD if is_log else 0)
     return content
 
 
-def _converted(content: object, path: _Path, location: Location, source: FileLine) -> object:
+def _converted(
+    content: object, path: _Path, location: Location, source: FileLine, least: int
+) -> object:
     if not path and isinstance(content, list | tuple):
         for index, item in enumerate(content):
             if not isinstance(item, str) or "\0" in item:
@@ -135,11 +144,11 @@ def _converted(content: object, path: _Path, location: Location, source: FileLin
         text = "".join(f"{item}\0" for item in content) + "\0"
         data = text.encode("utf-16-le", "surrogatepass")
         return {"type": RegistryType.REG_MULTI_SZ.name, "hex": data.hex()}
-    if not path and isinstance(content, int) and MIN_SIGNED_DWORD <= content < 0:
+    if not path and isinstance(content, int) and least <= content < 0:
         return content + 2**32
     if not path or not isinstance(content, dict):
         return content
     converted = dict(content)
     for name in content if path[0] == _ANY else content.keys() & {path[0]}:
-        converted[name] = _converted(content[name], path[1:], (*location, name), source)
+        converted[name] = _converted(content[name], path[1:], (*location, name), source, least)
     return converted

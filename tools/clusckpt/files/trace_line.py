@@ -119,14 +119,18 @@ def parse_line(text: str, path: str, number: int, names: ClusterNames) -> TraceL
     return half_line(line, pairing, FileLine(path, number)) if pairing else line
 
 
-def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNames) -> TraceLine:
+def line_of(
+    fields: dict[str, object], path: str, number: int, names: ClusterNames, *, is_log: bool = True
+) -> TraceLine:
     """Convert a parsed JSON object to a validated trace line; see `parse_line`.
+
+    Only a log can have a signed DWORD. From a system under test, that is a wrong answer.
 
     Raises:
         UnusableInput: The object is not a valid event for this cluster.
     """
     source = FileLine(path, number)
-    fields = with_plain_values(fields, LINE_VALUES, source)
+    fields = with_plain_values(fields, LINE_VALUES, source, is_log=is_log)
     returned = _parse_status(fields.pop("returned", None), source)
     seen = fields.pop("observed", None)
     when = {name: fields.pop(name) for name in Moment.__struct_fields__ if name in fields}
@@ -215,12 +219,6 @@ def is_refused_write(line: TraceLine) -> bool:
     if isinstance(line.event, RegDeleteValue | RegDeleteTree):
         return not has_status(line, Status.ERROR_FILE_NOT_FOUND)
     return line.event.traits.is_write
-
-
-def is_successful_deletion(line: TraceLine) -> bool:
-    """Return whether a line deletes a value or a key, and shows no error."""
-    is_deletion = isinstance(line.event, RegDeleteValue | RegDeleteTree)
-    return is_deletion and line.returned in SUCCESS_OR_OMITTED
 
 
 def _event_type(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:

@@ -28,22 +28,13 @@ Blame = tuple[RuleID, OtherRule | None]
 """The rule to report, and another one that could be violated instead."""
 
 
-def blame_for_key_status(
-    candidates: Iterable[Candidate], event: events.KeyEvent, *, deletes: bool
-) -> Blame:
-    """Return the rules for a registry call's wrong status, which can show a wrong restore.
-
-    If the call `deletes` what should not be there, the status itself is the first suspect: a
-    script that ignores the error logs a success.
-    """
+def blame_for_key_status(candidates: Iterable[Candidate], event: events.KeyEvent) -> Blame:
+    """Return the rules for a registry call's wrong status, which can show a wrong restore."""
     if isinstance(event, events.RegSetValueEx | events.RegCreateKeyEx | events.RegCloseKey) or not (
         any(_has_started(entry, name) for entry in candidates for name in entry.state.resources)
     ):
         return RuleID.LOCAL_REGISTRY, None
     decisive = f'{event.key} on {event.node} and its stored copy ("stored") after each start'
-    if deletes:
-        before = f"{event.key} on {event.node} right after each start, and before the deletion"
-        return RuleID.LOCAL_REGISTRY, OtherRule(_RESTORE, before)
     return _RESTORE, OtherRule(RuleID.CAPTURE_ONLINE, decisive)
 
 

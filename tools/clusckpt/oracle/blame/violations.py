@@ -4,7 +4,6 @@ from collections.abc import Iterable
 from typing import Final
 from weakref import WeakKeyDictionary
 
-from clusckpt.files.trace_line import is_successful_deletion
 from clusckpt.oracle.blame.capture_or_restore import (
     CAPTURE_RULES,
     Blame,
@@ -80,7 +79,7 @@ def _blame(rejection: Rejection) -> Blame:
         return rule, or_else
     if rejection.is_about_status:
         if isinstance(line.event, KeyEvent):
-            return blame_for_key_status(after, line.event, deletes=is_successful_deletion(line))
+            return blame_for_key_status(after, line.event)
         return min(candidate.outcome.rule for candidate in after if candidate.outcome), None
     if isinstance(line, Step) and line.broken:
         return line.broken.rule, None

@@ -275,7 +275,9 @@ def _validated_line(
     fields |= {"returned": answer.returned, "observed": observed}
     method = type(event).__name__
     try:
-        return line_of(msgspec.json.decode(msgspec.json.encode(fields)), method, number, names)
+        return line_of(
+            msgspec.json.decode(msgspec.json.encode(fields)), method, number, names, is_log=False
+        )
     except UnusableInput as error:
         detail = f"{error.came}; expected {error.allowed}"
         raise SystemFault(Fault(FaultKind.WRONG_ANSWER, method, detail, error.advice)) from error
