@@ -9,22 +9,14 @@ python -m tests.support.simulation correct 17 --show polls     # print one trace
 import argparse
 import sys
 from collections import Counter
-from pathlib import Path
-from tempfile import TemporaryDirectory
 
-import clusckpt
+from tests.support.oracle.histories.agreement import verdict
 from tests.support.simulation.runs import VIEWS, Run, faulty_run
 
-KINDS = {"correct": (Run, "conforms"), "faulty": (faulty_run, "violates")}
-
-
-def verdict(text, *, strict=True):
-    """Return the verdict word of `check`."""
-    with TemporaryDirectory() as folder:
-        path = Path(folder, "trace.jsonl")
-        path.write_text(text, encoding="utf-8")
-        (trace,) = clusckpt.check(path, strict=strict, other_readings=False).traces
-    return trace.verdict
+KINDS = {
+    "correct": (Run, "conforms", [*VIEWS]),
+    "faulty": (faulty_run, "violates", [view for view in VIEWS if view != "operator"]),
+}
 
 
 def main():
@@ -35,14 +27,14 @@ def main():
     parser.add_argument("count", type=int, nargs="?", default=1)
     parser.add_argument("--show", choices=VIEWS)
     options, counts = parser.parse_args(), Counter()
-    draw, expected = KINDS[options.kind]
+    draw, expected, views = KINDS[options.kind]
     if options.show:
         print(draw(options.first).text(options.show), end="")
         return False
     for seed in range(options.first, options.first + options.count):
         run = draw(seed)
-        for view in VIEWS:
-            counts[view, found := verdict(run.text(view))] += 1
+        for view in views:
+            counts[view, found := verdict(run.text(view), strict=True)] += 1
             if found != expected:
                 print(f"seed {seed}, {view}: {found}", flush=True)
     for (view, found), number in sorted(counts.items()):

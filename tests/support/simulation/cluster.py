@@ -248,6 +248,8 @@ class Cluster:
         if process and resource.mishap == "stop hangs":
             resource.mishap = None
             yield 180
+            if BOX in resource.roots:  # `Stopped` has promised a save, which will not come.
+                self.log("always", "FailClusterResource", resource=resource.name, returned=0)
             self.end_run(resource, "Failed")
             yield self.seconds((1, 40))
         else:
@@ -265,6 +267,8 @@ class Cluster:
     def end_run(self, resource, state):
         self.kill(resource.process)
         resource.state, resource.watch, resource.process = state, None, None
+        if state == "Failed":
+            self.log("failures", "Observe", observed={"states": {resource.name: state}})
 
     def dependents(self, resource):
         return [other for other in resource.group.members if resource in other.providers]

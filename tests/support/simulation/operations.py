@@ -18,7 +18,7 @@ class Operator:
         cluster.spawn(self.poll_periodically())
         for group in cluster.groups.values():
             yield from self.start(group.members)
-        for _ in range(rng.randint(2, 6)):
+        for _ in range(rng.randint(1, 4)):
             yield cluster.seconds((3, 10), (10, 90), (60, 200))
             resource = rng.choice([r for r in cluster.resources.values() if r.has_log])
             self.done.append(rng.choice(self.settings.actions))
@@ -76,11 +76,12 @@ class Operator:
         yield from self.wait_for(group)
 
     def start(self, resources):
-        for resource in resources:
-            resource.is_wanted = True
-        group, name = resources[-1].group, resources[-1].name
-        work = self.cluster.start_group(group)
-        yield from self.request(group, work, "OnlineClusterResource", resource=name)
+        """Request each resource that no other one needs."""
+        for last in (resource for resource in resources if not self.cluster.dependents(resource)):
+            for resource in (*last.providers, last):
+                resource.is_wanted = True
+            work = self.cluster.start_group(last.group)
+            yield from self.request(last.group, work, "OnlineClusterResource", resource=last.name)
 
     def stop(self, resource):
         resources = [resource, *self.cluster.dependents(resource)]
@@ -165,12 +166,10 @@ class Operator:
         cluster.begin_work(resource.group, cluster.recover(resource, cluster.seconds((0, 0.5))))
         yield from self.wait_for(resource.group)
 
-    def fail_provider(self, resource):
+    def fail_other(self, resource):
         """A disk or an address fails by itself."""
-        if providers := [provider for provider in resource.providers if not provider.has_log]:
-            self.cluster.begin_work(
-                resource.group, self.cluster.recover(self.rng.choice(providers))
-            )
+        if others := [member for member in resource.group.members if not member.has_log]:
+            self.cluster.begin_work(resource.group, self.cluster.recover(self.rng.choice(others)))
             yield from self.wait_for(resource.group)
 
     def crash(self, resource):
@@ -231,8 +230,8 @@ class Operator:
         """Back up a stopped cluster, let it run, and return to the backup."""
         cluster, groups = self.cluster, [*self.cluster.groups.values()]
         for is_restore in False, True:
-            for group in groups:
-                yield from self.stop(group.members[0])
+            for first in (r for r in cluster.resources.values() if not r.providers):
+                yield from self.stop(first)
             yield 10
             if is_restore:
                 cluster.excuses.append(cluster.now)

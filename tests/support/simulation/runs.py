@@ -20,6 +20,7 @@ LAYOUTS = {
     "container": {"A": ("G", [KEY, BOX], [], True)},
     "providers": {
         "Disk": _DISK,
+        "Address": _DISK,
         "Name": ("G", [OTHER], ["Disk"], False),
         "A": ("G", [KEY], ["Disk", "Name"], True),
     },
@@ -40,11 +41,15 @@ VIEWS = {
     "polls": ("periodic polls",),
     "requests and waiting": ("requests", "waiting polls"),
     "requests and polls": ("requests", "periodic polls"),
+    "operator": ("requests", "waiting polls", "periodic polls", "failures"),
 }
-"""The lines that a log has besides the application's, and those that the manual always asks for."""
+"""The lines that a log has besides the application's, and those that the manual always asks for.
+
+The operator's view lacks `Started` and `Stopped`, so it does not show every fault that the rest do.
+"""
 
 COMMON = ("move", "move", "restart", "kill", "crash")
-FAILURES = ("fail", "fail_provider", "failed_start", "failed_stop", "refused_request")
+FAILURES = ("fail", "fail_other", "failed_start", "failed_stop", "refused_request")
 RARE = ("blocked_restore", "full_quorum", "back_up_and_restore")
 
 _SHORT, _LONG = (0.1, 2), (200, 420)
@@ -144,7 +149,20 @@ class Run:
             {"pending_timeout": settings.pending_timeout} if settings.states_timeout(view) else {}
         )
         lines = [line for source, line in self.cluster.lines if source in sources]
+        if view == "operator":
+            lines = [_as_read(line) for line in lines if line["call"] != "Stopped"]
         return "".join(f"{json.dumps(line)}\n" for line in (self._header | stated, *lines))
+
+
+def _as_read(line):
+    if line["call"] != "Started":
+        return line
+    return {
+        "at": line["at"],
+        "call": "Observe",
+        "clock": line["node"],
+        "observed": line["observed"],
+    }
 
 
 def faulty_run(seed):
