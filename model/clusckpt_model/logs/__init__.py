@@ -5,16 +5,20 @@ lines, the Cluster service may take *hidden* steps, such as a restore or a captu
 each hidden step is an action with named guards, which docs/reference/events.md lists with examples.
 No hidden step is given a time: a time limit is a deadline that later lines must respect.
 
-Start with `definition`, which collects the actions of a log and searches for a run. The guards are
-in four modules:
+Start with `checkpoint_rules`. It has the six guards that state Microsoft's rules.
 
-- `lifetimes`: starts, stops, moves, deaths and crashes
-- `data`: writes, reads, restores and captures
+All other guards are our conventions for reading a log, which says less than the cluster did:
+
+- `lifetimes`: starts, stops, moves, deaths, failures and crashes
+- `data`: whose write or read a line is
 - `requests`: the operator's requests, and when their work is over
 - `polls`: observed states and owners
+- `evidence`: what other lines show about how a run ends, and how long a start or a stop takes
 
-They are written with `actions`, over the variables of `cluster`. `moments` has the order of lines.
+`definition` collects the actions of a log and searches for a run. The guards are written with
+`actions`, over the variables of `cluster`. `moments` has the order of lines.
 
 `clusckpt check` searches the same actions with a faster algorithm, and adds the rarer events, such
-as backups. The tests compare the two searches, and replay the runs on the reference model.
+as backups. The tests compare the two searches. Those share the guards, so the guards themselves
+are tested with the simulated cluster in tests/support/simulation.
 """

@@ -13,22 +13,34 @@ from clusckpt_model.containers import container_id
 from clusckpt_model.initial import initial_state
 from clusckpt_model.logs.actions import State, Var
 from clusckpt_model.logs.moments import Moment, by_end, first_not_before, orders_by_time, precedes
-from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, lies_under
+from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path, walk
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
+from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, TraceLine
 
 PENDING_SECONDS: Final = 180
-"""How long a start or a stop may last if no line shows it: the default PendingTimeout."""
+"""How long a start or a stop may last, if neither the header nor a line shows a longer time."""
+
+DETECTION_SECONDS: Final = 60
+"""How long the cluster may take to notice a crash or a death, if the header states no time."""
 
 CAPTURE_SECONDS: Final = 60
 """The longest ordinary capture delay, if the header states none."""
 
 OFFLINE, FAILED, DELETED = "Offline", "Failed", "deleted"
 STARTING, ONLINE, STOPPING = RUNNING = "OnlinePending", "Online", "OfflinePending"
+PENDING: Final = "Pending"
+
+TERMINATED: Final = "it has failed, and its application is about to log Stopped"
+"""A value of `must_stop`. Such a stop has no save."""
+
+STARTS: Final = "a line that can start a resource"
+
+_MEANINGS: Final = {PENDING: (STARTING, STOPPING), "PartialOnline": (OFFLINE,)}
+"""The states of a resource that a less exact label can stand for."""
 
 DEADLINES: Final = "deadlines"
 """The table of times. No line that begins after one of them can be taken."""
@@ -79,16 +91,21 @@ class Resource:
         self.cause = Var(table, "cause")  # the kind of line that its next start follows
         self.unconfirmed = Var(table, "unconfirmed")  # no line has shown this start yet
         self.started_by = Var(table, "started by")  # a deadline, if it was seen online before that
-        self.ambiguous = Var(table, "ambiguous")  # that line may be about the previous lifetime
+        self.unseen = Var(table, "unseen")  # it failed or stops by itself; a poll must show that
         self.gave_up_on = Var(table, "gave up on")  # the node of an abandoned start
         self.may_stop, self.may_die = Var(table, "may stop"), Var(table, "may die")  # unlogged
         self.leave_by = Var(table, "leave by")  # the time by which a request has stopped it
         self.started_on = Var(table, "started on")  # until a line shows the end of that lifetime
         self.unnoticed_on = Var(table, "unnoticed on")  # it died there, and no line shows that
         self.polled = Var(table, "polled")  # the last state that a poll has shown in this run
-        self.stale = Var(table, "stale")  # an earlier state that polls may still show
+        self.stale = Var(table, "stale")  # its state before a logged end; polls may still show it
         self.stop_deadline = Var(DEADLINES, table)
         self.open_writes = f"open writes of {name}"  # a table
+
+    @property
+    def is_bystander(self) -> bool:
+        """Whether it has neither a log nor a checkpoint, in a group with a log, as a disk has."""
+        return self.group.is_logging and not (self.is_logging or self.checkpoints)
 
     def died_on(self, node: Folded) -> Var:
         """Return the variable that is set if its last lifetime on a node ended without a line."""
@@ -109,6 +126,7 @@ class Checkpoint:
         self.due = Var(DEADLINES, table)  # the deadline of the oldest change that is not captured
         self.snapshot_due = Var(DEADLINES, f"snapshot of {table}")
         self.deadlines = self.due, self.snapshot_due
+        self.missed = Var(table, "missed")  # the deadline that its last unlogged death came before
 
 
 def capture_seconds(header: Header) -> float:
@@ -136,13 +154,26 @@ class Log:
     """A cluster with the lines of its log. `other_lines` are those that are not just writes."""
 
     def __init__(
-        self, header: Header, moments: Sequence[Moment], rules: Rulebook, delay: float | None
+        self,
+        header: Header,
+        moments: Sequence[Moment],
+        rules: Rulebook,
+        delay: float | None,
+        *,
+        allows_failures: bool = True,
     ) -> None:
-        """Find every resource and checkpoint. `delay` is the longest capture delay, if any."""
+        """Find every resource and checkpoint.
+
+        `delay` is the longest capture delay, if any. With `allows_failures`, a resource may fail by
+        itself where a line shows that.
+        """
         self.header, self.rules, self.reading = header, rules, rules.reading
         self.skew, self.delay = header.skew or 0, inf if delay is None else delay
+        self.pending_time = header.pending_timeout or PENDING_SECONDS
+        self.detection_time = header.pending_timeout or DETECTION_SECONDS
         self.moments = sorted(moments, key=by_end)
         self.is_timed = any(orders_by_time(moment.line) for moment in moments)
+        self.allows_failures = allows_failures and self.is_timed
         self.other_lines = [
             moment
             for moment in self.moments
@@ -172,7 +203,7 @@ class Log:
             shown_by = [resource] if resource.is_logging else resource.dependents
             resource.starters += (other for other in shown_by if other.is_logging)
         self.data_tables: dict[tuple[Hashable, FoldedPath], int] = {}
-        self.table = cache(self._table)
+        self.table, self.covering = cache(self._table), cache(self._covering)
 
     def _add_resource(self, name: str, group: Folded, hosts: Sequence[Folded]) -> Resource:
         if fold(name) not in self.resources:
@@ -206,12 +237,32 @@ class Log:
         elif resource and isinstance(event, events.ClusterResourceControl):
             for path in self.added_paths(event):
                 self._add_root(resource, event.input or "", path)
-        for name in (*seen.owners, *seen.groups) if seen else ():
-            self.groups[fold(name)].shown_on.update(self.nodes)
-        for polled in filter(None, map(self.resources.get, map(fold, seen.states if seen else ()))):
-            polled.group.shown_on.update(self.nodes)
+        if seen:
+            self._learn_poll(moment, seen)
+        if event.traits.starts != "none":
+            self._index[STARTS, self.group_of(event)].append(moment)
         for subject in {resource, self.group_of(event), moment.node, (resource, moment.node)}:
             self._index[type(event), subject].append(moment)
+
+    def _learn_poll(self, moment: Moment, seen: Observation) -> None:
+        """Index a line by the owners that it shows, and by the states that resources may have."""
+        labels = {
+            member: label
+            for name, label in seen.groups.items()
+            for member in self.groups[fold(name)].members
+        }
+        labels |= {
+            self.resources[fold(name)]: label
+            for name, label in seen.states.items()
+            if fold(name) in self.resources
+        }
+        for resource, label in labels.items():
+            resource.group.shown_on.update(self.nodes)
+            for state in _MEANINGS.get(label, (label,)):
+                self._index[state, resource].append(moment)
+        for name, node in seen.owners.items():
+            self.groups[fold(name)].shown_on.update(self.nodes)
+            self._index[fold(node), (self.groups[fold(name)], "owner")].append(moment)
 
     def added_paths(self, event: events.ClusterResourceControl) -> Iterator[FoldedPath]:
         """Yield the root or container that a control code adds, if it adds one."""
@@ -231,14 +282,33 @@ class Log:
         resource = self.resource_of(event)
         return resource.group if resource else self.groups.get(fold(getattr(event, "group", "")))
 
-    def next(self, moment: Moment, kind: type, subject: Hashable, skip: int = 0) -> Moment | None:
-        """Return the first line of one kind that may follow a moment, or with `skip` a later one.
+    def lines(self, kind: Hashable, subject: Hashable) -> Sequence[Moment]:
+        """Return the lines of one kind, in one possible order.
 
-        The subject is a resource, a group, a node, or a pair of a resource and a node.
+        | Kind | Subject | Lines |
+        |---|---|---|
+        | a type of event | a resource, group or node, or a resource and a node | those events |
+        | a state | a resource | the polls that may show it in that state |
+        | `STARTS` | a group, or None for the cluster | the events that can start a resource |
+        | a node | a group and "owner" | the polls that show that owner |
         """
-        lines = self._index.get((kind, subject), ())
+        return self._index.get((kind, subject), ())
+
+    def next(
+        self, moment: Moment, kind: Hashable, subject: Hashable, skip: int = 0
+    ) -> Moment | None:
+        """Return the first line of one kind that may follow a moment, or a later one."""
+        lines = self.lines(kind, subject)
         index = first_not_before(lines, moment) + skip
         return lines[index] if index < len(lines) else None
+
+    def last(self, moment: Moment | None, kind: Hashable, subject: Hashable) -> Moment | None:
+        """Return the last line of one kind that may precede a moment, or the end of the log."""
+        lines = self.lines(kind, subject)
+        index = first_not_before(lines, moment) if moment else len(lines)
+        while moment and index < len(lines) and not precedes(moment, lines[index]):
+            index += 1
+        return lines[index - 1] if index else None
 
     def lines_after(self, moment: Moment) -> Iterator[Moment]:
         """Yield those of `other_lines` that follow a moment in every order."""
@@ -247,7 +317,7 @@ class Log:
 
     def is_just_after(self, moment: Moment, kind: type, subject: Hashable, seconds: float) -> bool:
         """Return whether a line of one kind may have happened at most `seconds` before a moment."""
-        lines = self._index.get((kind, subject), ())
+        lines = self.lines(kind, subject)
         index = first_not_before(lines, moment)
         # The lines are sorted by their ends, so a long call that overlaps may come much later.
         longest = self._earliest.get((kind, subject), [])[index : index + 1]
@@ -255,11 +325,17 @@ class Log:
         nearest = (other for other in candidates if not precedes(moment, other))
         return any(self.is_near(other, moment, seconds) for other in nearest)
 
-    def is_near(self, one: Moment, other: Moment | None, seconds: float = PENDING_SECONDS) -> bool:
-        """Return whether `other` exists, and may begin at most `seconds` after `one` ends."""
-        if other is None:
-            return False
-        return other.begin <= one.end + seconds + (one.clock != other.clock) * self.skew
+    def is_near(self, one: Moment, other: Moment | None, seconds: float | None = None) -> bool:
+        """Return whether `other` exists, and may begin at most `seconds` after `one` ends.
+
+        The default is the time for which a resource may be pending.
+        """
+        limit = one.end + (self.pending_time if seconds is None else seconds)
+        return other is not None and other.begin <= limit + (one.clock != other.clock) * self.skew
+
+    def _covering(self, path: FoldedPath, *, or_below: bool = False) -> list[Checkpoint]:
+        covers = overlap if or_below else lies_under
+        return [checkpoint for checkpoint in self.checkpoints if covers(checkpoint.path, path)]
 
     def _table(self, place: Hashable, path: FoldedPath) -> int:
         """Return the number of the table that has a key on a node or in a copy.

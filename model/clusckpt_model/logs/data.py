@@ -1,20 +1,29 @@
-"""Writes and reads, and the hidden steps that copy data: restores and captures."""
+"""The lines that write and read, and our conventions about whose writes and reads they are."""
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterable, Iterator, Mapping
-from functools import cache, lru_cache
-from typing import Final, NamedTuple
+from collections.abc import Hashable, Iterable
+from functools import cache
+from typing import NamedTuple
 
-from clusckpt_model.logs.actions import Action, AtMost, Effect, NoneOf, Option, Test, Var
+from clusckpt_model.logs.actions import Action, AtMost, Effect, Option, Test, Var
+from clusckpt_model.logs.checkpoint_rules import (
+    MAY_RESTORE_AGAIN,
+    content_of,
+    created,
+    finds,
+    matches,
+    touched,
+    watched,
+)
 from clusckpt_model.logs.cluster import (
     AT_ONCE,
     EVENTUALLY,
     ONLINE,
     OPTIONAL,
-    QUORUM_IS_FULL,
     RUNNING,
     STARTING,
     STOPPING,
+    TERMINATED,
     Checkpoint,
     Item,
     Log,
@@ -23,126 +32,13 @@ from clusckpt_model.logs.cluster import (
     container_path,
     status_of,
 )
-from clusckpt_model.logs.lifetimes import logged_ends
+from clusckpt_model.logs.evidence import logged_ends, may_be_starting
 from clusckpt_model.logs.moments import Moment, precedes
-from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
-from clusckpt_model.registry import key_path, value_of
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
+from clusckpt_model.registry import key_path
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import UNKNOWN, Observation, ObservedKey, ObservedTree
-from clusckpt_spec.formats.values import WrittenValue
-
-_AGAIN: Final = "restored, but it may be restored again"
-
-
-def copied(log: Log, root: FoldedPath, source: Hashable, target: Hashable) -> Action:
-    """Replace the tree of a root in one place by that of another."""
-    action = Action()
-    for inner in dict.fromkeys(
-        checkpoint.path for checkpoint in log.checkpoints if lies_under(root, checkpoint.path)
-    ):
-        action.sets(Var(log.table(target, inner)), Var(log.table(source, inner)))
-    return action
-
-
-def _created(log: Log, node: Folded, path: FoldedPath) -> Action:
-    return Action(effects=[Effect(log.item(node, path[: n + 1]), True) for n in range(len(path))])  # noqa: FBT003
-
-
-def written_back(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
-    """Return the action that writes a stored copy, if there is one, to a node.
-
-    For another resource with an overlapping root, that is a change which it may capture.
-    """
-    action = copied(log, checkpoint.path, checkpoint, node).includes(
-        _created(log, node, checkpoint.path[:-1])
-    )
-    for other in log.checkpoints:
-        if other.resource is not checkpoint.resource and overlap(checkpoint.path, other.path):
-            action.includes(_touched(log, other, node))
-            is_due = [log.reading.restore_triggers_capture, *_is_watched(log, other, node)]
-            action.sets(other.due, AtMost(AT_ONCE), when=is_due)
-    return Action().includes(action, when=checkpoint.has_copy.is_set)
-
-
-def _is_watched(log: Log, checkpoint: Checkpoint, node: Folded) -> list[Test | bool]:
-    """Return the condition under which a change on a node must be captured.
-
-    A key container is not monitored unless the reading says so.
-    """
-    resource, is_monitored = (
-        checkpoint.resource,
-        log.reading.monitors_containers or not checkpoint.is_container,
-    )
-    return [
-        is_monitored,
-        checkpoint.restored.is_set,
-        resource.group.owner.is_(node),
-        resource.state.is_(ONLINE),
-    ]
-
-
-def _touched(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
-    """Return the action that allows a capture of a change, without requiring one.
-
-    That includes a change while the resource is starting or stopping. Some readings forbid its
-    capture, but an application can log `Started` late and `Stopped` early.
-    """
-    is_allowed = bool(checkpoint.resource.starters) or not log.reading.overwrites_pending_changes
-    is_restored = [is_allowed, *_is_watched(log, checkpoint, node)[:-1]]
-    return Action().sets(checkpoint.due, AtMost(OPTIONAL), when=is_restored)
-
-
-def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Iterator[Action]:
-    """Yield the hidden steps of a checkpoint. A capture can read first, and store later."""
-    resource, names, snapshot = (
-        checkpoint.resource,
-        (checkpoint.resource.name, checkpoint.given),
-        ("snapshot", checkpoint),
-    )
-    has_room = QUORUM_IS_FULL.is_unset
-    for node in resource.hosts:
-        here, exists = resource.group.owner.is_(node), log.item(node, checkpoint.path).is_set
-        is_owed = [
-            here,
-            resource.state.is_(STARTING),
-            checkpoint.restored.is_(None, _AGAIN),
-            checkpoint.listed.is_set,
-        ]
-        restore = Action(events.RestoreCheckpoint(*names)).needs("restore", is_owed)
-        yield (
-            restore.includes(written_back(log, checkpoint, node))
-            .sets(checkpoint.restored)
-            .clears(*checkpoint.deadlines)
-        )
-
-        is_intact = log.reading.may_monitor_recreated_root or checkpoint.severed.is_unset
-        can_read = [here, checkpoint.restored.is_set, is_intact, exists, checkpoint.due.is_set]
-        capture = Action(events.CaptureCheckpoint(*names)).needs("capture", [*can_read, has_room])
-        capture.includes(copied(log, checkpoint.path, node, checkpoint))
-        yield capture.sets(checkpoint.has_copy).clears(*checkpoint.deadlines)
-
-        failure = Action().needs("capture", ~exists, checkpoint.severed.is_set, ~has_room)
-        yield failure.needs("capture", [here, checkpoint.due.is_below(OPTIONAL)]).sets(
-            checkpoint.due, OPTIONAL
-        )
-        if has_snapshots:
-            read = Action(events.TakeSnapshot(*names)).includes(
-                copied(log, checkpoint.path, node, snapshot)
-            )
-            read.needs("capture", [*can_read, checkpoint.snapshot_due.is_unset])
-            yield read.sets(checkpoint.snapshot_due, checkpoint.due).clears(checkpoint.due)
-    if has_snapshots:
-        store = Action(events.StoreSnapshot(*names)).includes(
-            copied(log, checkpoint.path, snapshot, checkpoint)
-        )
-        store.needs("capture", [checkpoint.snapshot_due.is_set, has_room])
-        yield store.sets(checkpoint.has_copy).clears(checkpoint.snapshot_due)
-
-
-@lru_cache(maxsize=1024)
-def _content(written: WrittenValue | None) -> object:
-    return None if written is None else ((value := value_of("", written)).type, value.content)
+from clusckpt_spec.formats.trace import UNKNOWN, Observation, ObservedTree
 
 
 class _NextStart(NamedTuple):
@@ -150,7 +46,7 @@ class _NextStart(NamedTuple):
 
     Attributes:
         is_here: that line is on the same node.
-        is_far: it is, but more than three minutes later, and no line ends a run before it.
+        is_far: it is, but too late for its start to have begun, and no line ends a run before it.
         overlaps, is_overtaken: the call overlaps such a line on the same node, or on another.
     """
 
@@ -174,7 +70,7 @@ class Accesses:
 
     def __init__(self, log: Log) -> None:
         """Index the writes: how often each data occurs, and what is below each deleted key."""
-        self._log, self._covering = log, cache(self._find_covering)
+        self._log = log
         self._change, self._author = cache(self._find_change), cache(self._author_guards)
         self._written = {
             moment: self._item_and_data(event)
@@ -209,27 +105,25 @@ class Accesses:
     def _item_and_data(self, event: Write) -> tuple[Item, object]:
         path = self.path_of(event)
         if isinstance(event, events.RegSetValueEx):
-            return (path, fold(event.name)), _content(event.value)
+            return (path, fold(event.name)), content_of(event.value)
         if isinstance(event, events.RegDeleteValue):
             return (path, fold(event.name)), None
         if isinstance(event, events.CryptGenKey):
             return (path, Folded("")), event.keys
         return (path, None), isinstance(event, events.RegCreateKeyEx) or None
 
-    def _find_covering(self, path: FoldedPath, *, or_below: bool = False) -> list[Checkpoint]:
-        covers = overlap if or_below else lies_under
-        return [checkpoint for checkpoint in self._log.checkpoints if covers(checkpoint.path, path)]
-
     def _find_change(self, node: Folded, path: FoldedPath, kind: type) -> _Change:
         log, is_tree = self._log, kind is events.RegDeleteTree
-        checkpoints = self._covering(path, or_below=is_tree)
-        action = Action() if is_tree or kind is events.RegDeleteValue else _created(log, node, path)
+        checkpoints = self._log.covering(path, or_below=is_tree)
+        action = Action() if is_tree or kind is events.RegDeleteValue else created(log, node, path)
         action.clears(*(log.item(node, *item) for item in self._below[path]), when=is_tree)
         on_change, deadlines = Action(), Action()
         for checkpoint in checkpoints:
-            resource, is_watched = checkpoint.resource, _is_watched(log, checkpoint, node)
-            action.includes(_touched(log, checkpoint, node))
-            deadlines.sets(checkpoint.due, when=is_watched)
+            resource, is_watched = checkpoint.resource, watched(log, checkpoint, node)
+            action.includes(touched(log, checkpoint, node))
+            deadlines.sets(
+                checkpoint.due, when=[*is_watched, resource.must_stop.is_not(TERMINATED)]
+            )
             is_severed = (
                 is_tree and lies_under(path, checkpoint.path) and log.rules.severs_deleted_roots
             )
@@ -239,7 +133,7 @@ class Accesses:
             )
             # The sources let a change undo a restore, but `Started` is taken at its word.
             is_early = [not resource.starters, resource.state.is_(STARTING), *is_watched[1:-1]]
-            undone = None if log.reading.overwrites_pending_changes else _AGAIN
+            undone = None if log.reading.overwrites_pending_changes else MAY_RESTORE_AGAIN
             on_change.sets(checkpoint.restored, undone, when=is_early)
         return _Change(checkpoints, action.effects, on_change.effects, deadlines.effects)
 
@@ -283,9 +177,9 @@ class Accesses:
             return [sign], None, self._leave_open(moment, change, sign, effect)
         effect.guards[:0] = sign.guards
         if data is None and status == Status.ERROR_FILE_NOT_FOUND:
-            return [sign.needs("data", target.is_unset)], returns, None
+            return [sign.includes(finds(target.is_unset))], returns, None
         if data is None and status == Status.ERROR_SUCCESS:
-            effect.needs("data", target.is_set)
+            effect.includes(finds(target.is_set))
         if status is None or status == Status.ERROR_SUCCESS:
             return [effect], returns, None
         return [Action().includes(sign), *[effect] * (status == UNKNOWN)], returns, None
@@ -337,16 +231,15 @@ class Accesses:
                 is_overtaken, start = True, log.next(moment, events.Started, starter, skip=1)
             if start and start.node == node:
                 is_here, overlaps = True, overlaps or not precedes(moment, start)
-                ends = () if log.is_near(moment, start) else logged_ends(log, moment, starter, node)
-                is_far = not log.is_near(moment, start) and not any(
-                    precedes(e, start) for e in ends
+                is_far = not may_be_starting(log, moment, starter, start) and not any(
+                    precedes(end, start) for end in logged_ends(log, moment, starter, node)
                 )
         return _NextStart(is_here, is_far, overlaps, is_overtaken)
 
     def _others(self, checkpoint: Checkpoint, node: Folded, path: FoldedPath) -> list[list[Test]]:
         """Return the options for "another running instance covers the key on that node"."""
         others = (
-            other for other in self._covering(path) if other.resource is not checkpoint.resource
+            other for other in self._log.covering(path) if other.resource is not checkpoint.resource
         )
         return [[*_is_running(other.resource, node), other.restored.is_set] for other in others]
 
@@ -364,11 +257,11 @@ class Accesses:
         for starter in resource.starters:
             is_alone = starter.died_on(node).is_unset, starter.started_on.is_(None, node)
             alone.needs("two lifetimes", *is_alone, *excuses)
-        is_confirmed = resource.unconfirmed.is_unset, resource.ambiguous.is_unset
+        is_confirmed = resource.unconfirmed.is_unset
         reasons: list[Option] = [start.overlaps, *([not start.is_far, *other] for other in others)]
         # After a death, a pending poll can be one that lags behind the old lifetime's `Started`.
-        reasons.append([*is_confirmed, start.is_here or resource.died_on(node).is_unset])
-        is_over = [resource.state.is_not(STARTING), *is_confirmed]
+        reasons.append([is_confirmed, start.is_here or resource.died_on(node).is_unset])
+        is_over = [resource.state.is_not(STARTING), is_confirmed]
         early.needs("early write", is_over, checkpoint.restored.is_unset, ~here, *reasons)
         return alive, alone, early
 
@@ -377,17 +270,21 @@ class Accesses:
         log, reader, data = self._log, Action(), Action()
         keys: list[tuple[Folded, FoldedPath]] = []
         for node, tree in seen.registry.items():
-            data.includes(self._matches(fold(node), {key_path(k): tree[k] for k in tree}, seen))
+            data.includes(
+                matches(self._log, fold(node), {key_path(k): tree[k] for k in tree}, seen)
+            )
             keys += ((fold(node), key_path(key)) for key in tree)
         for node, containers in seen.containers.items():
             for container, label in containers.items():
                 keys.append((fold(node), container_path(container)))
-                data.needs("data", log.item(*keys[-1], Folded("")).is_(label))
+                data.includes(finds(log.item(*keys[-1], Folded("")).is_(label)))
         for name, copies in seen.stored.items():
             for root, copy in copies.items():
                 data.includes(self._copy_matches(log.resources[fold(name)], root, copy, seen))
         covered = {
-            (checkpoint, node): path for node, path in keys for checkpoint in self._covering(path)
+            (checkpoint, node): path
+            for node, path in keys
+            for checkpoint in self._log.covering(path)
         }
         for (checkpoint, node), path in covered.items():
             if not isinstance(moment.line.event, events.RunEvent):
@@ -407,13 +304,13 @@ class Accesses:
         resource, action = checkpoint.resource, Action()
         start, here = self._next_start(resource, moment, node), resource.group.owner.is_(node)
         is_confirmed = resource.unconfirmed.is_unset
-        action.needs("restore", not start.is_far, is_confirmed, checkpoint.restored.is_unset, ~here)
+        action.needs(
+            "early read", not start.is_far, is_confirmed, checkpoint.restored.is_unset, ~here
+        )
         if isinstance(moment.line.event, events.Observe) and moment.clock == node:
             is_new = (start.is_here and not start.is_far) or is_confirmed
-            excuses = (
-                checkpoint.listed.is_unset,
-                [is_new, resource.state.is_(STARTING, ONLINE), here],
-            )
+            # The next lifetime can read before its `Started`, but only after its restore.
+            excuses = checkpoint.listed.is_unset, [is_new, checkpoint.restored.is_set, here]
             others = self._others(checkpoint, node, path)
             action.needs("sign of life", resource.unnoticed_on.is_not(node), *excuses, *others)
         # A write that is slow to return has happened by now, so its delay has begun.
@@ -429,45 +326,15 @@ class Accesses:
             if fold(checkpoint.given) == fold(root)
         ]
         if copy is None:
-            return Action().needs("data", [checkpoint.has_copy.is_unset for checkpoint in named])
-        action = Action().needs("data", *(checkpoint.has_copy.is_set for checkpoint in named))
+            return finds([checkpoint.has_copy.is_unset for checkpoint in named])
+        action = finds(*(checkpoint.has_copy.is_set for checkpoint in named))
         for checkpoint in named[
             :1
         ]:  # Its keys are spelled in the view in which the root was added.
             tree = {
                 checkpoint.path + key_path(key)[len(key_path(root)) :]: copy[key] for key in copy
             }
-            action.includes(self._matches(checkpoint, tree, seen))
-        return action
-
-    def _matches(
-        self, place: Hashable, tree: Mapping[FoldedPath, ObservedKey], seen: Observation
-    ) -> Action:
-        """Return the guards that require a node or a copy to have the observed keys and values.
-
-        With `exact` or `whole_tree`, they also forbid anything that the observation does not list.
-        """
-        log, items = self._log, dict[Item, object]()
-        for path, values in tree.items():
-            items |= {(path, fold(name)): _content(data) for name, data in (values or {}).items()}
-            items[path, None] = values is not None or None
-        action = Action().needs(
-            "data", [log.item(place, *i).is_(data) for i, data in items.items()]
-        )
-        listed = {
-            path for path in tree if tree[path] is not None and (seen.exact or seen.whole_tree)
-        }
-        allowed = {*items, *((path[:n], None) for path in listed for n in range(len(path)))}
-
-        def is_extra(item: Item) -> bool:
-            above = (item[0][:n] for n in range(len(item[0]) + 1)) if seen.whole_tree else item[:1]
-            return item not in allowed and not listed.isdisjoint(above)
-
-        inner = {
-            checkpoint.path for path in listed for checkpoint in self._covering(path, or_below=True)
-        }
-        tables = sorted({log.table(place, path) for path in sorted(listed | inner)})
-        action.guards += (NoneOf("data", table, is_extra) for table in tables)
+            action.includes(matches(self._log, checkpoint, tree, seen))
         return action
 
 

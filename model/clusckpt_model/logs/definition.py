@@ -5,11 +5,9 @@ from dataclasses import replace
 
 from clusckpt_model.logs import lifetimes, polls, requests
 from clusckpt_model.logs.actions import Action, InTime, State, Var
+from clusckpt_model.logs.checkpoint_rules import has_no_capture_due, transfers
 from clusckpt_model.logs.cluster import (
     DEADLINES,
-    OFFLINE,
-    ONLINE,
-    OPTIONAL,
     Group,
     Log,
     Write,
@@ -17,7 +15,7 @@ from clusckpt_model.logs.cluster import (
     down,
     status_of,
 )
-from clusckpt_model.logs.data import Accesses, transfers
+from clusckpt_model.logs.data import Accesses
 from clusckpt_model.logs.moments import Moment, Part, by_end, moments_of, precedes
 from clusckpt_model.logs.requests import ACCEPTED, REQUESTS
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook
@@ -50,10 +48,13 @@ class Definition:
         self.initial, self.final = log.initial_state(), lifetimes.end_of_log(log)
 
     @classmethod
-    def of(cls, trace: Trace, rules: Rulebook = WINDOWS_OBSERVED_RULES) -> "Definition":
-        """Return the actions of a trace."""
-        header = trace.header
-        return cls(Log(header, moments_of(header, trace.lines), rules, capture_seconds(header)))
+    def of(
+        cls, trace: Trace, rules: Rulebook = WINDOWS_OBSERVED_RULES, *, allows_failures: bool = True
+    ) -> "Definition":
+        """Return the actions of a trace; see `Log` for `allows_failures`."""
+        header, moments = trace.header, moments_of(trace.header, trace.lines)
+        delay = capture_seconds(header)
+        return cls(Log(header, moments, rules, delay, allows_failures=allows_failures))
 
     def hidden_steps(self) -> Iterator[Action]:
         """Yield the steps of the Cluster service."""
@@ -67,8 +68,10 @@ class Definition:
         parts = self._write(moment, event) if isinstance(event, Write) else self._call(moment)
         if seen:
             read, look = self.accesses.read(moment, seen), self.polled(moment, seen)
+            _, ways = parts[0]
             # `Started` sees what it starts with, and no write can come in between.
-            (parts[0][1][0] if isinstance(event, events.RunEvent) else look).includes(read)
+            reader = ways[0] if isinstance(event, events.RunEvent) else look
+            reader.includes(read)
             if isinstance(event, events.Observe):
                 parts = [(moment, [look])]
             elif look.guards:
@@ -118,9 +121,7 @@ class Definition:
         log, event, status = self.log, moment.line.event, status_of(moment.line)
         resource, group = log.resource_of(event), log.group_of(event)
         if group and type(event) in REQUESTS:
-            yield from requests.accepted(log, moment, group) if status in ACCEPTED else ()
-            if status is None or status not in ACCEPTED:
-                yield requests.refused(log, moment, group)
+            yield from requests.outcomes(log, moment, group)
         elif status not in ACCEPTED or isinstance(event, events.Observe):
             yield Action()
         elif resource and isinstance(event, events.Started):
@@ -128,7 +129,7 @@ class Definition:
         elif resource and isinstance(event, events.Stopped):
             yield lifetimes.stopped(log, moment, resource)
         elif resource and isinstance(event, events.Died):
-            yield lifetimes.logged_death(log, moment, resource, OFFLINE).clears(resource.wanted)
+            yield from requests.died(log, moment, resource)
         elif resource and isinstance(event, events.FailClusterResource):
             may_recover = self.may_recover(moment, resource.group)
             yield from requests.failed(log, moment, resource, may_recover=may_recover)
@@ -152,8 +153,7 @@ class Definition:
                     action.sets(group.busy_with, moment.first, when=test)
         elif isinstance(event, events.CaptureDelayPasses):
             for checkpoint in log.checkpoints:
-                is_captured = [~due.is_below(OPTIONAL) for due in checkpoint.deadlines]
-                action.needs("capture", is_captured, checkpoint.resource.state.is_not(ONLINE))
+                action.includes(has_no_capture_due(checkpoint))
         else:
             message = f"the definition does not cover {type(event).__name__}"
             raise ValueError(message)  # noqa: TRY004 - the type is valid in a trace

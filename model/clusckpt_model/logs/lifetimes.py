@@ -9,22 +9,27 @@ from math import inf
 from typing import Final
 
 from clusckpt_model.logs.actions import NO_ENTRIES, Action, Option, Test, Var
+from clusckpt_model.logs.checkpoint_rules import (
+    begins_to_stop,
+    fully_restored,
+    has_shut_down,
+    moves_to,
+    without_deadlines,
+)
 from clusckpt_model.logs.cluster import (
-    AT_ONCE,
-    EVENTUALLY,
     FAILED,
     OFFLINE,
     ONLINE,
-    OPTIONAL,
-    PENDING_SECONDS,
     RUNNING,
     STARTING,
     STOPPING,
+    TERMINATED,
     Group,
     Log,
     Resource,
     down,
 )
+from clusckpt_model.logs.evidence import may_die, polled_ends, shows_restart, stop_limit
 from clusckpt_model.logs.moments import Moment, precedes
 from clusckpt_model.names import Folded, overlap
 from clusckpt_spec.formats import events
@@ -43,7 +48,7 @@ def ended(resource: Resource, state: str) -> Action:
     """End a resource's run, and discard its captures in progress and its open writes."""
     action = Action().sets(resource.state, state).sets(Var(resource.open_writes), NO_ENTRIES)
     action.clears(resource.unconfirmed, resource.started_by, resource.may_stop, resource.may_die)
-    action.clears(resource.must_stop, resource.polled, resource.stop_deadline, resource.ambiguous)
+    action.clears(resource.must_stop, resource.polled, resource.stop_deadline)
     for checkpoint in resource.checkpoints:
         action.clears(checkpoint.restored, checkpoint.severed, *checkpoint.deadlines)
     return action
@@ -62,32 +67,30 @@ def confirmed(resource: Resource, *excuses: Option) -> Action:
     )
 
 
-def fully_restored(resource: Resource, guard: str) -> Action:
-    """Require a restore of every checkpoint."""
-    action = Action()
-    for checkpoint in resource.checkpoints:
-        action.needs(guard, checkpoint.restored.is_set, checkpoint.listed.is_unset)
-    return action
-
-
-def seen_online(log: Log, moment: Moment, resource: Resource, guard: str) -> Action:
+def seen_online(
+    log: Log, moment: Moment, resource: Resource, guard: str, *excuses: Option
+) -> Action:
     """Show a resource and its providers online. That can be just before their `Started` lines."""
     action = Action()
     for shown in (*resource.providers, resource):
         action.clears(shown.unconfirmed)
         if not shown.is_logging:
-            action.needs(guard, shown.state.is_(ONLINE))
+            action.needs(guard, *excuses, shown.state.is_(ONLINE))
             continue
-        action.needs(guard, shown.state.is_(ONLINE, STARTING)).includes(
-            fully_restored(shown, guard)
-        )
+        action.needs(guard, *excuses, shown.state.is_(ONLINE, STARTING))
+        action.includes(fully_restored(shown, *excuses))
         action.sets(shown.state, ONLINE).includes(noticed(shown))
+        if isinstance(moment.line.event, events.Started) and shown is resource:
+            continue
         # Without an owner, a line after a `Started` could excuse any offline change by two deaths.
         is_first = not log.is_just_after(moment, events.Started, shown, inf)
         is_clear = is_first or bool(moment.line.observed and moment.line.observed.owners)
+        start = log.next(moment, events.Started, shown)
+        is_clear |= any(
+            not (start and precedes(start, end)) for end in polled_ends(log, moment, shown)
+        )
         early = Action().sets(shown.wanted).sets(shown.may_stop).sets(shown.may_die, when=is_clear)
-        early.sets(shown.ambiguous, when=[not is_clear, shown.unnoticed_on.is_set])
-        early.sets(shown.started_by, moment.end + PENDING_SECONDS + log.skew)
+        early.sets(shown.started_by, moment.end + log.pending_time + log.skew)
         action.includes(early, when=shown.state.is_(STARTING))
     return action
 
@@ -107,9 +110,8 @@ def started(log: Log, moment: Moment, resource: Resource) -> Action:
             action.includes(noticed(other), when=other.unnoticed_on.is_not(None, node))
     action.clears(group.pinned, group.left, group.moved_unseen).sets(group.busy_with, moment.first)
     action.clears(resource.cause, started_by, resource.may_stop, resource.leave_by)
-    action.clears(resource.ambiguous).sets(
-        resource.may_die, _may_die(log, moment, resource) or None
-    )
+    action.sets(resource.wanted, when=resource.state.is_(STARTING))
+    action.sets(resource.may_die, may_die(log, moment, resource) or None)
     return action.sets(resource.started_on, node)
 
 
@@ -139,62 +141,25 @@ def _either_order(log: Log, moment: Moment, resource: Resource) -> Action:
     return action
 
 
-def logged_ends(log: Log, moment: Moment, resource: Resource, node: Folded) -> list[Moment]:
-    """Return the first line of each kind that would end a run on a node after a moment."""
-    ends = [log.next(moment, kind, resource) for kind in (events.Died, events.FailClusterResource)]
-    ends += (
-        log.next(moment, events.NodeCrash, node),
-        log.next(moment, events.Stopped, (resource, node)),
-    )
-    return [end for end in ends if end and precedes(moment, end)]
-
-
-def _may_die(log: Log, moment: Moment, resource: Resource) -> bool:
-    """Return whether a lifetime may end without a line (the guard "death").
-
-    It may if a later line needs it to have ended, and no `Stopped`, `Died`, failure or crash ends
-    it before that line.
-    """
-    ends = logged_ends(log, moment, resource, moment.node)
-    restart = log.next(moment, events.Started, (resource, moment.node))
-    for end in ends:
-        if isinstance(end.line.event, events.Stopped) and (not restart or precedes(end, restart)):
-            return False
-    needs = [restart, *(log.next(moment, events.Stopped, other) for other in resource.providers)]
-    for other in resource.group.members:
-        needs += (
-            log.next(moment, events.Started, (other, n)) for n in log.nodes if n != moment.node
-        )
-    return any(need and not any(precedes(end, need) for end in ends) for need in needs)
-
-
-def _stopping(log: Log, resource: Resource) -> Action:
-    """Begin a stop. The save replaces the deadline of any earlier change."""
-    action = Action().sets(resource.state, STOPPING).clears(resource.started_by)
-    save = AT_ONCE if log.reading.overwrites_pending_changes else EVENTUALLY
-    for checkpoint in resource.checkpoints:
-        for deadline in checkpoint.deadlines:
-            action.sets(deadline, OPTIONAL, when=deadline.is_set)
-        action.sets(
-            checkpoint.due, save, when=[log.rules.saves_at_offline, checkpoint.restored.is_set]
-        )
-    return action
-
-
 def stopped(log: Log, moment: Moment, resource: Resource) -> Action:
     """Take a `Stopped` line."""
     group, action = resource.group, Action(moment.line.event)
     action.needs("stopped", [resource.state.is_(ONLINE), group.owner.is_(moment.node)])
-    action.includes(_stopping(log, resource)).sets(group.busy_with, moment.first)
-    action.sets(resource.stop_deadline, moment.end + PENDING_SECONDS + log.skew)
+    action.includes(begins_to_stop(log, resource)).sets(group.busy_with, moment.first)
+    action.sets(resource.stop_deadline, stop_limit(log, moment, resource))
     action.clears(resource.started_on, resource.leave_by, group.pinned)
     action.clears(resource.wanted, when=group.target.is_unset)
-    for other in resource.dependents:
-        if other.is_logging:
-            action.needs("dependents", other.state.is_not(ONLINE))
-        else:
-            action.sets(other.must_stop, when=other.state.is_(ONLINE))
-            action.clears(other.wanted, when=group.target.is_unset)
+    for other in (dependent for dependent in resource.dependents if not dependent.is_logging):
+        action.sets(other.must_stop, when=other.state.is_(ONLINE))
+        action.clears(other.wanted, when=group.target.is_unset)
+    return action
+
+
+def terminated(resource: Resource) -> Action:
+    """Record a failure that the application outlives: it still logs `Stopped`."""
+    action = Action().sets(resource.must_stop, TERMINATED).sets(resource.cause, EXPECTED)
+    for checkpoint in resource.checkpoints:
+        action.includes(without_deadlines(checkpoint))
     return action
 
 
@@ -207,7 +172,7 @@ def logged_death(log: Log, moment: Moment, resource: Resource, state: str) -> Ac
     for node in log.nodes:
         action.clears(resource.died_on(node), when=resource.unnoticed_on.is_(node))
     action.clears(resource.group.left).clears(resource.group.pinned, when=resource.group.is_logging)
-    return action.sets(resource.cause, EXPECTED)
+    return action.sets(resource.cause, EXPECTED).sets(resource.stale, resource.state)
 
 
 def crash(log: Log, moment: Moment, node: Folded) -> Action:
@@ -217,7 +182,7 @@ def crash(log: Log, moment: Moment, node: Folded) -> Action:
     action.sets(Var(("open writes", node)), NO_ENTRIES)
     for group in log.groups.values():
         here = group.owner.is_(node)
-        action.needs("move", group.moved_unseen.is_unset, ~here)
+        action.needs("unlogged move", group.moved_unseen.is_unset, ~here)
         action.clears(group.left).clears(group.pinned, when=group.is_logging)
         for is_hit in (here, group.target.is_(node)):
             action.clears(group.target, when=is_hit).sets(
@@ -244,6 +209,9 @@ def hidden_steps(log: Log) -> Iterator[Action]:
         yield from _moves(log, group)
     for resource in log.resources.values():
         yield from _deaths(resource) if resource.group.is_logging else ()
+        yield from (
+            _failures(log, resource) if log.allows_failures and not resource.is_bystander else ()
+        )
     for node in log.nodes:
         join = Action(events.NodeJoin(log.start.nodes[node].name))
         yield join.needs("crash", down(node).is_(_MAY_REJOIN)).clears(down(node))
@@ -252,10 +220,10 @@ def hidden_steps(log: Log) -> Iterator[Action]:
 def _starts(resource: Resource) -> Iterator[Action]:
     """Yield the hidden steps that begin a start and, for a resource without a log, finish it.
 
-    A resource with a log may begin to start at any time, but a later line must confirm that.
+    In a group with a log, a start may begin at any time, but a later line must confirm that.
     """
     group, state = resource.group, resource.state
-    can_be_confirmed = [bool(resource.starters), group.owner.is_(*sorted(group.shown_on))]
+    can_be_confirmed = [group.is_logging, group.owner.is_(*sorted(group.shown_on))]
     is_needed = (other.state.is_(STARTING) for other in resource.dependents)
     places = (
         [group.owner.is_(node), down(node).is_unset, resource.gave_up_on.is_not(node)]
@@ -266,15 +234,20 @@ def _starts(resource: Resource) -> Iterator[Action]:
     begin.needs("start", [state.is_(OFFLINE, FAILED), group.target.is_unset]).needs(
         "start", *places
     )
+    begin.needs("death", not group.is_logging, resource.unseen.is_not(FAILED))
     begin.sets(state, STARTING).clears(resource.stale)
-    is_unasked = [bool(resource.starters), *(r.cause.is_not(REQUESTED) for r in resource.starters)]
+    is_unasked = [group.is_logging, *(r.cause.is_not(REQUESTED) for r in resource.starters)]
     if resource.is_logging:  # Only a line brings it online.
         yield begin.sets(resource.unconfirmed, when=is_unasked)
         return
     is_ready = [state.is_(STARTING), *(other.state.is_(ONLINE) for other in resource.providers)]
     finish = Action(events.DllOnline(resource.name)).needs("start", is_ready)
-    yield finish.includes(fully_restored(resource, "start")).sets(state, ONLINE)
-    begin.needs("start", resource.held.is_unset).sets(group.pinned, when=not group.is_logging)
+    finish.needs("death", resource.unseen.is_unset)
+    yield finish.includes(fully_restored(resource)).sets(state, ONLINE)
+    is_forced = (other.state.is_(STARTING) for other in resource.dependents if other.is_logging)
+    begin.needs("start", resource.held.is_unset, *is_forced).sets(
+        group.pinned, when=not group.is_logging
+    )
     yield begin.sets(resource.unconfirmed, when=[*is_unasked, resource.wanted.is_unset])
 
 
@@ -292,19 +265,14 @@ def _stops(log: Log, resource: Resource) -> Iterator[Action]:
     begin.needs(
         "stop", [*(r.state.is_not(STARTING, ONLINE) for r in dependents), *_is_captured(resource)]
     )
-    yield begin.includes(confirmed(resource)).includes(_stopping(log, resource))
-    is_last = [other.state.is_not(*RUNNING) for other in dependents]
-    is_saved = [
-        ~due.is_below(OPTIONAL)
-        for checkpoint in resource.checkpoints
-        for due in checkpoint.deadlines
-    ]
-    finish = Action(events.DllOffline(resource.name))
-    finish.needs("shutdown", [state.is_(STOPPING), *is_last, *is_saved])
-    finish.includes(ended(resource, OFFLINE))
+    yield begin.includes(confirmed(resource)).includes(begins_to_stop(log, resource))
+    finish = Action(events.DllOffline(resource.name)).needs("stop", state.is_(STOPPING))
+    finish.includes(has_shut_down(resource)).includes(ended(resource, OFFLINE))
+    finish.sets(state, FAILED, when=resource.must_stop.is_(TERMINATED))
     yield finish.sets(resource.stale, STOPPING, when=resource.stop_deadline.is_set)
     # Failed and Offline differ only in name once the persistent state is Offline.
-    yield Action().needs("stop", [state.is_(FAILED), resource.wanted.is_unset]).sets(state, OFFLINE)
+    is_given_up = [state.is_(FAILED), resource.wanted.is_unset, resource.unseen.is_unset]
+    yield Action().needs("stop", is_given_up).sets(state, OFFLINE)
 
 
 def _moves(log: Log, group: Group) -> Iterator[Action]:
@@ -316,13 +284,14 @@ def _moves(log: Log, group: Group) -> Iterator[Action]:
     target, silent = group.target, [r for r in group.members if not r.is_logging]
     is_free = [group.pinned.is_unset, target.is_unset]
     is_lost = [[group.owner.is_(node), down(node).is_set] for node in log.nodes]
-    is_idle = [resource.state.is_not(*RUNNING) for resource in group.members]
+    is_shown = [resource.unseen.is_not(FAILED) for resource in group.members if group.is_logging]
     for node in group.hosts:
         is_unlogged = [node in group.shown_on, *([target.is_(_ANYWHERE)] if silent else is_free)]
         move = Action(events.FailoverClusterGroup(group.name, log.start.nodes[node].name))
-        move.needs("move", target.is_(node), is_unlogged, *is_lost)
-        move.needs("move", [down(node).is_unset, group.owner.is_not(node), *is_idle])
-        move.sets(group.owner, node).clears(target).sets(group.pinned, when=target.is_not(node))
+        move.needs("unlogged move", target.is_(node), is_unlogged, *is_lost)
+        move.needs("unlogged move", [group.owner.is_not(node), *is_shown])
+        move.includes(moves_to(group, node))
+        move.clears(target).sets(group.pinned, when=target.is_not(node))
         for member in group.members:
             move.clears(member.held, member.stale).sets(
                 member.cause, EXPECTED, when=member.cause.is_set
@@ -330,10 +299,12 @@ def _moves(log: Log, group: Group) -> Iterator[Action]:
         yield move
     if silent:  # They have to stop first, and a line has to show the move that they stop for.
         has_stopped = (r.state.is_not(STARTING, ONLINE) for r in group.members if r.is_logging)
-        leave = Action().needs("move", [*is_free, group.moved_unseen.is_unset, *has_stopped])
+        leave = Action().needs(
+            "unlogged move", [*is_free, group.moved_unseen.is_unset, *has_stopped]
+        )
         for member in silent:
             is_off = member.wanted.is_unset, member.held.is_set, member.unnoticed_on.is_set
-            leave.needs("move", member.state.is_(ONLINE, FAILED), *is_off)
+            leave.needs("unlogged move", member.state.is_(ONLINE, FAILED), *is_off)
         yield leave.sets(target, _ANYWHERE).sets(group.moved_unseen, when=group.is_logging)
 
 
@@ -352,19 +323,59 @@ def _deaths(resource: Resource) -> Iterator[Action]:
             death.needs("death", resource.died_on(node).is_unset)
         death.needs("death", [here, state.is_(ONLINE), *_is_captured(resource)])
         death.includes(confirmed(resource)).includes(ended(resource, OFFLINE))
+        for checkpoint in resource.checkpoints:  # A snapshot is older than any other change.
+            death.sets(checkpoint.missed, checkpoint.due)
+            death.sets(
+                checkpoint.missed, checkpoint.snapshot_due, when=checkpoint.snapshot_due.is_set
+            )
         yield death.sets(resource.died_on(node)).sets(resource.unnoticed_on, node)
-        if resource.starters:
-            abandon = Action(events.Died(resource.name))
-            abandon.needs("abandon", [resource.polled.is_set, here, state.is_(STARTING)])
-            abandon.includes(ended(resource, OFFLINE)).clears(resource.wanted, resource.cause)
-            yield abandon.sets(resource.gave_up_on, node)
+        abandon = Action(events.Died(resource.name))
+        abandon.needs("abandon", [resource.polled.is_set, here, state.is_(STARTING)])
+        abandon.includes(ended(resource, OFFLINE)).clears(resource.wanted, resource.cause)
+        yield abandon.sets(resource.gave_up_on, node)
+
+
+def _failures(log: Log, resource: Resource) -> Iterator[Action]:
+    """Yield the hidden steps in which a resource fails or stops by itself, and a poll shows that.
+
+    Until that poll, `unseen` keeps the resource from coming online, and the group from taking a
+    request. So the poll cannot excuse an earlier run. A running application needs no such step,
+    because it either dies or logs `Stopped`.
+    """
+    group, state, unseen = resource.group, resource.state, resource.unseen
+    is_unasked = [state.is_(ONLINE), group.target.is_unset, resource.must_stop.is_unset]
+    silent = [other for other in resource.dependents if not other.is_logging]
+    stop_dependents = Action()
+    for other in silent:
+        stop_dependents.sets(other.must_stop, when=other.state.is_(ONLINE))
+    restarts = (shows_restart(log, poll, resource) for poll in log.lines(STARTING, resource))
+    if log.lines(FAILED, resource) or any(restarts):
+        failure = Action(events.Died(resource.name)).needs("death", unseen.is_unset)
+        failure.includes(ended(resource, FAILED)).sets(unseen, FAILED).clears(
+            resource.cause, group.pinned
+        )
+        yield Action(failure.event).needs("death", state.is_(STARTING)).includes(failure)
+        if not resource.is_logging:
+            running = Action(failure.event).needs("death", [*is_unasked, *_is_captured(resource)])
+            yield running.includes(confirmed(resource)).includes(failure)
+            yield from [Action(failure.event).includes(running).includes(stop_dependents)] * bool(
+                silent
+            )
+            stopping = Action(failure.event).needs("death", state.is_(STOPPING))
+            yield stopping.includes(has_shut_down(resource)).includes(failure)
+    if group.is_logging and not resource.is_logging:
+        # It stops with its group, or because of another resource. That saves its keys.
+        has_stopped = [other.state.is_not(ONLINE) for other in group.members if other.is_logging]
+        is_polled = any(log.lines(label, resource) for label in (OFFLINE, STARTING, STOPPING))
+        stop = Action().needs("stop", [is_polled, unseen.is_unset, *is_unasked, *has_stopped])
+        yield stop.includes(stop_dependents).sets(resource.must_stop).sets(unseen, STOPPING)
 
 
 def end_of_log(log: Log) -> Action:
-    """Require that the lines have confirmed every start and move."""
+    """Require that the lines have confirmed every start, failure and move."""
     action = Action()
     for resource in log.resources.values():
-        action.includes(confirmed(resource))
+        action.includes(confirmed(resource)).needs("death", resource.unseen.is_unset)
     for group in log.groups.values():
-        action.needs("move", [group.target.is_not(_ANYWHERE), group.moved_unseen.is_unset])
+        action.needs("unlogged move", [group.target.is_not(_ANYWHERE), group.moved_unseen.is_unset])
     return action

@@ -1,32 +1,42 @@
-"""Polls: the lines that show the state of a resource or of a group, or its owner."""
+"""Polls: the lines that show the state of a resource or of a group, or its owner.
 
-from typing import Final, NamedTuple
+A poll shows what the cluster knows, and that is not what the application's lines say: the cluster
+learns of a start or a death after the application does, and of a stop before it.
 
-from clusckpt_model.logs.actions import Action, Guard, Option
+A poll can excuse a lost write only by showing that the old lifetime is over. For example, A dies on
+N1 without a line, and a poll shows it as Online. That could still be about the dead lifetime, so
+it neither shows the death nor confirms a new start. With the owner N2, it would do both.
+"""
+
+from typing import NamedTuple
+
+from clusckpt_model.logs.actions import Action, Option, Test
 from clusckpt_model.logs.cluster import (
     DELETED,
     FAILED,
     OFFLINE,
     ONLINE,
-    PENDING_SECONDS,
+    PENDING,
     RUNNING,
     STARTING,
     STOPPING,
+    TERMINATED,
     Group,
     Log,
     Resource,
     down,
 )
-from clusckpt_model.logs.lifetimes import noticed, seen_online
+from clusckpt_model.logs.evidence import (
+    may_lag_behind_start,
+    may_precede_start,
+    outlives_failure,
+    shows_restart,
+)
+from clusckpt_model.logs.lifetimes import noticed, seen_online, terminated
 from clusckpt_model.logs.moments import Moment
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation
-
-DETECTION_SECONDS: Final = 60
-"""How long the other nodes may take to notice a crash. The default heartbeat limits are shorter."""
-
-PENDING: Final = "Pending"
 
 
 class Poll(NamedTuple):
@@ -73,7 +83,7 @@ def polled(log: Log, moment: Moment, group: Group) -> Action:
 
 def _owner(log: Log, moment: Moment, group: Group, owner: Folded) -> Action:
     action = Action().needs("poll", group.owner.is_(owner))
-    is_fresh = log.is_just_after(moment, events.NodeCrash, owner, DETECTION_SECONDS)
+    is_fresh = log.is_just_after(moment, events.NodeCrash, owner, log.detection_time)
     is_homeless = [down(node).is_set for node in group.hosts]
     action.needs("failover", down(owner).is_unset, is_fresh, is_homeless)
     # A stopped group does not linger on the node that it was told to leave, and start there again.
@@ -81,9 +91,10 @@ def _owner(log: Log, moment: Moment, group: Group, owner: Folded) -> Action:
         (events.Stopped, events.MoveClusterGroup),
         log.next(moment, events.Started, group),
     )
-    is_recent = any(log.is_just_after(moment, kind, group, PENDING_SECONDS) for kind in kinds)
+    is_recent = any(log.is_just_after(moment, kind, group, log.pending_time) for kind in kinds)
     is_excused = is_recent or not group.is_logging or bool(start and start.node != owner)
     is_busy = (resource.state.is_(*RUNNING) for resource in group.members)
+    is_excused |= log.allows_failures and Poll.of(moment.line.observed, group).shows(FAILED)
     action.needs("linger", group.left.is_not(owner), is_excused, *is_busy)
     action.clears(group.moved_unseen).clears(group.left, when=group.left.is_not(owner))
     for member in group.members:
@@ -100,81 +111,116 @@ def _mixed_state(log: Log, moment: Moment, group: Group, label: str) -> Action:
             "poll", *(way for member in members for way in _may_show(log, moment, member, state))
         )
     excluded = {FAILED: (), PENDING: (FAILED,)}.get(label, (FAILED, STOPPING))
+    is_one_log = sum(member.is_logging for member in members) == 1
     for member in members:
-        action.needs("poll", member.state.is_not(*excluded)).includes(noticed(member))
-        is_starting = [label == PENDING, member.state.is_(STARTING)]
-        action.includes(_seen_running(log, moment, member), when=label == PENDING)
-        action.sets(member.polled, STARTING, is_starting)
+        action.needs(
+            "poll", member.state.is_not(*excluded), [group.is_logging, member.state.is_(FAILED)]
+        )
+        shown = noticed(member) if is_one_log else Action()  # Or it may be about another one.
+        if label == PENDING:
+            shown.clears(member.unconfirmed).sets(
+                member.polled, STARTING, member.state.is_(STARTING)
+            )
+        action.includes(shown, when=_is_news(log, moment, member, label))
+        action.includes(_shows_failure(log, moment, member, label))
     return action
 
 
-def _seen_running(log: Log, moment: Moment, resource: Resource) -> Action:
-    """Confirm a start, because a poll shows the resource as running.
+def _is_news(log: Log, moment: Moment, resource: Resource, label: str) -> Test | bool:
+    """Return the condition under which a poll cannot be about a lifetime that died unnoticed."""
+    may_lag = label in {STARTING, PENDING} and may_lag_behind_start(log, moment, resource)
+    if not (may_lag or label in {ONLINE, STOPPING}):
+        return True
+    owner = Poll.of(moment.line.observed, resource.group).owner
+    return resource.unnoticed_on.is_not(owner) if owner else resource.unnoticed_on.is_unset
 
-    Shortly after a `Started` line, the poll may still be about that earlier start. It is then
-    marked as ambiguous, so that it cannot excuse a much later write.
-    """
-    seen, start = moment.line.observed, log.next(moment, events.Started, resource)
-    may_lag = log.is_just_after(moment, events.Started, resource, PENDING_SECONDS)
-    is_clear = not may_lag or log.is_near(moment, start) or bool(seen and seen.owners)
-    action = Action().clears(resource.unconfirmed)
-    action.clears(resource.ambiguous, when=[is_clear, resource.state.is_(STARTING)])
-    return action.sets(resource.ambiguous, when=[not is_clear, resource.unnoticed_on.is_set])
+
+def _shows_failure(log: Log, moment: Moment, resource: Resource, label: str) -> Action:
+    """Record that a poll has shown a failure or a stop that no other line logs."""
+    action, unseen = Action(), resource.unseen
+    is_unexplained = label in {STARTING, PENDING} and shows_restart(log, moment, resource)
+    is_restart = [is_unexplained, resource.state.is_(STARTING)]
+    action.clears(unseen, when=label == FAILED).clears(unseen, when=is_restart)
+    return action.clears(unseen, when=[label != ONLINE, unseen.is_(STOPPING)])
 
 
 def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[Option]:
-    """Return the conditions, any one of which lets a poll show a resource in a state.
-
-    A poll can disagree with the application's lines, because the cluster learns of a start after
-    the application does, and of a stop before it.
-    """
+    """Return the conditions, any one of which lets a poll show a resource in a state."""
     state, group, is_logging = resource.state, resource.group, resource.is_logging
     if label == PENDING:
         return [
-            way
-            for pending in (STARTING, STOPPING)
-            for way in _may_show(log, moment, resource, pending)
+            *_may_show(log, moment, resource, STARTING),
+            *_may_show(log, moment, resource, STOPPING),
         ]
+    if log.allows_failures and resource.is_bystander:
+        # It can fail and restart at any time. That affects no data unless a dependent stops too.
+        users = (
+            other
+            for other in resource.dependents
+            if other.is_logging and label in {OFFLINE, STARTING}
+        )
+        return [[other.state.is_not(ONLINE, STOPPING) for other in users]]
+    is_online, has_ended = state.is_(ONLINE), state.is_(OFFLINE, FAILED)
+    # The cluster shows a resource that has failed in any of three states while it cleans up.
+    may_have_failed = [log.allows_failures, group.is_logging or resource.stale.is_set, has_ended]
     ways: list[Option] = [state.is_(label)]
     if label == ONLINE:
-        ways = [
-            [state.is_(ONLINE), resource.polled.is_not(STOPPING)],
-            [is_logging, state.is_(STARTING)],
-        ]
-    elif label == STARTING and is_logging:
-        is_new = log.is_just_after(moment, events.Started, resource, PENDING_SECONDS)
-        ways.append([is_new, state.is_(ONLINE), resource.polled.is_(None, STARTING)])
-    elif label == STOPPING and is_logging:
-        is_near = log.is_near(moment, log.next(moment, events.Stopped, resource))
-        reasons = is_near, resource.must_stop.is_set, group.target.is_set
-        ways += resource.stale.is_(STOPPING), *([state.is_(ONLINE), reason] for reason in reasons)
-    for node in log.nodes if label in RUNNING else ():
-        is_fresh = log.is_just_after(moment, events.NodeCrash, node, DETECTION_SECONDS)
-        ways.append([is_fresh, resource.stale.is_(label), group.owner.is_(node)])
-    return ways
+        ways = [[is_online, resource.polled.is_not(STOPPING)], [is_logging, state.is_(STARTING)]]
+    elif label == STARTING:
+        ways.append([is_logging, is_online, resource.polled.is_(None, STARTING)])
+    elif label == STOPPING:
+        ways += [is_logging, is_online], [is_logging, resource.stale.is_(STOPPING)], may_have_failed
+        ways.append([resource.unseen.is_(FAILED), has_ended])
+    elif label == FAILED:
+        is_outlived = [log.allows_failures and outlives_failure(log, moment, resource), is_online]
+        ways += resource.must_stop.is_(TERMINATED), is_outlived, may_have_failed
+    else:
+        ways.append([log.allows_failures, has_ended])
+    if label not in RUNNING:
+        return ways
+    # The cluster has not yet noticed an end, whether or not a line logs it.
+    was_running = resource.stale.is_(*(RUNNING if is_logging else [label]))
+    for node in log.nodes:
+        is_fresh = log.is_just_after(moment, events.NodeCrash, node, log.detection_time)
+        ways.append([is_fresh, was_running, group.owner.is_(node)])
+    kinds = events.Died, events.FailClusterResource
+    is_fresh = any(log.is_just_after(moment, kind, resource, log.detection_time) for kind in kinds)
+    is_news = _is_news(log, moment, resource, label)
+    return [*ways, [is_fresh, was_running], isinstance(is_news, Test) and ~is_news]
 
 
 def _state(log: Log, moment: Moment, resource: Resource, label: str, *excuses: Option) -> Action:
     state, last = resource.state, resource.polled
     action = Action().needs("poll", *_may_show(log, moment, resource, label), *excuses)
-    action.includes(noticed(resource)).clears(resource.gave_up_on)
+    action.includes(_shows_failure(log, moment, resource, label)).clears(resource.gave_up_on)
+    shown, is_news = noticed(resource), _is_news(log, moment, resource, label)
     if label not in {*RUNNING, PENDING}:
-        return action.clears(resource.stale)
-    action.includes(_seen_running(log, moment, resource))
+        action.includes(terminated(resource), when=[label == FAILED, state.is_(ONLINE)])
+        return action.includes(shown).clears(resource.stale, when=label == OFFLINE)
+    shown.clears(resource.unconfirmed)
     if label in {ONLINE, STOPPING}:
-        action.sets(last, label, when=state.is_(ONLINE, STARTING))
+        shown.sets(last, label, when=state.is_(ONLINE, STARTING))
     else:
-        action.sets(last, STARTING, when=state.is_(STARTING)).sets(last, STOPPING, last.is_(ONLINE))
-    if label != ONLINE or not resource.is_logging:
-        return action
-    online = seen_online(log, moment, resource, "poll")
-    is_old = (state.is_not(STARTING),)  # It was online before, or this is a stale state.
-    online.guards = [
-        Guard(g.name, (is_old, *g.options)) for g in online.guards if isinstance(g, Guard)
-    ]
-    action.includes(online, when=state.is_(STARTING, ONLINE))
-    for node in resource.hosts:  # Where a lifetime has died, only a new one explains this poll.
-        is_new = log.is_near(moment, log.next(moment, events.Started, (resource, node)))
-        is_apart = resource.died_on(node).is_unset, resource.group.owner.is_not(node)
-        action.needs("sign of life", *is_apart, is_new, resource.cause.is_set)
-    return action.needs("request", ~resource.leave_by.is_below(moment.begin), state.is_not(ONLINE))
+        shown.sets(last, STARTING, when=state.is_(STARTING)).sets(last, STOPPING, last.is_(ONLINE))
+    if label == ONLINE and isinstance(is_news, Test):
+        action.includes(_is_alive(log, moment, resource, is_news))
+        if resource.is_logging:
+            online = seen_online(log, moment, resource, "poll", state.is_not(STARTING), ~is_news)
+            shown.includes(online, when=state.is_(STARTING))
+    return action.includes(shown, when=is_news)
+
+
+def _is_alive(log: Log, moment: Moment, resource: Resource, is_news: Test) -> Action:
+    """Take a poll of Online as a sign of life, unless it may be about the next lifetime.
+
+    A death may go unnoticed for the detection time. So a poll at second 200 shows that every
+    capture which was due by second 140 has happened.
+    """
+    owner, action = Poll.of(moment.line.observed, resource.group).owner, Action()
+    is_next = any(may_precede_start(log, moment, starter, owner) for starter in resource.starters)
+    since = moment.begin - log.detection_time - log.skew
+    is_recent = [~checkpoint.missed.is_below(since) for checkpoint in resource.checkpoints]
+    action.needs("sign of life", is_news, is_recent, is_next)
+    return action.needs(
+        "request", ~resource.leave_by.is_below(moment.begin), resource.state.is_not(ONLINE)
+    )

@@ -14,7 +14,7 @@ from clusckpt_model.logs.cluster import (
     FAILED,
     OFFLINE,
     ONLINE,
-    PENDING_SECONDS,
+    PENDING,
     RUNNING,
     STARTING,
     STOPPING,
@@ -24,16 +24,17 @@ from clusckpt_model.logs.cluster import (
     down,
     status_of,
 )
+from clusckpt_model.logs.evidence import logged_ends, outlives_failure, stop_limit
 from clusckpt_model.logs.lifetimes import (
     EXPECTED,
     REQUESTED,
     logged_death,
-    logged_ends,
     noticed,
     seen_online,
+    terminated,
 )
 from clusckpt_model.logs.moments import FLOAT_TOLERANCE, Moment, Part, precedes
-from clusckpt_model.logs.polls import PENDING, Poll
+from clusckpt_model.logs.polls import Poll
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN
@@ -55,6 +56,17 @@ _STOPPED_FROM: Final[dict[object, tuple[str, ...]]] = {
 }
 
 
+def outcomes(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
+    """Yield the ways in which a request can have its status."""
+    status, has_failed = status_of(moment.line), reports_failure(log, moment)
+    if has_failed and group.is_logging:  # The application's lines say what became of it.
+        yield Action()
+    elif has_failed or status in ACCEPTED:
+        yield from accepted(log, moment, group)
+    if status is None or status not in ACCEPTED:
+        yield refused(log, moment, group)
+
+
 def accepted(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
     """Yield the ways in which a request can be accepted."""
     event, resource = moment.line.event, log.resource_of(moment.line.event)
@@ -63,6 +75,7 @@ def accepted(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
         _resource_requests(log, moment, resource) if resource else _moves(log, moment, group)
     ):
         action.needs("request", *is_served).sets(group.busy_with, moment.first)
+        action.needs("death", [member.unseen.is_unset for member in group.members])
         yield action.clears(group.pinned, when=group.is_logging)
     if moment.node and status_of(moment.line) != Status.ERROR_IO_PENDING:  # It is there already.
         yield (
@@ -77,7 +90,7 @@ def _moves(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
     for node in [moment.node] if moment.node else group.hosts:
         can_host = [node in group.hosts, group.owner.is_not(node), down(node).is_unset]
         action = Action(moment.line.event).needs("request", [*can_host, *is_calm])
-        action.needs("move", group.moved_unseen.is_unset)
+        action.needs("unlogged move", group.moved_unseen.is_unset)
         for member in group.members:
             action.sets(member.cause, EXPECTED).includes(_asked_to_leave(log, moment, member))
         yield action.sets(group.target, node).sets(group.left, group.owner)
@@ -118,12 +131,13 @@ def _resource_requests(log: Log, moment: Moment, resource: Resource) -> Iterator
 
 
 def _asked_to_leave(log: Log, moment: Moment, resource: Resource) -> Action:
-    """Let a resource stop without a line, within three minutes, if no later line ends its run."""
+    """Let a resource stop without a line, and soon, if no later line ends its run."""
     later = [log.next(moment, kind, resource) for kind in (events.Started, events.Stopped)]
     later += (end for node in log.nodes for end in logged_ends(log, moment, resource, node))
     is_last = [resource.is_logging and not any(later), resource.state.is_(ONLINE)]
     action = Action().sets(resource.may_stop, when=is_last)
-    return action.sets(resource.leave_by, moment.end + PENDING_SECONDS + log.skew, when=is_last)
+    limit = max(stop_limit(log, moment, other) for other in (resource, *resource.dependents))
+    return action.sets(resource.leave_by, limit, when=is_last)
 
 
 def refused(log: Log, moment: Moment, group: Group) -> Action:
@@ -178,6 +192,15 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
     return action.needs("request", resource.state.is_not(OFFLINE))
 
 
+def died(log: Log, moment: Moment, resource: Resource) -> Iterator[Action]:
+    """Yield the ways to take a `Died` line. Without `Started` lines, polls can show a restart."""
+    group = resource.group
+    yield logged_death(log, moment, resource, OFFLINE).clears(resource.wanted)
+    if log.allows_failures and not group.is_logging and shows_recovery(log, moment, group):
+        for action in failed(log, moment, resource, may_recover=True):
+            yield replace(action, event=events.FailClusterResource(resource.name))
+
+
 def failed(log: Log, moment: Moment, resource: Resource, *, may_recover: bool) -> Iterator[Action]:
     """Yield the ways in which a resource can fail. Its dependents keep running, or all stop."""
     for stopping in ([], resource.dependents)[: 1 + bool(resource.dependents)]:
@@ -190,8 +213,24 @@ def failed(log: Log, moment: Moment, resource: Resource, *, may_recover: bool) -
         yield action.clears(resource.group.pinned, when=may_recover).sets(
             resource.held, when=not may_recover
         )
+    if outlives_failure(log, moment, resource):
+        yield terminated(resource).needs("request", resource.state.is_(ONLINE))
     if status_of(moment.line) is None:
         yield Action().needs("request", resource.state.is_not(*RUNNING))
+
+
+def reports_failure(log: Log, moment: Moment) -> bool:
+    """Return whether a request has returned an error, and the next poll shows a failure."""
+    group, status = log.group_of(moment.line.event), status_of(moment.line)
+    is_error = type(moment.line.event) in REQUESTS and status not in {
+        *ACCEPTED,
+        Status.ERROR_INVALID_STATE,
+    }
+    if not (group and is_error and log.allows_failures):
+        return False
+    polls = (Poll.of(later.line.observed, group) for later in _later_lines(log, moment, group))
+    first = next((poll for poll in polls if poll.label or poll.states), None)
+    return first is not None and first.shows(FAILED)
 
 
 def shows_recovery(log: Log, moment: Moment, group: Group) -> bool:
@@ -206,8 +245,10 @@ def settled(log: Log, moment: Moment, group: Group) -> Action:
     if not group.is_logging:  # Otherwise a move waits for the application's lines.
         is_homeless = [down(node).is_set for node in group.hosts]
         is_home = ([group.target.is_unset, group.owner.is_(n), down(n).is_unset] for n in log.nodes)
-        action.needs("settled", is_superseded, is_homeless, *is_home)
+        has_failed = (member.unseen.is_set for member in group.members)
+        action.needs("settled", is_superseded, is_homeless, *is_home, *has_failed)
     is_away: list[Option] = [[group.owner.is_(node), down(node).is_set] for node in log.nodes]
+    is_away += (member.unseen.is_set for member in group.members)
     is_failure = isinstance(moment.line.event, events.FailClusterResource)
     for member in (resource for resource in group.members if not resource.is_logging):
         state = member.state
@@ -246,7 +287,7 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
     """Return when the work that a line gives a group is over.
 
     That is when the line ends, or else the last line that shows the work unfinished. Slow work may
-    also last until the next poll, if that is within three minutes. Whoever reads the registry
+    also last until the next poll, if that is within the pending time. Whoever reads the registry
     before that poll has waited for the work. A failover is slow, and so is a call that returns 997.
     """
     event, end = moment.line.event, moment.as_part(Part.SETTLED)
@@ -281,6 +322,15 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
                 _first_read(log, unfinished, later, may_be_same=unfinished is moment),
             )
             end = end if read is moment else _until(log, moment, read or later, is_read=bool(read))
+    # A start or a stop that is still pending at the last poll may have lasted until it failed.
+    failure = log.next(unfinished, events.FailClusterResource, group)
+    if (
+        failure
+        and unfinished is not moment
+        and not looks_finished
+        and log.is_near(unfinished, failure)
+    ):
+        return _until(log, moment, failure)
     return end
 
 

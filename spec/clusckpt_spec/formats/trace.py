@@ -99,6 +99,8 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     chronological order, unless one has `done`, `Started` or `Stopped`: then the clocks agree.
     `conform` is present in traces that `clusckpt conform` saved.
     `capture_delay` is the longest time, in seconds, that the capture of a change can take.
+    `pending_timeout` is the longest time, in seconds, that a start, a stop or the detection of a
+    crash can take, unless lines show a longer one.
     """
 
     format: Literal["clusckpt-trace/1"]
@@ -113,6 +115,7 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     skew: Seconds | None = None
     conform: ConformSettings | None = None
     capture_delay: Seconds | None = None
+    pending_timeout: Annotated[float, msgspec.Meta(gt=0)] | None = None
 
 
 class LoggedEvent(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -15,8 +15,8 @@ LOGS = sorted((Path(__file__).parents[2] / "data" / "logs").glob("*/*.jsonl"))
 CHANGES_THE_CLUSTER = ("25-", "26-", "43-")
 
 
-def conforms(trace, *rules):
-    return find_run(Definition.of(trace, *rules)) is not None
+def conforms(trace, *rules, allows_failures=False):
+    return find_run(Definition.of(trace, *rules, allows_failures=allows_failures)) is not None
 
 
 @pytest.mark.parametrize("path", LOGS, ids=lambda path: path.stem)
@@ -121,7 +121,7 @@ PAIRS = {
     "poll just before Stopped": (
         [START, "2 poll A OfflinePending"],
         "3 Stopped A N1",
-        "900 Stopped A N1",
+        "3 poll A Online",
     ),
     "state on the line of a start": (
         [],
@@ -195,8 +195,8 @@ PAIRS = {
         "11 Started A N2 2",
     ),
     "poll of the next lifetime": (
-        [START, "2 set N1 5", "100 poll A Online"],
-        "101 Started A N2 1",
+        [START, "2 set N1 5", "200 poll A Online"],
+        "201 Started A N2 1",
         "900 Started A N2 1",
     ),
     "first lifetime without Started": (

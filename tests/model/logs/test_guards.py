@@ -8,15 +8,20 @@ import pytest
 from clusckpt_model import logs
 from clusckpt_model.logs import definition
 from clusckpt_model.logs.definition import Definition, find_run
-from tests.support.oracle.histories.tiny_logs import guard_examples, tiny_log
+from tests.support.oracle.histories.tiny_logs import guard_examples, guard_tables, tiny_log
 
 EXAMPLES = guard_examples()
 
 
-def test_the_manual_lists_every_guard():
-    source = "".join(path.read_text("utf-8") for path in Path(logs.__file__).parent.glob("*.py"))
+def test_the_manual_and_the_code_keep_rules_apart_from_conventions():
+    names = {
+        path.stem: {*re.findall(r'(?:needs|InTime|NoneOf)\(\s*"(.*?)"', path.read_text("utf-8"))}
+        for path in Path(logs.__file__).parent.glob("*.py")
+    }
+    rules, conventions = guard_tables()
 
-    assert {*re.findall(r'(?:needs|InTime|NoneOf)\(\s*"(.*?)"', source)} == {*EXAMPLES}
+    assert names.pop("checkpoint_rules") == {*rules}
+    assert set().union(*names.values()) == {*conventions}
 
 
 @pytest.mark.parametrize("guard", EXAMPLES)

@@ -1,13 +1,13 @@
 """The options that decide how a trace is checked."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import invalid, shell_command
 from clusckpt.oracle import WINDOWS_READINGS
-from clusckpt.oracle.common import Policy
+from clusckpt.oracle.common import Policy, is_from_system
 from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
@@ -76,7 +76,7 @@ class CheckOptions:
 
     def policy(self, header: Header) -> Policy:
         """Return the policy for the trace that has this header."""
-        return Policy.for_trace(
+        policy = Policy.for_trace(
             header,
             self.deciding,
             is_named=self.reading is not None,
@@ -85,6 +85,8 @@ class CheckOptions:
             assume_failures=self.assume_failures,
             budget=self.budget,
         )
+        is_allowed = self.assume_failures is not False and not is_from_system(header)
+        return replace(policy, allows_outside_causes=is_allowed)
 
     def named(self, name: str) -> Reading:
         """Return the reading that a report names."""

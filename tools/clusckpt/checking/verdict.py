@@ -18,7 +18,7 @@ from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import JudgementKind
 from clusckpt.oracle.common import OutOfWork, Progress, is_from_system, tolerance_notes
-from clusckpt.oracle.decision import BudgetedLines, Decision, causes, crash_after_stop
+from clusckpt.oracle.decision import BudgetedLines, Decision, causes, crash_after_stop, longer_time
 from clusckpt.oracle.explanation import header_hint, verdict_basis
 from clusckpt.oracle.preparation import is_failure, without_refused_writes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
@@ -144,6 +144,8 @@ class _Additions:
             advice += time_out_advice(trace, report.violation)
             with self._part("try a crash after the last stop"):
                 advice += crash_after_stop(self._done.deciding.search, report)
+            with self._part("try a longer time-out"):
+                advice += longer_time(self._done.deciding)
             with self._part("look for a value that the header lacks"):
                 advice += filter(None, [header_hint(trace.header, trace.lines, report.violation)])
         if (found := self._done.deciding).is_strict and found.ordinary.violation:

@@ -83,7 +83,12 @@ AssumeFailures = Annotated[
     ),
 ]
 NoAssumeFailures = Annotated[
-    bool, typer.Option("--no-assume-failures", help="Never assume that; overrides the other.")
+    bool,
+    typer.Option(
+        "--no-assume-failures",
+        help="Never assume that, nor that a request was refused for an outside cause. "
+        "This overrides the other option.",
+    ),
 ]
 Strict = Annotated[
     bool,

@@ -10,11 +10,17 @@ KEY = "Software\\Acme"
 MANUAL = Path(__file__).parents[4] / "docs" / "reference" / "events.md"
 
 
+def guard_tables():
+    """Return the manual's guards that state rules, and its others, each with its example."""
+    tables = MANUAL.read_text(encoding="utf-8").split("| Guard |")[1:]
+    rows = ([row.split(" | ") for row in t.partition("\n\n")[0].splitlines()[2:]] for t in tables)
+    return [{name[2:]: re.findall("`(.*?)`", lines) for name, _, lines in own} for own in rows]
+
+
 def guard_examples():
     """Return the lines of each example in the manual, by the name of its guard."""
-    table = MANUAL.read_text(encoding="utf-8").partition("| Guard |")[2].partition("\n\n")[0]
-    rows = (row.split(" | ") for row in table.splitlines()[2:])
-    return {name.removeprefix("| "): re.findall("`(.*?)`", example) for name, _, example in rows}
+    rules, conventions = guard_tables()
+    return rules | conventions
 
 
 def tiny_log(*lines, **header):

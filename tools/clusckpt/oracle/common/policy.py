@@ -28,6 +28,8 @@ class Policy:
         tries_open_choices: whether a violation that an open choice avoids is `unspecified`.
         strict: whether only the ordinary run may explain the trace.
         assumes_failures: whether a resource may have failed for a reason of its own.
+        allows_outside_causes: whether a request may be refused for a reason outside the model, and
+            whether a timed log may show a failure that it does not log. Only `check` allows that.
         budget: the factor for the work budget, or None for no limit.
     """
 
@@ -37,6 +39,7 @@ class Policy:
     tries_open_choices: bool = False
     strict: bool = False
     assumes_failures: bool = False
+    allows_outside_causes: bool = False
     budget: float | None = None
 
     @classmethod

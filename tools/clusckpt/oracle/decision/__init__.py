@@ -9,7 +9,7 @@ choices of such a system consistent over many traces.
 """
 
 from clusckpt.oracle.decision import causes
-from clusckpt.oracle.decision.advice import LOG_MISSING_EVENTS, crash_after_stop
+from clusckpt.oracle.decision.advice import LOG_MISSING_EVENTS, crash_after_stop, longer_time
 from clusckpt.oracle.decision.judgement import judge_prepared
 from clusckpt.oracle.decision.live import LiveCheck, Reconsider
 from clusckpt.oracle.decision.open_choices import Unspecified, count_checkpoints, failure_of
@@ -33,4 +33,5 @@ __all__ = [
     "failure_of",
     "full_report",
     "judge_prepared",
+    "longer_time",
 ]

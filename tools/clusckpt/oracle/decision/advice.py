@@ -6,6 +6,7 @@ that is not ordinary. It names only what they lack.
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
+from dataclasses import replace
 from itertools import groupby
 from typing import Final
 
@@ -16,10 +17,12 @@ from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.partial_order import ONLINE
 from clusckpt.oracle.decision.histories import GuardSearch
+from clusckpt.oracle.decision.passes import Findings
 from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.explicit.logged_failures import RESTORE_FAILED
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import Report
+from clusckpt_model.logs.cluster import DETECTION_SECONDS, PENDING_SECONDS
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Part
 from clusckpt_spec.api.states import ResourceState, state_label
@@ -195,5 +198,37 @@ def crash_after_stop(search: GuardSearch | None, report: Report) -> list[str]:
     advice = (
         f"line {start.number} is allowed if {node} crashed after Stopped (line {stop.number}) and "
         f"before the last capture; if it did, log {line}"
+    )
+    return [advice]
+
+
+def longer_time(found: Findings) -> list[str]:
+    """Return advice if the violation in a timed log would disappear with a longer time-out."""
+    trace, history, violation = found.trace, found.trace.history, found.report.violation
+    refuted = found.search.refuted_line if found.search else None
+    if not (history and history.is_timed and violation and refuted):
+        return []
+    order = {moment.line.number: index for index, moment in enumerate(history.moments)}
+
+    def helps(seconds: float) -> bool:
+        longer = replace(trace, header=structs.replace(trace.header, pending_timeout=seconds))
+        search = GuardSearch(longer, history, is_ordinary=found.full is None)
+        reached = order[search.refuted_line] if search.refuted_line else 0
+        return search.has_run or reached > max(order[violation.line], order[refuted])
+
+    times, stated = [line.at for line in history.lines if line.at], trace.header.pending_timeout
+    span = max(times, default=0) - min(times, default=0)
+    if span <= (stated or DETECTION_SECONDS) or not helps(span):
+        return []
+    if stated:
+        limit = f"a start, a stop or noticing a crash takes at most the stated {stated:g} seconds"
+    elif helps(PENDING_SECONDS):
+        limit = "the cluster notices a crash or a death within one minute"
+    else:
+        limit = "a start, a stop or noticing a crash takes at most three minutes"
+    advice = (
+        f"line {violation.line} is allowed if the cluster was slower: the verdict rests on our "
+        f"assumption that {limit}, which is not a rule of Windows; if it can take longer, give "
+        'the seconds as "pending_timeout" in the header'
     )
     return [advice]

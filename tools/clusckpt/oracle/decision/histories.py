@@ -33,15 +33,15 @@ from clusckpt.oracle.ordering.relaxations import search_for_run
 from clusckpt.oracle.ordering.run_steps import RunSteps, with_unknown_writes
 from clusckpt.oracle.ordering.search import OrderSearch
 from clusckpt.oracle.preparation.history import History
-from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
+from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.logs.actions import Action, Guard
-from clusckpt_model.logs.cluster import OFFLINE, STOPPING
+from clusckpt_model.logs.cluster import FAILED, OFFLINE, STOPPING
 from clusckpt_model.logs.lifetimes import logged_death
 from clusckpt_model.logs.moments import Moment, precedes
 from clusckpt_model.rules import Part
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.formats.trace import LoggedEvent, TraceLine
 
 NewFollower = Callable[[], BaseFollower[Any]]
 
@@ -90,6 +90,17 @@ class GuardSearch:
     def has_snapshots(self) -> bool:
         """Whether a line can see that a capture takes two steps."""
         return self._problem.has_snapshots
+
+    @property
+    def exceptions(self) -> Exceptions:
+        """What the model needs to replay a run, whose failures the guards have checked."""
+        given, log = self._trace.exceptions, self._problem.log
+        has_failed = any(log.lines(FAILED, resource) for resource in log.resources.values())
+        return replace(
+            given,
+            failed_restores=given.failed_restores or bool(self._problem.logged_failures),
+            unseen_restarts=given.unseen_restarts or (has_failed and log.is_timed and self.has_run),
+        )
 
     def stop_that_a_crash_excuses(self, start: Step) -> TraceLine | None:
         """Return the last `Stopped` before a start, if a crash after it would explain the start.
@@ -173,6 +184,10 @@ class GuardSearch:
         steps = RunSteps(
             self._problem, history, run, is_planned=is_planned, is_rejected=bool(last)
         ).steps
+        # An entry of the event log can come later than its start. The guards have matched the two.
+        if entries := self._problem.logged_failures:
+            end = len(steps) - len(last)
+            steps[:end] = (_without_entries(step, entries) for step in steps[:end])
         if stuck is None:
             return steps
         moment = self._moment(stuck)
@@ -239,8 +254,7 @@ class GuardSearch:
                     break
 
     def _describer(self) -> ProductFollower:
-        trace = self._trace
-        exceptions = trace.exceptions
+        trace, exceptions = self._trace, self.exceptions
         if not self._is_ordinary:
             exceptions = replace(
                 exceptions, late_captures=trace.header.capture_delay is None, failed_restores=True
@@ -274,6 +288,14 @@ class GuardSearch:
             for other in self._problem.log.other_lines
             if other.line is not moment.line and other.line.event.traits.changes
         )
+
+
+def _without_entries(step: Step, entries: frozenset[LoggedEvent]) -> Step:
+    """Return a step that does not observe some entries of the event log."""
+    if not (step.observed and step.observed.logged):
+        return step
+    others = tuple(entry for entry in step.observed.logged if entry not in entries)
+    return structs.replace(step, observed=structs.replace(step.observed, logged=others or None))
 
 
 def _progress(result: FollowerResult) -> tuple[int, bool]:

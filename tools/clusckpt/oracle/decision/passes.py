@@ -86,7 +86,10 @@ class Findings:
 def _quick(found: Findings) -> None:
     """Follow the ordinary run, with prompt steps and one-step captures."""
     trace = found.trace
-    ordinary = partial(OrdinaryFollower, exceptions=trace.exceptions, may_guess=found.may_guess)
+    if trace.history:
+        found.search = GuardSearch(trace, trace.history, is_ordinary=True)
+    exceptions = (found.search or trace).exceptions
+    ordinary = partial(OrdinaryFollower, exceptions=exceptions, may_guess=found.may_guess)
 
     def create(header: Header, rules: Rulebook, *, keep_going: bool = False) -> OrdinaryFollower:
         follower = ordinary(header, rules, keep_going=keep_going)
@@ -96,8 +99,6 @@ def _quick(found: Findings) -> None:
             else follower.without_snapshots()
         )
 
-    if trace.history:
-        found.search = GuardSearch(trace, trace.history, is_ordinary=True)
     found.ordinary, found.follower = _ordinary_report(found, create, found.search), create
 
 
@@ -139,7 +140,7 @@ def _ordinary_report(
 def _without_guesses(found: Findings) -> None:
     """Repeat the first two passes without guesses, if a guess may be why they found no run."""
     if found.has_guessed and found.ordinary.kind is not VerdictKind.CONFORMS:
-        found.may_guess = False
+        found.may_guess = found.has_guessed = False
         _quick(found)
         _with_look_ahead(found)
 

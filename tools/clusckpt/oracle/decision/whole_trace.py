@@ -4,6 +4,7 @@ from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from functools import partial
+from operator import attrgetter
 from typing import Final
 
 from clusckpt.files.trace_line import is_extended
@@ -22,6 +23,7 @@ from clusckpt.oracle.decision.passes import (
 )
 from clusckpt.oracle.preparation.capture_delay import with_stated_delay
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
+from clusckpt.oracle.preparation.refused_requests import WithoutRefusedRequests
 from clusckpt.oracle.preparation.resource_failures import (
     WithImpliedFailures,
     assumed_failures,
@@ -118,18 +120,13 @@ class Decision:
 
 
 def decide(header: Header, lines: BudgetedLines, policy: Policy) -> Decision:
-    """Return the verdict. A resource failure is assumed only if the trace needs it."""
+    """Return the verdict."""
     header = policy.header(header)
-    search, implied = _Decider(header, lines, policy), WithImpliedFailures(lines)
-    done = search.decision(implied if policy.assumes_failures else lines)
-    if implied.failures:
-        plain = search.decision(lines)
-        if plain.progress >= done.progress:
-            done = plain
-        else:
-            failures = assumed_failures(implied, plain.judgement.deciding_report)
-            # Only a resource's first failure is described, and a later one may be the assumed one.
-            done = replace(done, assumptions=tuple(failures) or plain.needed())
+    search, effective = _Decider(header, lines, policy), WithoutRefusedRequests(lines)
+    done = search.with_failures(effective if policy.allows_outside_causes else lines)
+    if effective.has_refusals and not done.has_passed:
+        # Such a status can also be the error of a start whose restore has failed.
+        done = max(done, search.with_failures(lines), key=attrgetter("progress"))
     if not done.has_passed:
         with lines.budget(OPEN_CHOICES_SHARE):
             judgement = decide_rejected(done.deciding.trace, policy, done.judgement)
@@ -168,12 +165,26 @@ class _Decider:
     source: BudgetedLines
     policy: Policy
 
+    def with_failures(self, lines: Iterable[TraceLine]) -> Decision:
+        """Check the lines. A resource failure is assumed only if they need it."""
+        implied = WithImpliedFailures(lines)
+        done = self.decision(implied if self.policy.assumes_failures else lines)
+        if not implied.failures:
+            return done
+        plain = self.decision(lines)
+        if plain.progress >= done.progress:
+            return plain
+        failures = assumed_failures(implied, plain.judgement.deciding_report)
+        # Only a resource's first failure is described, and a later one may be the assumed one.
+        return replace(done, assumptions=tuple(failures) or plain.needed())
+
     def decision(self, lines: Iterable[TraceLine]) -> Decision:
         """Check some form of the lines under every reading."""
         header, policy = self.header, self.policy
         trace = prepare(
             header, list(lines) if self.source.is_extended else lines, policy.rulebooks[0]
         )
+        trace = replace(trace, allows_failures=policy.allows_outside_causes)
         findings = {
             rules.reading.name: take_passes(
                 trace.under(rules), self.source.budget, is_strict=policy.strict

@@ -74,9 +74,14 @@ _TEXTS: Final = {
         "a change before the start is overwritten",
         RuleID.OFFLINE_OVERWRITTEN,
     ),
-    "restore": (
+    "early read": (
         "data that only a restore explains, without a start",
         "a restore is a part of a logged start",
+        _RESTORE,
+    ),
+    "restore": (
+        "a start without a restore, or a failed one that no line logs",
+        "a start restores every checkpoint",
         _RESTORE,
     ),
     "abandon": (
@@ -94,24 +99,24 @@ _TEXTS: Final = {
         "a state changes only by a start, a stop, a move or a failure",
         _ONLINE,
     ),
-    "move": (
+    "unlogged move": (
         "a move that no line shows",
         "a group moves at most once between two of its lines",
         _MOVE,
     ),
     "failover": (
-        "an owner that has been down for more than a minute",
+        "an owner that has been down for too long",
         "the other nodes take over its groups",
         RuleID.FAILOVER,
     ),
     "linger": (
         "a group that is still on the node that it was told to leave",
-        "a stopped group moves within three minutes of the request",
+        "a stopped group moves soon after the request",
         _MOVE,
     ),
     "request": (
         "a sign of life long after the request to stop or to move",
-        "a request is carried out within three minutes",
+        "a request is carried out within the pending time-out",
         _MOVE,
     ),
     "crash": (
@@ -121,7 +126,7 @@ _TEXTS: Final = {
     ),
     "deadline": (
         "a capture or a stop that is overdue",
-        "a change is captured within the capture delay, and a stop ends within three minutes",
+        "a change is captured within the capture delay, and a stop ends in time",
         RuleID.CAPTURE_ONLINE,
     ),
     "join": ("a join of a node that is up", "a NodeCrash line comes before it", RuleID.FAILOVER),

@@ -16,8 +16,8 @@ from collections.abc import Hashable, Iterable, Iterator
 from typing import Final
 
 from clusckpt_model.logs.actions import Action, Effect, Option, Var
+from clusckpt_model.logs.checkpoint_rules import written_back
 from clusckpt_model.logs.cluster import AT_ONCE, DEADLINES, Checkpoint, Item, Log, down
-from clusckpt_model.logs.data import written_back
 from clusckpt_model.names import Folded, fold, lies_under
 from clusckpt_spec.formats import events
 

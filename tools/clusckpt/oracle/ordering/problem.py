@@ -45,7 +45,7 @@ from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import LoggedEvent, Observation, TraceLine
+from clusckpt_spec.formats.trace import LoggedEvent, Observation
 from clusckpt_spec.readings import READINGS
 
 _OF_CLUSTER: Final = events.NodeCrash, events.NodeJoin, events.CaptureDelayPasses
@@ -84,12 +84,16 @@ class Problem(Definition):
         # The lines of other histories settle as `following.ordinary` says, which the model checks.
         self._is_prompt, self._checks_data = is_ordinary and history.is_timed, checks_data
         self._exceptions = trace.exceptions if self._is_prompt else _ANY_RUN
+        self._fails_unlogged = self._exceptions.failed_restores or header.conform is not None
         delay = capture_seconds(header) if has_bound else None
-        super().__init__(Log(header, history.moments, trace.rules, delay))
+        log = Log(
+            header, history.moments, trace.rules, delay, allows_failures=trace.allows_failures
+        )
+        super().__init__(log)
         if not checks_data:
             for _, ways in self.moments:
                 ways[:] = [way.without("data") for way in ways]
-        for checkpoint in self._blockable:
+        for checkpoint in () if self._fails_unlogged else self._blockable:
             self.final.needs("restore", _unlogged_failure(checkpoint).is_unset)
 
     @cached_property
@@ -104,7 +108,7 @@ class Problem(Definition):
             and not (log.rules.has_side_effects or log.header.conform)
             and (has_copies or not log.reading.missing_copy_is_fatal)
             and not any(group.preferred for group in log.start.groups.values())
-            and all(_is_defined(moment.line) for moment in log.other_lines)
+            and all(_is_defined(log, moment) for moment in log.other_lines)
             and self.is_complete
         )
 
@@ -171,7 +175,9 @@ class Problem(Definition):
         is_request = type(event) in REQUESTS
         if group and is_request and status not in {*ACCEPTED, Status.ERROR_INVALID_STATE}:
             # A start that fails is still carried out, and so is the stop of a failed resource.
-            ways = [Action(), *requests.accepted(log, moment, group)]
+            # In a group with a log, such a request would only excuse a write before the next start.
+            is_excuse = group.is_logging and type(event) is events.OnlineClusterResource
+            ways = [Action(), *(() if is_excuse else requests.accepted(log, moment, group))]
             yield from ways[::-1] if status == Status.ERROR_RESOURCE_FAILED else ways
         elif status is None and event.traits.origin == "request":
             may_fail = self._may_be_full or not (is_request or isinstance(event, events.RunEvent))
@@ -215,9 +221,20 @@ class Problem(Definition):
                 for checkpoint in self._blockable
                 if _is_about(entry, checkpoint)
             ]
-            is_free = not named or self._exceptions.failed_restores
+            is_free = not (named and self.log.is_timed)
             action.needs("poll", is_free, *(var.is_set for var in named)).clears(*named)
         return action
+
+    @cached_property
+    def logged_failures(self) -> frozenset[LoggedEvent]:
+        """The entries of a timed log that the guards match with failed restores."""
+        entries = self._entries if self.log.is_timed else ()
+        return frozenset(e for e in entries if any(_is_about(e, c) for c in self._blockable))
+
+    @cached_property
+    def _entries(self) -> list[LoggedEvent]:
+        seen = filter(None, (moment.line.observed for moment in self.log.other_lines))
+        return [entry for observation in seen for entry in observation.logged or ()]
 
     @cached_property
     def _blocks(self) -> list[events.Hindrance]:
@@ -228,16 +245,15 @@ class Problem(Definition):
     def _blockable(self) -> dict[Checkpoint, list[events.Hindrance]]:
         """The checkpoints whose restore may fail, with the lines that could cause that."""
         log, found = self.log, {}
-        seen = filter(None, (moment.line.observed for moment in log.other_lines))
-        entries = [entry for observation in seen for entry in observation.logged or ()]
-        may_fail = self._exceptions.failed_restores or log.header.conform
         for checkpoint in log.checkpoints if self._blocks else ():
             batch = (
                 checkpoint.resource.checkpoints
                 if log.reading.restores_all_or_nothing
                 else [checkpoint]
             )
-            if may_fail or any(_is_about(entry, other) for entry in entries for other in batch):
+            if self._fails_unlogged or any(
+                _is_about(entry, other) for entry in self._entries for other in batch
+            ):
                 found[checkpoint] = [
                     event
                     for event in self._blocks
@@ -251,6 +267,7 @@ class Problem(Definition):
         is_live = log.reading.product.restore_when == "continuous"
         for action in super().hidden_steps():
             is_restore = isinstance(action.event, events.RestoreCheckpoint)
+            action.includes(self._logged_before(action.event))
             if is_restore and (is_live or log.rules.remembers_node):
                 flags = [
                     effect for effect in action.effects if not isinstance(effect.var.table, int)
@@ -270,6 +287,15 @@ class Problem(Definition):
         for name, group in log.groups.items():
             if not group.is_logging and (group.shown_on or self._exceptions.unseen_restarts):
                 yield from _failbacks(group, log.start.groups[name].preferred)
+
+    def _logged_before(self, event: events.Event) -> Action:
+        """Require that a failed restore is logged before the next start of its resource begins."""
+        action, is_start = Action(), isinstance(event, events.BringOnline)
+        for checkpoint in self._blockable if is_start else ():
+            if checkpoint.resource is self.log.resource_of(event):
+                failure = _unlogged_failure(checkpoint)
+                action.needs("restore", self._fails_unlogged, failure.is_unset).clears(failure)
+        return action
 
     @cached_property
     def _early_restores(self) -> EarlyRestores:
@@ -295,9 +321,7 @@ class Problem(Definition):
         if log.rules.survives_failures:
             result = Action().sets(checkpoint.restored)
             result.sets(checkpoint.severed, when=log.reading.keeps_copy_after_failed_restore)
-        if not (self._exceptions.failed_restores or log.header.conform):
-            is_owed.append(_unlogged_failure(checkpoint).is_unset)
-            result.sets(_unlogged_failure(checkpoint))
+        result.sets(_unlogged_failure(checkpoint))
         owner, blocks = resource.group.owner, self._blockable[checkpoint]
         causes = ([block(log, event).is_set, owner.is_(fold(event.node))] for event in blocks)
         yield result.needs("restore", *causes).needs("restore", is_owed)
@@ -327,10 +351,11 @@ def _is_about(entry: LoggedEvent, checkpoint: Checkpoint) -> bool:
     )
 
 
-def _is_defined(line: TraceLine) -> bool:
+def _is_defined(log: Log, moment: Moment) -> bool:
+    line = moment.line
     seen, event, status = line.observed or Observation(), line.event, status_of(line)
     has_more = seen.checkpoints or seen.backup_files or seen.logged
     has_output = seen.output is not None or seen.bytes_returned is not None
-    is_plain = event.traits.is_write or status in ACCEPTED
+    is_plain = event.traits.is_write or status in ACCEPTED or requests.reports_failure(log, moment)
     is_plain &= status != Status.ERROR_IO_PENDING or type(event) in REQUESTS
     return type(event) in DEFINED_EVENTS and is_plain and not (has_more or has_output)

@@ -9,6 +9,7 @@ from typing import Final, get_args
 
 from clusckpt_model.logs import lifetimes
 from clusckpt_model.logs.actions import Action, Var
+from clusckpt_model.logs.checkpoint_rules import copied
 from clusckpt_model.logs.cluster import (
     DELETED,
     FAILED,
@@ -20,7 +21,6 @@ from clusckpt_model.logs.cluster import (
     Resource,
     container_path,
 )
-from clusckpt_model.logs.data import copied
 from clusckpt_model.logs.moments import Moment
 from clusckpt_model.names import Folded, FoldedPath, fold
 from clusckpt_model.registry import key_path

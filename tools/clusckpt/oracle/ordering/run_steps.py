@@ -34,6 +34,7 @@ from clusckpt_model.logs.cluster import (
     ONLINE,
     RUNNING,
     STARTING,
+    TERMINATED,
     Group,
     Resource,
     Write,
@@ -42,7 +43,7 @@ from clusckpt_model.logs.cluster import (
 )
 from clusckpt_model.logs.definition import Definition
 from clusckpt_model.logs.moments import Moment, Part
-from clusckpt_model.logs.requests import ACCEPTED, REQUESTS
+from clusckpt_model.logs.requests import ACCEPTED, REQUESTS, reports_failure
 from clusckpt_model.names import fold, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.status import Status
@@ -172,14 +173,16 @@ class RunSteps:
                     self._implied(position, events.Died(member.name))
             self._implied(position, events.MoveClusterGroup(group.name, event.node))
             self._arrived.add(group)
-        elif resource and resource.group.is_logging:
+        elif resource and (resource.group.is_logging or isinstance(event, events.Died)):
             self._change(position, resource, event)
         self._close_finished(position, after)
 
     def _change(self, position: int, resource: Resource, event: events.Event) -> None:
         """Add the call for a hidden change of a resource's state."""
         name = resource.name
-        if isinstance(event, events.BringOnline) and self._is_seen(position, resource):
+        if not resource.group.is_logging:  # Only its failure is not the work of a request.
+            self._implied(position, events.FailClusterResource(name))
+        elif isinstance(event, events.BringOnline) and self._is_seen(position, resource):
             self._arrive(position, resource.group)
             step = self._implied(
                 position, events.OnlineClusterResource(name), opens=fold(resource.group.name)
@@ -198,6 +201,8 @@ class RunSteps:
             )
         elif isinstance(event, events.DllOffline) and resource in self._open:
             stop = self._open[resource]
+            if resource.must_stop.value(self._run[position].before) == TERMINATED:
+                event = events.Died(resource.name)
             self._implied(
                 position, event, number=stop.number, source=stop.source, **self._closing(resource)
             )
@@ -216,7 +221,11 @@ class RunSteps:
 
     def _stop(self, position: int, resource: Resource, step: Step) -> None:
         # A call that returns 0 would also finish the stop of a dependent.
-        is_seen = any(map(self._open.get, resource.dependents)) or self._is_seen(position, resource)
+        is_seen = (
+            any(map(self._open.get, resource.dependents))
+            or resource.must_stop.value(self._run[position].before) == TERMINATED
+            or self._is_seen(position, resource)
+        )
         group = fold(resource.group.name) if is_seen else None
         self.steps[-1] = step = replace(step, returned=_PENDING if is_seen else 0, opens=group)
         if is_seen:
@@ -342,15 +351,23 @@ class RunSteps:
         has_effect = self._run[position].action.event is line.event
         if moment.is_open or (line.returned == UNKNOWN and not has_effect):
             return {"event": _OBSERVE, "variant": int(id(moment) not in self._landed)}
+        if isinstance(line.event, events.FailClusterResource | events.Died) and not has_effect:
+            return {"event": self._run[position].action.event, "returned": None}
         if not (group and type(line.event) in REQUESTS):
             return {}
-        is_accepted = status_of(line) in ACCEPTED
+        has_failed = reports_failure(self._log, moment)
+        is_accepted = has_failed or status_of(line) in ACCEPTED
         if group.is_logging and is_accepted:  # The hidden steps that carry it out are the calls.
             return {"event": _OBSERVE, "returned": None}
         is_pending = is_accepted and self._next_part(position, moment, Part.RETURN) is None
-        return (
-            self._opening(slow[0]) | ({"returned": _PENDING} if is_pending else {}) if slow else {}
+        status = (
+            {"returned": _PENDING}
+            if is_pending and slow
+            else {"returned": None}
+            if has_failed
+            else {}
         )
+        return (self._opening(slow[0]) if slow else {}) | status
 
     def _slow_groups(self, position: int, moment: Moment) -> Iterator[Group]:
         """Yield the groups in which something can see the work that a line causes."""
@@ -419,6 +436,9 @@ class RunSteps:
             return not down(group.owner.value(state)).value(state)
 
         def is_true(resource: Resource, label: str) -> bool:
+            # In the model, a request makes all the resources that it concerns pending at once.
+            if resource.group in self._open and (resource.providers or resource.dependents):
+                return False
             return resource.state.value(state) == label and not (
                 resource.group.is_logging and label == FAILED
             )

@@ -51,6 +51,7 @@ class PreparedTrace:
     Attributes:
         lines: they can be iterated more than once. Without `history`, they are events of the model
             in their order. With it, they are as they were logged, in one possible order.
+        allows_failures: whether a resource may fail by itself where a line of a timed log shows it.
     """
 
     header: Header
@@ -58,6 +59,7 @@ class PreparedTrace:
     rules: Rulebook
     exceptions: Exceptions = NO_EXCEPTIONS
     history: History | None = None
+    allows_failures: bool = False
 
     def under(self, rules: Rulebook) -> Self:
         """Return the same trace with other rules."""

@@ -1,0 +1,228 @@
+"""The guards that state Microsoft's rules: data, capture, restore, shutdown, dependents and move.
+
+Together they say how data travels. A change to a running resource's key is captured, a stop saves
+every key, a group moves only when it has stopped, and a start overwrites each key with its stored
+copy before the resource is online. No length of time appears here.
+
+Every other guard of this package is a convention of ours about how to read a log.
+"""
+
+from collections.abc import Hashable, Iterator, Mapping
+from functools import lru_cache
+from typing import Final
+
+from clusckpt_model.logs.actions import Action, AtMost, Effect, NoneOf, Option, Test, Var
+from clusckpt_model.logs.cluster import (
+    AT_ONCE,
+    EVENTUALLY,
+    ONLINE,
+    OPTIONAL,
+    QUORUM_IS_FULL,
+    RUNNING,
+    STARTING,
+    STOPPING,
+    TERMINATED,
+    Checkpoint,
+    Group,
+    Item,
+    Log,
+    Resource,
+    down,
+)
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
+from clusckpt_model.registry import value_of
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Observation, ObservedKey
+from clusckpt_spec.formats.values import WrittenValue
+
+MAY_RESTORE_AGAIN: Final = "restored, but it may be restored again"
+
+
+def finds(*options: Option) -> Action:
+    """Require that a read or a deletion finds what is there."""
+    return Action().needs("data", *options)
+
+
+def fully_restored(resource: Resource, *excuses: Option) -> Action:
+    """Require a restore of every checkpoint, as a resource does before it is online."""
+    action = Action()
+    for checkpoint in resource.checkpoints:
+        action.needs("restore", *excuses, checkpoint.restored.is_set, checkpoint.listed.is_unset)
+    return action
+
+
+def begins_to_stop(log: Log, resource: Resource) -> Action:
+    """Begin a stop, after the dependents. Its save replaces the deadline of any earlier change.
+
+    A resource that is being terminated has no save, and does not wait for its dependents.
+    """
+    action, is_terminated = Action(), resource.must_stop.is_(TERMINATED)
+    for other in (dependent for dependent in resource.dependents if dependent.is_logging):
+        action.needs("dependents", other.state.is_not(ONLINE), is_terminated)
+    save = AT_ONCE if log.reading.overwrites_pending_changes else EVENTUALLY
+    for checkpoint in resource.checkpoints:
+        is_due = [log.rules.saves_at_offline, checkpoint.restored.is_set, ~is_terminated]
+        action.includes(without_deadlines(checkpoint)).sets(checkpoint.due, save, when=is_due)
+    return action.sets(resource.state, STOPPING).clears(resource.started_by)
+
+
+def has_shut_down(resource: Resource) -> Action:
+    """Require that a stop can end: every root is saved, and the dependents have stopped."""
+    dues = (due for checkpoint in resource.checkpoints for due in checkpoint.deadlines)
+    is_last = [other.state.is_not(*RUNNING) for other in resource.dependents]
+    action = Action().needs("shutdown", [~due.is_below(OPTIONAL) for due in dues])
+    return action.needs("dependents", is_last, resource.must_stop.is_(TERMINATED))
+
+
+def moves_to(group: Group, node: Folded) -> Action:
+    """Change the owner of a group, none of whose resources runs, to a node that is up."""
+    is_idle = [resource.state.is_not(*RUNNING) for resource in group.members]
+    return Action().needs("move", [down(node).is_unset, *is_idle]).sets(group.owner, node)
+
+
+def has_no_capture_due(checkpoint: Checkpoint) -> Action:
+    """Require that every change of an online resource has been captured."""
+    is_captured = [~due.is_below(OPTIONAL) for due in checkpoint.deadlines]
+    return Action().needs("capture", is_captured, checkpoint.resource.state.is_not(ONLINE))
+
+
+def without_deadlines(checkpoint: Checkpoint) -> Action:
+    """Allow the captures that are due, but no longer require them."""
+    return Action(effects=[Effect(due, OPTIONAL, (due.is_set,)) for due in checkpoint.deadlines])
+
+
+def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Iterator[Action]:
+    """Yield the hidden steps of a checkpoint. A capture can read first, and store later."""
+    resource, names, snapshot = (
+        checkpoint.resource,
+        (checkpoint.resource.name, checkpoint.given),
+        ("snapshot", checkpoint),
+    )
+    has_room = QUORUM_IS_FULL.is_unset
+    for node in resource.hosts:
+        here, exists = resource.group.owner.is_(node), log.item(node, checkpoint.path).is_set
+        is_owed = [
+            here,
+            resource.state.is_(STARTING),
+            checkpoint.restored.is_(None, MAY_RESTORE_AGAIN),
+            checkpoint.listed.is_set,
+        ]
+        restore = Action(events.RestoreCheckpoint(*names)).needs("restore", is_owed)
+        yield (
+            restore.includes(written_back(log, checkpoint, node))
+            .sets(checkpoint.restored)
+            .clears(*checkpoint.deadlines)
+        )
+
+        is_intact = log.reading.may_monitor_recreated_root or checkpoint.severed.is_unset
+        can_read = [here, checkpoint.restored.is_set, is_intact, exists, checkpoint.due.is_set]
+        capture = Action(events.CaptureCheckpoint(*names)).needs("capture", [*can_read, has_room])
+        capture.includes(copied(log, checkpoint.path, node, checkpoint))
+        yield capture.sets(checkpoint.has_copy).clears(*checkpoint.deadlines)
+
+        failure = Action().needs("capture", ~exists, checkpoint.severed.is_set, ~has_room)
+        yield failure.needs("capture", [here, checkpoint.due.is_below(OPTIONAL)]).sets(
+            checkpoint.due, OPTIONAL
+        )
+        if has_snapshots:
+            read = Action(events.TakeSnapshot(*names)).includes(
+                copied(log, checkpoint.path, node, snapshot)
+            )
+            read.needs("capture", [*can_read, checkpoint.snapshot_due.is_unset])
+            yield read.sets(checkpoint.snapshot_due, checkpoint.due).clears(checkpoint.due)
+    if has_snapshots:
+        store = Action(events.StoreSnapshot(*names)).includes(
+            copied(log, checkpoint.path, snapshot, checkpoint)
+        )
+        store.needs("capture", [checkpoint.snapshot_due.is_set, has_room])
+        yield store.sets(checkpoint.has_copy).clears(checkpoint.snapshot_due)
+
+
+def copied(log: Log, root: FoldedPath, source: Hashable, target: Hashable) -> Action:
+    """Replace the tree of a root in one place by that of another."""
+    action = Action()
+    for inner in dict.fromkeys(
+        checkpoint.path for checkpoint in log.checkpoints if lies_under(root, checkpoint.path)
+    ):
+        action.sets(Var(log.table(target, inner)), Var(log.table(source, inner)))
+    return action
+
+
+def created(log: Log, node: Folded, path: FoldedPath) -> Action:
+    """Create a key on a node, with its parents."""
+    return Action(effects=[Effect(log.item(node, path[: n + 1]), True) for n in range(len(path))])  # noqa: FBT003
+
+
+def written_back(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
+    """Return the action that writes a stored copy, if there is one, to a node.
+
+    For another resource with an overlapping root, that is a change which it may capture.
+    """
+    action = copied(log, checkpoint.path, checkpoint, node).includes(
+        created(log, node, checkpoint.path[:-1])
+    )
+    for other in log.checkpoints:
+        if other.resource is not checkpoint.resource and overlap(checkpoint.path, other.path):
+            action.includes(touched(log, other, node))
+            is_due = [log.reading.restore_triggers_capture, *watched(log, other, node)]
+            action.sets(other.due, AtMost(AT_ONCE), when=is_due)
+    return Action().includes(action, when=checkpoint.has_copy.is_set)
+
+
+def watched(log: Log, checkpoint: Checkpoint, node: Folded) -> list[Test | bool]:
+    """Return the condition under which a change on a node must be captured.
+
+    A key container is not monitored unless the reading says so.
+    """
+    resource, is_monitored = (
+        checkpoint.resource,
+        log.reading.monitors_containers or not checkpoint.is_container,
+    )
+    return [
+        is_monitored,
+        checkpoint.restored.is_set,
+        resource.group.owner.is_(node),
+        resource.state.is_(ONLINE),
+    ]
+
+
+def touched(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
+    """Return the action that allows a capture of a change, without requiring one.
+
+    That includes a change while the resource is starting or stopping. Some readings forbid its
+    capture, but an application can log `Started` late and `Stopped` early.
+    """
+    is_allowed = bool(checkpoint.resource.starters) or not log.reading.overwrites_pending_changes
+    is_restored = [is_allowed, *watched(log, checkpoint, node)[:-1]]
+    return Action().sets(checkpoint.due, AtMost(OPTIONAL), when=is_restored)
+
+
+@lru_cache(maxsize=1024)
+def content_of(written: WrittenValue | None) -> object:
+    """Return the type and the bytes of a value, which is what a variable holds."""
+    return None if written is None else ((value := value_of("", written)).type, value.content)
+
+
+def matches(
+    log: Log, place: Hashable, tree: Mapping[FoldedPath, ObservedKey], seen: Observation
+) -> Action:
+    """Return the guards that require a node or a copy to have the observed keys and values.
+
+    With `exact` or `whole_tree`, they also forbid anything that the observation does not list.
+    """
+    items = dict[Item, object]()
+    for path, values in tree.items():
+        items |= {(path, fold(name)): content_of(data) for name, data in (values or {}).items()}
+        items[path, None] = values is not None or None
+    action = finds([log.item(place, *item).is_(data) for item, data in items.items()])
+    listed = {path for path in tree if tree[path] is not None and (seen.exact or seen.whole_tree)}
+    allowed = {*items, *((path[:n], None) for path in listed for n in range(len(path)))}
+
+    def is_extra(item: Item) -> bool:
+        above = (item[0][:n] for n in range(len(item[0]) + 1)) if seen.whole_tree else item[:1]
+        return item not in allowed and not listed.isdisjoint(above)
+
+    inner = {checkpoint.path for path in listed for checkpoint in log.covering(path, or_below=True)}
+    tables = sorted({log.table(place, path) for path in sorted(listed | inner)})
+    action.guards += (NoneOf("data", table, is_extra) for table in tables)
+    return action

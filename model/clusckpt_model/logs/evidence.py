@@ -1,0 +1,155 @@
+"""What the lines around a moment show, before any search: how a run ends, and how long work takes.
+
+These are conventions of ours. A start or a stop lasts at most `Log.pending_time`, unless polls of
+a pending state, or a request that has not yet returned, show that it took longer.
+"""
+
+from collections.abc import Iterator
+
+from clusckpt_model.logs.cluster import (
+    FAILED,
+    OFFLINE,
+    ONLINE,
+    STARTING,
+    STARTS,
+    STOPPING,
+    Log,
+    Resource,
+)
+from clusckpt_model.logs.moments import Moment, precedes
+from clusckpt_model.names import Folded
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import UNKNOWN
+
+
+def logged_ends(log: Log, moment: Moment, resource: Resource, node: Folded) -> list[Moment]:
+    """Return the first line of each kind that would end a run on a node after a moment."""
+    ends = [log.next(moment, kind, resource) for kind in (events.Died, events.FailClusterResource)]
+    ends += (
+        log.next(moment, events.NodeCrash, node),
+        log.next(moment, events.Stopped, (resource, node)),
+    )
+    return [end for end in ends if end and precedes(moment, end)]
+
+
+def polled_ends(log: Log, moment: Moment, resource: Resource) -> list[Moment]:
+    """Return the first poll of each kind that shows a resource to have failed after a moment.
+
+    Any state but Failed could also be the result of a request, so it counts only before one.
+    """
+    online = _after(log, moment, ONLINE, resource)
+    others = [
+        _after(log, moment, OFFLINE, resource),
+        online and _after(log, online, STARTING, resource),
+    ]
+    elsewhere = (node for node in log.nodes if moment.node and node != moment.node)
+    others += (_after(log, moment, node, (resource.group, "owner")) for node in elsewhere)
+    requests = [*_requests(log, moment, resource, events.OfflineClusterResource)]
+    ends = [end for end in others if end and all(precedes(end, request) for request in requests)]
+    return [
+        end for end in (_after(log, moment, FAILED, resource), *ends) if end and log.allows_failures
+    ]
+
+
+def shows_restart(log: Log, moment: Moment, resource: Resource) -> bool:
+    """Return whether a pending poll follows one of Online, and no line can have caused a start.
+
+    In a group without a log, only a failure explains such a poll.
+    """
+    online = log.last(moment, ONLINE, resource)
+    causes = filter(None, (log.last(moment, STARTS, group) for group in (resource.group, None)))
+    return bool(
+        online
+        and not resource.group.is_logging
+        and all(precedes(cause, online) for cause in causes)
+    )
+
+
+def _after(log: Log, moment: Moment, kind: str, subject: object) -> Moment | None:
+    """Return the first poll of one kind that certainly follows a moment."""
+    skip = 0
+    while (poll := log.next(moment, kind, subject, skip)) and not precedes(moment, poll):
+        skip += 1
+    return poll
+
+
+def may_die(log: Log, moment: Moment, resource: Resource) -> bool:
+    """Return whether the lifetime that a `Started` line begins may end without a line.
+
+    It may if a later line needs it to have ended, and no `Stopped`, `Died`, failure or crash ends
+    it before that line.
+    """
+    ends = logged_ends(log, moment, resource, moment.node)
+    restart = log.next(moment, events.Started, (resource, moment.node))
+    for end in ends:
+        if isinstance(end.line.event, events.Stopped) and (not restart or precedes(end, restart)):
+            return False
+    needs = [restart, *(log.next(moment, events.Stopped, other) for other in resource.providers)]
+    needs += polled_ends(log, moment, resource)
+    for other in resource.group.members:
+        needs += (
+            log.next(moment, events.Started, (other, n)) for n in log.nodes if n != moment.node
+        )
+    return any(need and not any(precedes(end, need) for end in ends) for need in needs)
+
+
+def outlives_failure(log: Log, moment: Moment, resource: Resource) -> bool:
+    """Return whether the application that runs at a failure logs `Stopped` soon after it."""
+    stop, start = (log.next(moment, kind, resource) for kind in (events.Stopped, events.Started))
+    last = log.last(moment, events.Started, resource)
+    if last and not precedes(last, moment) and isinstance(moment.line.event, events.Observe):
+        return False  # The poll may show the failure before that start.
+    return bool(stop and log.is_near(moment, stop) and not (start and precedes(start, stop)))
+
+
+def _requests(log: Log, moment: Moment, resource: Resource, kind: type) -> Iterator[Moment]:
+    """Yield the first move, and the first request of one kind, that end after a moment."""
+    found = (log.next(moment, own, resource.group) for own in (events.MoveClusterGroup, kind))
+    return filter(None, found)
+
+
+def _open_until(log: Log, moment: Moment, resource: Resource, kind: type) -> Iterator[Moment]:
+    """Yield the requests that are in progress at a moment. One that never returns shows nothing."""
+    for request in _requests(log, moment, resource, kind):
+        if request.line.returned != UNKNOWN and log.is_near(moment, request, 0):
+            yield request
+
+
+def stop_limit(log: Log, moment: Moment, resource: Resource) -> float:
+    """Return the time by which a stop that is in progress at a moment has ended."""
+    poll = log.last(log.next(moment, events.Started, resource), STOPPING, resource)
+    limit = max(moment.end, poll.end if poll else 0) + log.pending_time
+    requests = _open_until(log, moment, resource, events.OfflineClusterResource)
+    return max([limit, *(request.end for request in requests)]) + log.skew
+
+
+def may_be_starting(log: Log, moment: Moment, resource: Resource, start: Moment) -> bool:
+    """Return whether the start that a `Started` line ends may be in progress at a moment."""
+    if log.is_near(moment, start):
+        return True
+    requests = _open_until(log, moment, resource, events.OnlineClusterResource)
+    poll, online = (log.next(moment, state, resource) for state in (STARTING, ONLINE))
+    is_polled = poll and log.is_near(moment, poll) and not (online and precedes(online, poll))
+    return bool(is_polled) or any(log.is_near(request, start) for request in requests)
+
+
+def may_precede_start(log: Log, moment: Moment, resource: Resource, node: Folded | None) -> bool:
+    """Return whether a poll of Online may be about the next `Started`, on `node` if given."""
+    start = log.next(moment, events.Started, (resource, node) if node else resource)
+    others = filter(
+        None, (_after(log, moment, state, resource) for state in (FAILED, OFFLINE, STARTING))
+    )
+    return bool(
+        start and log.is_near(moment, start) and not any(precedes(poll, start) for poll in others)
+    )
+
+
+def may_lag_behind_start(log: Log, moment: Moment, resource: Resource) -> bool:
+    """Return whether a pending poll may be about the last `Started`, and not about the next one."""
+    if (last := log.last(moment, events.Started, resource)) is None:
+        return False
+    first, online = (log.next(last, state, resource) for state in (STARTING, ONLINE))
+    if not log.is_near(last, first) or (online and precedes(online, moment)):
+        return False
+    start = log.next(moment, events.Started, resource)
+    return not (start and log.is_near(moment, start)) or bool(online and precedes(online, start))

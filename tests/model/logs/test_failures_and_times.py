@@ -1,0 +1,284 @@
+"""Failures that lines show, and starts and stops that take long: what they allow, and no more."""
+
+import pytest
+
+from clusckpt_model.logs.definition import Definition, find_run
+from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+
+START, WRITE, STOP = "1 Started A N1", "2 set N1 5", "10 Stopped A N1"
+
+
+def conforms(lines, *, allows_failures=True, **header):
+    log = Definition.of(tiny_log(*lines, **header), allows_failures=allows_failures)
+    return find_run(log) is not None
+
+
+def poll(at, owner=None, **states):
+    seen = {"states": states, "owners": {"G": owner} if owner else {}}
+    return {"at": at, "done": at, "call": "Observe", "observed": seen}
+
+
+def request(at, done, call, returned=0, **fields):
+    return {"at": at, "done": done, "call": call, "returned": returned, **fields}
+
+
+def stop_request(at, done, returned=0):
+    return request(at, done, "OfflineClusterResource", returned, resource="A")
+
+
+def move_request(at, done, returned=0):
+    return request(at, done, "MoveClusterGroup", returned, group="G", node="N2")
+
+
+# The first lines, then last lines that are allowed, and last lines that are not.
+FAILURES = {
+    "killed, and the log ends": ([START], ["9 poll A Failed"], ["9 poll A Offline", STOP]),
+    "killed, and seen on another node": ([START], ["9 poll G N2"], ["9 poll G N2", STOP]),
+    "killed, and seen restarting": (
+        [START, "2 poll A Online"],
+        ["9 poll A OnlinePending"],
+        ["9 poll A OnlinePending", STOP],
+    ),
+    "a write is lost at a failure": (
+        [START, WRITE],
+        ["500 poll A Failed", "501 Started A N1 1"],
+        ["499 set N1 6", "500 poll A Failed", "501 Started A N1 1"],
+    ),
+    "the save at Stopped stays due": (
+        [START, WRITE, STOP, "11 poll A Failed"],
+        ["20 Started A N2 5"],
+        ["20 Started A N2 1"],
+    ),
+    "Stopped after the failure has no save": (
+        [START, WRITE, "9 poll A Failed"],
+        [STOP, "20 Started A N2 1"],
+        ["300 Stopped A N1", "310 Started A N2 1"],
+    ),
+    "a capture that was due before the failure": (
+        [START, WRITE, "100 poll A Failed", "101 Stopped A N1"],
+        ["110 Started A N2 5"],
+        ["110 Started A N2 1"],
+    ),
+    "a start fails after its restore": (
+        ["1 set N1 5", "2 read N1 1"],
+        ["3 poll A Failed", "9 Started A N1 1"],
+        ["3 poll A Offline", "9 Started A N1 1"],
+    ),
+    "a change while Failed is overwritten": (
+        ["1 poll A Failed", WRITE],
+        ["9 Started A N1 1"],
+        ["9 Started A N1 5"],
+    ),
+    "a start returns an error": (
+        ["1 online A 5038"],
+        ["2 poll A Failed", "9 Started A N1"],
+        ["2 poll A Offline", "9 Started A N1"],
+    ),
+    "a start without a log returns an error": (
+        ["1 online A 5038"],
+        ["2 poll A Failed"],
+        ["2 poll A Online"],
+    ),
+    "a resource without a log fails": (
+        ["1 online A 0", WRITE, "3 poll A Online"],
+        ["9 poll A OfflinePending", "10 poll A Failed", "11 poll A Online", "12 read N1 1"],
+        ["9 poll A OfflinePending", "11 poll A Online", "12 read N1 1"],
+    ),
+    "a resource without a log restarts": (
+        ["1 online A 0", "2 poll A Online"],
+        ["9 poll A OnlinePending"],
+        ["9 poll A Offline"],
+    ),
+    "the start of a move shows no failure": (
+        ["1 online A 0", WRITE, "3 poll A Online"],
+        ["9 poll A OnlinePending", "11 poll A Online", "12 read N1 1"],
+        [move_request(4, 10), "9 poll A OnlinePending", "11 poll A Online", "12 read N2 1"],
+    ),
+    "a stop without a log fails": (
+        ["1 online A 0", WRITE, "3 poll A Online", "4 offline A", "9 poll A Failed"],
+        ["10 online A 0", "11 read N1 5"],
+        ["10 online A 0", "11 read N1 1"],
+    ),
+    "a resource without a log dies": (
+        ["1 online A 0", "2 Died A"],
+        ["3 poll A Failed", "90 poll A Online"],
+        ["90 read N2 1"],
+    ),
+    "a dependent stops with its provider": (
+        ["1 online D 0"],
+        [poll(9, A="Failed", D="Offline")],
+        [poll(9, A="Online", D="Offline")],
+    ),
+    "a group shows the failure": (
+        ["1 Started A N1", "2 Started D N1"],
+        ["9 poll G Failed", "20 Started A N1"],
+        ["9 poll G Offline", "20 Stopped D N1"],
+    ),
+    "a provider without a log stops with its group": (
+        ["1 Started D N1", WRITE, "3 Stopped D N1", "9 poll A Offline", "20 set N1 6"],
+        ["30 Started D N1 5"],
+        ["30 Started D N1 6"],
+    ),
+    "a dependent that has no keys restarts": (
+        [START, "2 poll D Online"],
+        ["3 poll D Failed", "4 poll D Online", STOP],
+        ["3 poll A Offline", STOP],
+    ),
+}
+
+
+@pytest.mark.parametrize(("lines", "allowed", "forbidden"), FAILURES.values(), ids=FAILURES)
+def test_failure_that_a_line_shows(lines, allowed, forbidden):
+    assert conforms([*lines, *allowed])
+    assert not conforms([*lines, *forbidden])
+    assert not conforms([*lines, *allowed], allows_failures=False)
+
+
+def test_a_disk_is_not_offline_while_its_application_runs():
+    application = {"name": "A", "group": "G", "dependencies": ["Disk"]}
+    cluster = {"resources": [{"name": "Disk", "group": "G"}, application]}
+
+    assert conforms([START, poll(2, Disk="Failed"), STOP], cluster=cluster)
+    assert conforms([START, STOP, poll(11, Disk="Offline"), "20 Started A N1"], cluster=cluster)
+    assert not conforms([START, poll(2, Disk="Offline"), STOP], cluster=cluster)
+
+
+LATE_WRITE = ["400 set N1 6", "500 Started A N2 6"]
+EARLY_READ = ["20 read N2 1", "500 Started A N2 1"]
+
+LOGGED = {
+    "Stopped after FailClusterResource": (
+        [START, WRITE, "9 FailClusterResource A"],
+        [STOP, "11 poll A Failed", "20 Started A N1 1"],
+        ["300 Stopped A N1"],
+    ),
+    "a terminated service still writes": (
+        [START, "2 FailClusterResource A", "3 set N1 5", "100 Stopped A N1"],
+        ["110 Started A N1 5"],
+        ["110 Started A N1 7"],
+    ),
+    "a pending stop fails before its save": (
+        ["1 online A 0", WRITE, "3 offline A", "4 poll A OfflinePending"],
+        ["9 FailClusterResource A", "10 online A 0", "11 read N1 1"],
+        ["10 online A 0", "11 read N1 1"],
+    ),
+    "a poll lags behind Died": (
+        [START, "9 Died A"],
+        ["60 poll A Online", "900 Started A N1"],
+        [poll(99, "N2", A="Online"), STOP],
+    ),
+    "a poll lags behind an unlogged crash": (
+        [START, WRITE],
+        [poll(120, "N1", A="Online"), "130 Started A N2 1"],
+        [poll(125, "N1", A="Online"), "130 Started A N2 1"],
+    ),
+    "Online before Failed is about the old lifetime": (
+        [START, WRITE, "150 poll A Online"],
+        ["170 Started A N2 1"],
+        ["160 poll A OnlinePending", "170 Started A N2 1"],
+    ),
+    "Online does not show a death": (
+        [START, WRITE, "10 poll A Online", "120 set N1 6"],
+        ["130 Started A N2 5"],
+        ["130 Started A N2 1"],
+    ),
+    "a poll that lags behind Started does not show a death": (
+        [START, WRITE, "3 poll A OnlinePending", "9 poll A Online", "120 set N1 6"],
+        ["130 Started A N2 5"],
+        ["130 Started A N2 1"],
+    ),
+    "a read of its own write": (
+        [START, WRITE],
+        ["100 read N1 1", "109 Started A N1 1"],
+        ["100 read N1 5", "109 Started A N1 1"],
+    ),
+    "a polled stop": (
+        [START, STOP],
+        ["250 poll A OfflinePending", *LATE_WRITE],
+        ["200 poll A OfflinePending", *LATE_WRITE],
+    ),
+    "a polled stop still saves": (
+        [START, WRITE, STOP, "250 poll A OfflinePending"],
+        ["500 Started A N2 5"],
+        ["500 Started A N2 1"],
+    ),
+    "a stop request in progress": (
+        [START, STOP],
+        [stop_request(9, 450), *LATE_WRITE],
+        [stop_request(9, 450, "unknown"), *LATE_WRITE],
+    ),
+    "a later request": (
+        [START, STOP],
+        [move_request(9, 450), *LATE_WRITE],
+        [move_request(390, 450), *LATE_WRITE],
+    ),
+    "a move excuses no write on its target": (
+        [START, STOP, move_request(9, 600), "400 set N2 6"],
+        ["500 Started A N2 1"],
+        ["500 Started A N2 6"],
+    ),
+    "a start during a move": (
+        [START, STOP],
+        [move_request(9, 450), *EARLY_READ],
+        [move_request(9, 30), *EARLY_READ],
+    ),
+    "a polled start": (
+        [START, STOP],
+        ["100 poll A OnlinePending", *EARLY_READ],
+        ["490 poll A OnlinePending", *EARLY_READ],
+    ),
+    "an application that never logs its end": (
+        [START, "2 move G N2"],
+        ["250 poll A OfflinePending", "300 set N1 5"],
+        ["300 set N1 5"],
+    ),
+}
+
+
+@pytest.mark.parametrize(("lines", "allowed", "forbidden"), LOGGED.values(), ids=LOGGED)
+@pytest.mark.parametrize("allows_failures", [True, False])
+def test_what_lines_show_of_times(lines, allowed, forbidden, allows_failures):
+    assert conforms([*lines, *allowed], allows_failures=allows_failures)
+    assert not conforms([*lines, *forbidden], allows_failures=allows_failures)
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        [START, STOP, *LATE_WRITE],
+        [START, STOP, *EARLY_READ],
+        [START, "9 NodeCrash N1", poll(300, "N1", A="Online")],
+        [START, WRITE, poll(300, "N1", A="Online"), "310 Started A N2 1"],
+    ],
+)
+def test_pending_timeout_replaces_both_lengths(lines):
+    assert conforms(lines, pending_timeout=600)
+    assert not conforms(lines)
+    assert not conforms(lines, pending_timeout=200)
+
+
+def test_pending_timeout_can_be_shorter():
+    lines = [START, STOP, "100 set N1 6", "500 Started A N2 6"]
+
+    assert conforms(lines)
+    assert not conforms(lines, pending_timeout=30)
+
+
+def test_a_poll_that_may_precede_a_start_does_not_excuse_its_save():
+    lines = [START, WRITE, STOP, "20 Started A N2 1"]
+
+    assert conforms([*lines, "4 poll A Failed"], skew=2)
+    assert not conforms([*lines, "1.5 poll A Failed"], skew=2)
+
+
+def test_a_poll_of_a_dependent_does_not_revive_its_provider():
+    lines = [START, "2 Started D N1", "3 Died A", "4 poll D Online", "5 Stopped D N1"]
+
+    assert conforms([*lines, "9 Started A N1"])
+
+
+def test_a_death_keeps_the_deadline_of_a_snapshot():
+    copy = {"stored": {"A": {KEY: {KEY: {"X": 1}}}}}
+    lines = [START, WRITE, {"at": 3, "call": "Observe", "observed": copy}]
+
+    assert not conforms([*lines, poll(200, "N1", A="Online"), "210 Started A N2 1"])
