@@ -7,7 +7,7 @@ import pytest
 
 from tests.support import simulation
 from tests.support.oracle.histories.agreement import verdict
-from tests.support.simulation.__main__ import KINDS
+from tests.support.simulation.__main__ import KINDS, views_of
 from tests.support.simulation.cluster import FAULTS
 from tests.support.simulation.runs import COMMON, FAILURES, LAYOUTS, RARE, Run
 
@@ -20,11 +20,10 @@ CORRECT = range(48)
 )
 def test_run_gets_its_verdict(kind, seed):
     """Each run is checked in two views, which change with the seed."""
-    draw, expected, views = KINDS[kind]
-    run = draw(seed)
-    chosen = [views[(seed + seed // len(FAULTS) + step) % len(views)] for step in (0, 2)]
+    draw, expected = KINDS[kind]
+    run, views = draw(seed), [*views_of(seed, 0), *views_of(seed, 2)]
 
-    assert [verdict(run.text(view), strict=True) for view in chosen] == [expected] * 2
+    assert [verdict(run.text(view), strict=True) for view in views] == [expected] * 2
 
 
 def test_the_correct_runs_reach_everything_and_show_no_fault():

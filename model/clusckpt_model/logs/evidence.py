@@ -97,8 +97,9 @@ def outlives_failure(log: Log, moment: Moment, resource: Resource) -> bool:
     """Return whether the application that runs at a failure logs `Stopped` soon after it."""
     stop, start = (log.next(moment, kind, resource) for kind in (events.Stopped, events.Started))
     last = log.last(moment, events.Started, resource)
-    if last and not precedes(last, moment) and isinstance(moment.line.event, events.Observe):
-        return False  # The poll may show the failure before that start.
+    is_between = stop and precedes(moment, stop) and (not last or precedes(last, moment))
+    if not (is_between or isinstance(moment.line.event, events.FailClusterResource)):
+        return False  # The poll may show an earlier failure, or one after the save was due.
     return bool(stop and log.is_near(moment, stop) and not (start and precedes(start, stop)))
 
 

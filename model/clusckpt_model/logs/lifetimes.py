@@ -70,29 +70,39 @@ def confirmed(resource: Resource, *excuses: Option) -> Action:
 def seen_online(
     log: Log, moment: Moment, resource: Resource, guard: str, *excuses: Option
 ) -> Action:
-    """Show a resource and its providers online. That can be just before their `Started` lines."""
-    action = Action()
+    """Show a resource and its providers online. That can be just before their `Started` lines.
+
+    If one of them has died unnoticed, the line may be about that lifetime, and shows nothing of it.
+    """
+    action, is_start = Action(), isinstance(moment.line.event, events.Started)
     for shown in (*resource.providers, resource):
-        action.clears(shown.unconfirmed)
         if not shown.is_logging:
-            action.needs(guard, *excuses, shown.state.is_(ONLINE))
+            action.needs(guard, *excuses, shown.state.is_(ONLINE)).clears(shown.unconfirmed)
             continue
         action.needs(guard, *excuses, shown.state.is_(ONLINE, STARTING))
         action.includes(fully_restored(shown, *excuses))
-        action.sets(shown.state, ONLINE).includes(noticed(shown))
-        if isinstance(moment.line.event, events.Started) and shown is resource:
-            continue
-        # Without an owner, a line after a `Started` could excuse any offline change by two deaths.
-        is_first = not log.is_just_after(moment, events.Started, shown, inf)
-        is_clear = is_first or bool(moment.line.observed and moment.line.observed.owners)
-        start = log.next(moment, events.Started, shown)
-        is_clear |= any(
-            not (start and precedes(start, end)) for end in polled_ends(log, moment, shown)
+        online = (
+            Action().sets(shown.state, ONLINE).includes(noticed(shown)).clears(shown.unconfirmed)
         )
-        early = Action().sets(shown.wanted).sets(shown.may_stop).sets(shown.may_die, when=is_clear)
-        early.sets(shown.started_by, moment.end + log.pending_time + log.skew)
-        action.includes(early, when=shown.state.is_(STARTING))
+        if not (is_start and shown is resource):
+            online.includes(_before_started(log, moment, shown), when=shown.state.is_(STARTING))
+        is_news = (
+            shown.unnoticed_on.is_not(moment.node) if is_start else shown.unnoticed_on.is_unset
+        )
+        action.includes(online, when=shown is resource or is_news)
     return action
+
+
+def _before_started(log: Log, moment: Moment, resource: Resource) -> Action:
+    """Let a resource that was seen online log its `Started` soon, or end without any line."""
+    # Without an owner, a line after a `Started` could excuse any offline change by two deaths.
+    is_first = not log.is_just_after(moment, events.Started, resource, inf)
+    has_owner = bool(moment.line.observed and moment.line.observed.owners)
+    start, ends = log.next(moment, events.Started, resource), polled_ends(log, moment, resource)
+    has_failed = any(not (start and precedes(start, end)) for end in ends)
+    action = Action().sets(resource.wanted).sets(resource.may_stop)
+    action.sets(resource.may_die, when=is_first or has_owner or has_failed)
+    return action.sets(resource.started_by, moment.end + log.pending_time + log.skew)
 
 
 def started(log: Log, moment: Moment, resource: Resource) -> Action:

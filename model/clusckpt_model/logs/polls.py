@@ -172,8 +172,8 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
         ways += [is_logging, is_online], [is_logging, resource.stale.is_(STOPPING)], may_have_failed
         ways.append([resource.unseen.is_(FAILED), has_ended])
     elif label == FAILED:
-        is_outlived = [log.allows_failures and outlives_failure(log, moment, resource), is_online]
-        ways += resource.must_stop.is_(TERMINATED), is_outlived, may_have_failed
+        is_outlived = log.allows_failures and outlives_failure(log, moment, resource)
+        ways += [is_online, is_outlived or resource.must_stop.is_(TERMINATED)], may_have_failed
     else:
         ways.append([log.allows_failures, has_ended])
     if label not in RUNNING:

@@ -188,8 +188,9 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
         start = log.next(moment, events.Started, resource)
         has_started = bool(start and not precedes(moment, start))  # Then it means that start.
         action.needs("request", not has_started, resource.state.is_(ONLINE))
-        return action.includes(seen_online(log, moment, resource, "request"))
-    return action.needs("request", resource.state.is_not(OFFLINE))
+        online = seen_online(log, moment, resource, "request")
+        return action.includes(online, when=resource.unnoticed_on.is_unset)
+    return action.needs("request", resource.state.is_not(OFFLINE), bool(resource.providers))
 
 
 def died(log: Log, moment: Moment, resource: Resource) -> Iterator[Action]:

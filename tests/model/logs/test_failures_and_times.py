@@ -54,6 +54,26 @@ FAILURES = {
         [STOP, "20 Started A N2 1"],
         ["300 Stopped A N1", "310 Started A N2 1"],
     ),
+    "a failed request that overlaps Stopped": (
+        [
+            START,
+            WRITE,
+            STOP,
+            stop_request(9, 200, 5038) | {"observed": {"states": {"A": "Failed"}}},
+        ],
+        ["210 Started A N1 5"],
+        ["210 Started A N1 1"],
+    ),
+    "a change after a terminated service is overwritten": (
+        [START, "9 poll A Failed", STOP, "20 poll A Failed", "21 set N1 6"],
+        ["30 Started A N1 1"],
+        ["30 Started A N1 6"],
+    ),
+    "a dependent's start does not show a death": (
+        [START, WRITE, "90 Started D N1", "100 set N1 6", "101 poll A Failed", "102 Stopped D N1"],
+        ["110 Started A N2 5"],
+        ["110 Started A N2 1"],
+    ),
     "a capture that was due before the failure": (
         [START, WRITE, "100 poll A Failed", "101 Stopped A N1"],
         ["110 Started A N2 5"],
@@ -191,6 +211,11 @@ LOGGED = {
         [START, WRITE],
         ["100 read N1 1", "109 Started A N1 1"],
         ["100 read N1 5", "109 Started A N1 1"],
+    ),
+    "a dependent waits for its provider": (
+        ["1 online D"],
+        [poll(2, A="OnlinePending", D="Offline")],
+        [poll(2, A="OnlinePending", D="Online")],
     ),
     "a polled stop": (
         [START, STOP],

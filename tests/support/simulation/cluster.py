@@ -310,6 +310,7 @@ class Cluster:
         resource.state = (
             self.rng.choice(["Failed", "Failed", "OfflinePending"]) if process else "Failed"
         )
+        resource.watch = None if resource.state == "Failed" else resource.watch
         if process:
             process.is_asked_to_stop = True
             while process.ended is None:  # A service that is still alive logs `Stopped`.

@@ -32,6 +32,7 @@ from clusckpt_model.logs.cluster import (
     FAILED,
     OFFLINE,
     ONLINE,
+    PENDING,
     RUNNING,
     STARTING,
     TERMINATED,
@@ -447,7 +448,11 @@ class RunSteps:
             name: label
             for name, label in seen.groups.items()
             if all(is_true(r, label) for r in log.groups[fold(name)].members)
-            or (not log.groups[fold(name)].is_logging and is_current(log.groups[fold(name)]))
+            or (
+                label != PENDING
+                and not log.groups[fold(name)].is_logging
+                and is_current(log.groups[fold(name)])
+            )
         }
         states = {
             name: label
