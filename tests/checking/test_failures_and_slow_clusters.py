@@ -134,6 +134,14 @@ def test_a_failed_request_does_not_excuse_an_offline_change(status):
     assert checked(tiny_log(*lines, "9 Started A N1 7")).verdict == "violates"
 
 
+def test_a_capture_that_found_the_quorum_full_is_not_overdue():
+    full = {"at": 9, "call": "QuorumChange", "quorum": "full"}
+    lines = "1 Started A N1", "2 set N1 5", "100 Stopped A N1", "110 Started A N2 1"
+
+    assert checked(tiny_log(*lines, full)).verdict == "conforms"
+    assert checked(tiny_log(*lines, full | {"at": 90})).verdict == "violates"
+
+
 def test_status_5_can_still_be_that_of_a_failed_restore():
     deny = {"call": "RegSetKeySecurity", "node": "N1", "key": KEY, "writable": False}
     poll = {"call": "Observe", "observed": {"states": {"A": "Failed"}}}

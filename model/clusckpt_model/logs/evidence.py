@@ -134,6 +134,17 @@ def may_be_starting(log: Log, moment: Moment, resource: Resource, start: Moment)
     return bool(is_polled) or any(log.is_near(request, start) for request in requests)
 
 
+def asks_for_restart(log: Log, moment: Moment, resource: Resource) -> bool:
+    """Return whether a request to come online is about the next `Started`, and not the last one.
+
+    Only then does it show a death, because it can also be made for a resource that is running.
+    """
+    start = log.next(moment, events.Started, resource)
+    return start is None or (
+        precedes(moment, start) and may_be_starting(log, moment, resource, start)
+    )
+
+
 def may_precede_start(log: Log, moment: Moment, resource: Resource, node: Folded | None) -> bool:
     """Return whether a poll of Online may be about the next `Started`, on `node` if given."""
     start = log.next(moment, events.Started, (resource, node) if node else resource)

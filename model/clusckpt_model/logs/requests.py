@@ -24,7 +24,7 @@ from clusckpt_model.logs.cluster import (
     down,
     status_of,
 )
-from clusckpt_model.logs.evidence import logged_ends, outlives_failure, stop_limit
+from clusckpt_model.logs.evidence import asks_for_restart, logged_ends, outlives_failure, stop_limit
 from clusckpt_model.logs.lifetimes import (
     EXPECTED,
     REQUESTED,
@@ -113,9 +113,8 @@ def _resource_requests(log: Log, moment: Moment, resource: Resource) -> Iterator
         common.needs("request", *([group.owner.is_(n), down(n).is_unset] for n in resource.hosts))
     for affected in (resource, *others):
         if is_start:
-            common.sets(affected.cause, REQUESTED, when=affected.state.is_not(*RUNNING)).includes(
-                noticed(affected)
-            )
+            common.sets(affected.cause, REQUESTED, when=affected.state.is_not(*RUNNING))
+            common.includes(noticed(affected), when=asks_for_restart(log, moment, affected))
             common.clears(affected.held, affected.must_stop, affected.gave_up_on)
         else:
             common.sets(affected.must_stop, when=affected.state.is_(ONLINE)).sets(

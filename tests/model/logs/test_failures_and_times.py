@@ -296,6 +296,25 @@ def test_a_poll_that_may_precede_a_start_does_not_excuse_its_save():
     assert not conforms([*lines, "1.5 poll A Failed"], skew=2)
 
 
+@pytest.mark.parametrize("online", ["0.5 online A", "9 online A"], ids=["overlaps", "follows"])
+def test_a_request_for_a_running_resource_does_not_show_a_death(online):
+    lines = [START, online, "10 set N1 5", "400 set N1 6"]
+
+    assert conforms([*lines, "410 Started A N2 5"], skew=2)
+    assert not conforms([*lines, "410 Started A N2 1"], skew=2)
+
+
+def test_a_poll_that_may_precede_a_start_does_not_show_its_death():
+    lines = [
+        START,
+        "5 set N1 5",
+        {"at": 99, "call": "Observe", "observed": {"stored": {"A": {KEY: {KEY: {"X": 1}}}}}},
+    ]
+
+    assert conforms([*lines, "1.5 poll A Failed", "100 poll A Failed"], skew=2)
+    assert not conforms([*lines, "1.5 poll A Failed"], skew=2)
+
+
 def test_a_poll_of_a_dependent_does_not_revive_its_provider():
     lines = [START, "2 Started D N1", "3 Died A", "4 poll D Online", "5 Stopped D N1"]
 

@@ -246,9 +246,10 @@ class Cluster:
             while resource.mishap != "stop hangs" and process.ended is None:
                 yield 0.1
         if process and resource.mishap == "stop hangs":
-            resource.mishap = None
             yield 180
-            if BOX in resource.roots:  # `Stopped` has promised a save, which will not come.
+            resource.mishap = None
+            # `Stopped` has promised a save, which will not come. The manual asks for this line.
+            if resource.copies != self.trees(resource, process.node):
                 self.log("always", "FailClusterResource", resource=resource.name, returned=0)
             self.end_run(resource, "Failed")
             yield self.seconds((1, 40))
@@ -395,7 +396,8 @@ class Cluster:
         yield self.seconds((0.002, 0.03))
         old = self.data[node][key].pop(name, None)
         self.data[node][key] |= {} if value is None else {name: value}
-        self.notify(node, key)
+        if old != value:
+            self.notify(node, key)
         process.versions.append(self.trees(process.resource, node))
         yield self.seconds((0.001, 0.02))
         status = 2 if old is None and value is None else 0

@@ -93,13 +93,18 @@ class GuardSearch:
 
     @property
     def exceptions(self) -> Exceptions:
-        """What the model needs to replay a run, whose failures the guards have checked."""
+        """What the model needs to replay a run, whose failures the guards have checked.
+
+        Those are failed restores, failed resources, and captures that found the quorum full.
+        """
         given, log = self._trace.exceptions, self._problem.log
+        is_checked = log.is_timed and self.has_run
         has_failed = any(log.lines(FAILED, resource) for resource in log.resources.values())
         return replace(
             given,
             failed_restores=given.failed_restores or bool(self._problem.logged_failures),
-            unseen_restarts=given.unseen_restarts or (has_failed and log.is_timed and self.has_run),
+            unseen_restarts=given.unseen_restarts or (is_checked and has_failed),
+            late_captures=given.late_captures or (is_checked and self._problem.may_be_full),
         )
 
     def stop_that_a_crash_excuses(self, start: Step) -> TraceLine | None:

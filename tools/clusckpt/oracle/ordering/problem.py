@@ -180,11 +180,12 @@ class Problem(Definition):
             ways = [Action(), *(() if is_excuse else requests.accepted(log, moment, group))]
             yield from ways[::-1] if status == Status.ERROR_RESOURCE_FAILED else ways
         elif status is None and event.traits.origin == "request":
-            may_fail = self._may_be_full or not (is_request or isinstance(event, events.RunEvent))
+            may_fail = self.may_be_full or not (is_request or isinstance(event, events.RunEvent))
             yield from [Action()] if may_fail else ()
 
     @cached_property
-    def _may_be_full(self) -> bool:
+    def may_be_full(self) -> bool:
+        """Whether the log changes the state of the quorum."""
         return any(isinstance(m.line.event, events.QuorumChange) for m in self.log.other_lines)
 
     def cluster_effects(self, moment: Moment) -> Iterator[Action]:
