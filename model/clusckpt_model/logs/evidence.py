@@ -16,7 +16,7 @@ from clusckpt_model.logs.cluster import (
     Log,
     Resource,
 )
-from clusckpt_model.logs.moments import Moment, precedes
+from clusckpt_model.logs.moments import Moment, by_end, precedes
 from clusckpt_model.names import Folded
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN
@@ -165,3 +165,18 @@ def may_lag_behind_start(log: Log, moment: Moment, resource: Resource) -> bool:
         return False
     start = log.next(moment, events.Started, resource)
     return not (start and log.is_near(moment, start)) or bool(online and precedes(online, start))
+
+
+def may_show_stop(log: Log, moment: Moment, resource: Resource, owner: Folded | None) -> bool:
+    """Return whether a poll of Pending may be about the last `Stopped`, and not the next start."""
+    stop, start = (
+        log.last(moment, events.Stopped, resource),
+        log.next(moment, events.Started, resource),
+    )
+    if stop is None or owner not in {None, stop.node}:
+        return False
+    ends = [_after(log, stop, state, resource) for state in (OFFLINE, FAILED, ONLINE)]
+    end = min(
+        filter(None, (*ends, log.next(stop, events.Started, resource))), key=by_end, default=None
+    )
+    return not (end and precedes(end, moment)) and not (end is start and log.is_near(moment, start))

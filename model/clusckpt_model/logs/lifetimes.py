@@ -354,25 +354,24 @@ def _failures(log: Log, resource: Resource) -> Iterator[Action]:
     """
     group, state, unseen = resource.group, resource.state, resource.unseen
     is_unasked = [state.is_(ONLINE), group.target.is_unset, resource.must_stop.is_unset]
-    silent = [other for other in resource.dependents if not other.is_logging]
     stop_dependents = Action()
-    for other in silent:
+    for other in (dependent for dependent in resource.dependents if not dependent.is_logging):
         stop_dependents.sets(other.must_stop, when=other.state.is_(ONLINE))
+
+    def failure(*tests: Test) -> Action:
+        action = Action(events.Died(resource.name)).needs("death", tests)
+        action.needs("death", unseen.is_unset).includes(ended(resource, FAILED))
+        return action.sets(unseen, FAILED).clears(resource.cause, group.pinned)
+
     restarts = (shows_restart(log, poll, resource) for poll in log.lines(STARTING, resource))
     if log.lines(FAILED, resource) or any(restarts):
-        failure = Action(events.Died(resource.name)).needs("death", unseen.is_unset)
-        failure.includes(ended(resource, FAILED)).sets(unseen, FAILED).clears(
-            resource.cause, group.pinned
-        )
-        yield Action(failure.event).needs("death", state.is_(STARTING)).includes(failure)
+        yield failure(state.is_(STARTING))
         if not resource.is_logging:
-            running = Action(failure.event).needs("death", [*is_unasked, *_is_captured(resource)])
-            yield running.includes(confirmed(resource)).includes(failure)
-            yield from [Action(failure.event).includes(running).includes(stop_dependents)] * bool(
-                silent
-            )
-            stopping = Action(failure.event).needs("death", state.is_(STOPPING))
-            yield stopping.includes(has_shut_down(resource)).includes(failure)
+            is_running = [*is_unasked, *_is_captured(resource)]
+            yield failure(*is_running).includes(confirmed(resource))
+            if stop_dependents.effects:
+                yield failure(*is_running).includes(confirmed(resource)).includes(stop_dependents)
+            yield failure(state.is_(STOPPING)).includes(has_shut_down(resource))
     if group.is_logging and not resource.is_logging:
         # It stops with its group, or because of another resource. That saves its keys.
         has_stopped = [other.state.is_not(ONLINE) for other in group.members if other.is_logging]

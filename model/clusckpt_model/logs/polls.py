@@ -29,6 +29,7 @@ from clusckpt_model.logs.cluster import (
 from clusckpt_model.logs.evidence import (
     may_lag_behind_start,
     may_precede_start,
+    may_show_stop,
     outlives_failure,
     shows_restart,
 )
@@ -127,11 +128,13 @@ def _mixed_state(log: Log, moment: Moment, group: Group, label: str) -> Action:
 
 
 def _is_news(log: Log, moment: Moment, resource: Resource, label: str) -> Test | bool:
-    """Return the condition under which a poll cannot be about a lifetime that died unnoticed."""
+    """Return the condition under which a poll cannot be about a lifetime that has ended."""
+    owner = Poll.of(moment.line.observed, resource.group).owner
+    if label == PENDING and may_show_stop(log, moment, resource, owner):
+        return False
     may_lag = label in {STARTING, PENDING} and may_lag_behind_start(log, moment, resource)
     if not (may_lag or label in {ONLINE, STOPPING}):
         return True
-    owner = Poll.of(moment.line.observed, resource.group).owner
     return resource.unnoticed_on.is_not(owner) if owner else resource.unnoticed_on.is_unset
 
 

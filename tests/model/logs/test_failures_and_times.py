@@ -217,6 +217,22 @@ LOGGED = {
         [poll(2, A="OnlinePending", D="Offline")],
         [poll(2, A="OnlinePending", D="Online")],
     ),
+    "a group that is pending after Stopped": (
+        [START, STOP, "11 poll G Pending"],
+        ["20 set N2 6", "30 Started A N2 6"],
+        ["400 set N2 6", "410 Started A N2 6"],
+    ),
+    "a group that is pending on its new node": (
+        [START, STOP],
+        [
+            "11 poll G N2",
+            "12 poll A Offline",
+            "13 poll G Pending",
+            "400 set N2 6",
+            "410 Started A N2 6",
+        ],
+        ["11 poll G N2", "400 set N2 6", "410 Started A N2 6"],
+    ),
     "a polled stop": (
         [START, STOP],
         ["250 poll A OfflinePending", *LATE_WRITE],

@@ -54,7 +54,9 @@ def _is_wrong_start(cluster, old, new, edits):
     # A change soon after the last sign of a stop may be a part of the shutdown.
     shutdown = old.ended + settings.pending_timeout + 5 + 2 * settings.skew
     edits = [edit for edit in edits if old.started < edit.begin < min(shutdown, new.started)]
-    alive = max([old.started, *(write.begin for write in old.writes)])
+    # A write shows that captures went on, unless the stop or the failure may have come first.
+    end = (old.stopped or old.ended) - 1 - 2 * settings.skew
+    alive = max([old.started, *(write.begin for write in old.writes if write.begin < end)])
     saved = old.stopped if old.is_saved else alive - settings.capture_delay - 2 * settings.skew
     for root, tree in new.versions[0].items():
         for key, values in tree.items():
