@@ -27,6 +27,10 @@ def test_run_gets_its_verdict(kind, seed):
     assert [verdict(run.text(view), strict=True) for view in views] == [expected] * 2
 
 
+def test_a_backup_of_shared_keys_is_decided():
+    assert verdict(Run(400087).text("application"), strict=True) == "conforms"
+
+
 def test_the_correct_runs_reach_everything_and_show_no_fault():
     runs = [*map(Run, CORRECT)]
 

@@ -163,7 +163,7 @@ def may_lag_behind_start(log: Log, moment: Moment, resource: Resource) -> bool:
     first, online = (log.next(last, state, resource) for state in (STARTING, ONLINE))
     if not log.is_near(last, first) or (online and precedes(online, moment)):
         return False
-    start = log.next(moment, events.Started, resource)
+    start = log.next(last, events.Started, resource)
     return not (start and log.is_near(moment, start)) or bool(online and precedes(online, start))
 
 

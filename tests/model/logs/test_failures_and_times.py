@@ -331,6 +331,13 @@ def test_a_poll_that_may_precede_a_start_does_not_show_its_death():
     assert not conforms([*lines, "1.5 poll A Failed"], skew=2)
 
 
+def test_a_pending_poll_that_overlaps_started_does_not_show_a_death():
+    lines = [START, WRITE, "2.5 poll A OnlinePending", "9 poll A Online", "120 set N1 6"]
+
+    assert conforms([*lines, "130 Started A N2 5"], skew=2)
+    assert not conforms([*lines, "130 Started A N2 1"], skew=2)
+
+
 def test_a_poll_of_a_dependent_does_not_revive_its_provider():
     lines = [START, "2 Started D N1", "3 Died A", "4 poll D Online", "5 Stopped D N1"]
 

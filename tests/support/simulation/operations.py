@@ -108,7 +108,9 @@ class Operator:
         cluster = self.cluster
         stopped = yield from self.stop(self.rng.choice([resource, resource.group.members[0]]))
         yield cluster.seconds((3, 60), (190, 260))
-        if self.rng.random() < 0.7:
+        # A write where a rival has died unlogged would look like that process, on a second node.
+        rivals = [p for p in cluster.processes if p.resource in cluster.rivals(resource)]
+        if self.rng.random() < 0.7 and all(p.stopped or not p.ended for p in rivals):
             self.edits.append(Process(resource, resource.group.owner))
             cluster.excuses += [cluster.now] if cluster.rivals(resource) else []
             yield from cluster.write(self.edits[-1])

@@ -29,7 +29,7 @@ from clusckpt.oracle.ordering.broken_guards import (
 )
 from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
 from clusckpt.oracle.ordering.problem import Problem
-from clusckpt.oracle.ordering.relaxations import search_for_run
+from clusckpt.oracle.ordering.relaxations import has_snapshot, search_for_run
 from clusckpt.oracle.ordering.run_steps import RunSteps, with_unknown_writes
 from clusckpt.oracle.ordering.search import OrderSearch
 from clusckpt.oracle.preparation.history import History
@@ -88,8 +88,9 @@ class GuardSearch:
 
     @property
     def has_snapshots(self) -> bool:
-        """Whether a line can see that a capture takes two steps."""
-        return self._problem.has_snapshots
+        """Whether a line can see that a capture takes two steps, and the run may need that."""
+        is_needed = not (self.has_run and self._history.is_timed) or has_snapshot(self._found.run)
+        return self._problem.has_snapshots and is_needed
 
     @property
     def exceptions(self) -> Exceptions:

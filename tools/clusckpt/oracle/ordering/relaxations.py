@@ -15,6 +15,9 @@ proves nothing.
 For example, after many crashes a read sees Port = 7, which was overwritten and captured long ago.
 To prove that, the search need not list every way to explain the reads in between. So this
 relaxation ignores the data that all other lines observe, and drops the lines after the read.
+
+Before that, it tries one restriction, which can only show a pass. A backup can see that a capture
+takes two steps, but a run seldom needs that, and one without such steps is far easier to find.
 """
 
 from collections import defaultdict, deque
@@ -38,6 +41,7 @@ _UNITS_PER_MOMENT: Final = 250
 """Most logs need less work than this."""
 
 _SHARE_FOR_ONE_READ: Final = 0.3
+_SHARE_FOR_ONE_STEP: Final = 0.3
 
 _TWO_STEPS: Final = events.TakeSnapshot, events.StoreSnapshot
 
@@ -58,7 +62,23 @@ def search_for_run(whole: Definition, *, may_split: bool) -> Result:
     parts = _parts(whole.log) if may_split else {}
     if len({*parts.values()}) > 1 and (result := _in_parts(whole, parts)):
         return result
-    return _refuted_read(whole, found) or linearize(whole)
+    return _without_snapshots(whole) or _refuted_read(whole, found) or linearize(whole)
+
+
+def has_snapshot(run: Sequence[Taken]) -> bool:
+    """Return whether a run takes a capture in two steps."""
+    return any(isinstance(taken.action.event, _TWO_STEPS) for taken in run)
+
+
+def _without_snapshots(whole: Definition) -> Result | None:
+    """Return a run in which every capture is one step, if the search finds one."""
+    if not whole.has_snapshots:
+        return None
+    problem = copy(whole)
+    problem.hidden = [step for step in whole.hidden if not isinstance(step.event, _TWO_STEPS)]
+    with share_of_budget(_SHARE_FOR_ONE_STEP):
+        found = linearize(problem)
+    return found if found.is_decided and not found.stuck else None
 
 
 def _refuted_read(whole: Definition, nearest: Result) -> Result | None:
