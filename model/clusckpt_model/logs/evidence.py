@@ -4,7 +4,7 @@ These are conventions of ours. A start or a stop lasts at most `Log.pending_time
 a pending state, or a request that has not yet returned, show that it took longer.
 """
 
-from collections.abc import Iterator
+from collections.abc import Hashable, Iterator
 
 from clusckpt_model.logs.cluster import (
     FAILED,
@@ -44,7 +44,8 @@ def polled_ends(log: Log, moment: Moment, resource: Resource) -> list[Moment]:
     ]
     elsewhere = (node for node in log.nodes if moment.node and node != moment.node)
     others += (_after(log, moment, node, (resource.group, "owner")) for node in elsewhere)
-    requests = [*_requests(log, moment, resource, events.OfflineClusterResource)]
+    kinds = events.MoveClusterGroup, events.OfflineClusterResource
+    requests = [*filter(None, (_after(log, moment, kind, resource.group) for kind in kinds))]
     ends = [end for end in others if end and all(precedes(end, request) for request in requests)]
     return [
         end for end in (_after(log, moment, FAILED, resource), *ends) if end and log.allows_failures
@@ -65,12 +66,12 @@ def shows_restart(log: Log, moment: Moment, resource: Resource) -> bool:
     )
 
 
-def _after(log: Log, moment: Moment, kind: str, subject: object) -> Moment | None:
-    """Return the first poll of one kind that certainly follows a moment."""
+def _after(log: Log, moment: Moment, kind: Hashable, subject: Hashable) -> Moment | None:
+    """Return the first line of one kind that certainly follows a moment."""
     skip = 0
-    while (poll := log.next(moment, kind, subject, skip)) and not precedes(moment, poll):
+    while (line := log.next(moment, kind, subject, skip)) and not precedes(moment, line):
         skip += 1
-    return poll
+    return line
 
 
 def may_die(log: Log, moment: Moment, resource: Resource) -> bool:
@@ -103,15 +104,10 @@ def outlives_failure(log: Log, moment: Moment, resource: Resource) -> bool:
     return bool(stop and log.is_near(moment, stop) and not (start and precedes(start, stop)))
 
 
-def _requests(log: Log, moment: Moment, resource: Resource, kind: type) -> Iterator[Moment]:
-    """Yield the first move, and the first request of one kind, that end after a moment."""
-    found = (log.next(moment, own, resource.group) for own in (events.MoveClusterGroup, kind))
-    return filter(None, found)
-
-
 def _open_until(log: Log, moment: Moment, resource: Resource, kind: type) -> Iterator[Moment]:
     """Yield the requests that are in progress at a moment. One that never returns shows nothing."""
-    for request in _requests(log, moment, resource, kind):
+    found = (log.next(moment, own, resource.group) for own in (events.MoveClusterGroup, kind))
+    for request in filter(None, found):
         if request.line.returned != UNKNOWN and log.is_near(moment, request, 0):
             yield request
 

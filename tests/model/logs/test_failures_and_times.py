@@ -34,6 +34,11 @@ def move_request(at, done, returned=0):
 FAILURES = {
     "killed, and the log ends": ([START], ["9 poll A Failed"], ["9 poll A Offline", STOP]),
     "killed, and seen on another node": ([START], ["9 poll G N2"], ["9 poll G N2", STOP]),
+    "killed after a move that returned late": (
+        [move_request(0, 5), "1 Started A N2", "6 poll A Online"],
+        ["9 poll G N1"],
+        ["9 poll G N1", "10 Stopped A N2"],
+    ),
     "killed, and seen restarting": (
         [START, "2 poll A Online"],
         ["9 poll A OnlinePending"],
