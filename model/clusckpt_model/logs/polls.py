@@ -34,7 +34,7 @@ from clusckpt_model.logs.evidence import (
     shows_restart,
 )
 from clusckpt_model.logs.lifetimes import noticed, seen_online, terminated
-from clusckpt_model.logs.moments import Moment
+from clusckpt_model.logs.moments import Moment, precedes
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation
@@ -133,6 +133,8 @@ def _is_news(log: Log, moment: Moment, resource: Resource, label: str) -> Test |
     if label == PENDING and may_show_stop(log, moment, resource, owner):
         return False
     may_lag = label in {STARTING, PENDING} and may_lag_behind_start(log, moment, resource)
+    last = log.last(moment, events.Started, resource)
+    may_lag |= last is not None and not precedes(last, moment)  # It may be from before that start.
     if not (may_lag or label in {ONLINE, STOPPING}):
         return True
     return resource.unnoticed_on.is_not(owner) if owner else resource.unnoticed_on.is_unset
@@ -199,7 +201,7 @@ def _state(log: Log, moment: Moment, resource: Resource, label: str, *excuses: O
     shown, is_news = noticed(resource), _is_news(log, moment, resource, label)
     if label not in {*RUNNING, PENDING}:
         action.includes(terminated(resource), when=[label == FAILED, state.is_(ONLINE)])
-        return action.includes(shown).clears(resource.stale, when=label == OFFLINE)
+        return action.includes(shown, when=is_news).clears(resource.stale, when=label == OFFLINE)
     shown.clears(resource.unconfirmed)
     if label in {ONLINE, STOPPING}:
         shown.sets(last, label, when=state.is_(ONLINE, STARTING))

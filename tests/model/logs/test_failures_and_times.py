@@ -336,8 +336,9 @@ def test_a_poll_that_may_precede_a_start_does_not_show_its_death():
     assert not conforms([*lines, "1.5 poll A Failed"], skew=2)
 
 
-def test_a_pending_poll_that_overlaps_started_does_not_show_a_death():
-    lines = [START, WRITE, "2.5 poll A OnlinePending", "9 poll A Online", "120 set N1 6"]
+@pytest.mark.parametrize("state", ["OnlinePending", "Failed", "Offline"])
+def test_a_poll_that_overlaps_started_does_not_show_a_death(state):
+    lines = [START, WRITE, f"2.5 poll A {state}", "9 poll A Online", "120 set N1 6"]
 
     assert conforms([*lines, "130 Started A N2 5"], skew=2)
     assert not conforms([*lines, "130 Started A N2 1"], skew=2)
