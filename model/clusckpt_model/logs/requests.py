@@ -60,7 +60,10 @@ def outcomes(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
     """Yield the ways in which a request can have its status."""
     status, has_failed = status_of(moment.line), reports_failure(log, moment)
     if has_failed and group.is_logging:  # The application's lines say what became of it.
-        yield Action()
+        resource = log.resource_of(moment.line.event)
+        is_start = isinstance(moment.line.event, events.OnlineClusterResource)
+        started = (resource, *resource.providers) if resource and is_start else ()
+        yield Action().clears(*(other.held for other in started))
     elif has_failed or status in ACCEPTED:
         yield from accepted(log, moment, group)
     if status is None or status not in ACCEPTED:

@@ -144,6 +144,11 @@ FAILURES = {
         ["30 Started D N1 5"],
         ["30 Started D N1 6"],
     ),
+    "a provider without a log fails to start": (
+        ["1 Started D N1", "2 offline A", "3 Stopped D N1", "4 poll A Offline", "5 online D 5038"],
+        ["6 poll A Failed", poll(7, A="OnlinePending", D="Offline"), "9 Started D N1"],
+        [poll(7, A="OnlinePending", D="Offline"), "9 Started D N1"],
+    ),
     "a dependent that has no keys restarts": (
         [START, "2 poll D Online"],
         ["3 poll D Failed", "4 poll D Online", STOP],
