@@ -11,7 +11,7 @@ from tests.support.simulation.__main__ import KINDS, views_of
 from tests.support.simulation.cluster import FAULTS
 from tests.support.simulation.runs import COMMON, FAILURES, LAYOUTS, RARE, Run
 
-CORRECT = [*range(48), 59, 1658, 2266]
+CORRECT = [*range(48), 59, 2266, 2412]
 """In runs 10 and 59, the quorum is full. In the last two, only the skew allows a lost write."""
 
 

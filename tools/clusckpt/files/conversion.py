@@ -172,7 +172,8 @@ def _unknown_field(message: str, content: object, kind: type, parent: Location) 
     name = max(_unknown_names(message, content, kind, location), key=len, default="")
     fields = fields_of(type_at(kind, location))
     advice = did_you_mean(name, fields, f"remove the field; {SEE_FORMAT_DOCS}")
-    fault = Fault(f"unknown field {quoted(name)}", f"the fields {listed(fields)}", advice)
+    every = ", ".join(map(quoted, fields)) or "none"
+    fault = Fault(f"unknown field {quoted(name)}", f"the fields {every}", advice)
     return (*location, name), fault
 
 
