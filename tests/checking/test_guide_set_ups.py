@@ -334,7 +334,7 @@ def test_a_second_process_logs_a_poll_a_death_a_request_and_a_crash(language, tm
         ("NodeCrash", "N1", "N2", True),
     ]
     assert lines[0]["observed"] == {"states": {"Fax": "Online"}, "owners": {"FAX": "N1"}}
-    assert lines[0]["at"] == lines[-1]["at"] < lines[-1]["done"]
+    assert lines[-1]["at"] < lines[0]["at"] < lines[-1]["done"]
     assert app.check() == "conforms"
 
     monitor.write_text(json.dumps(lines[0] | {"observed": {"owners": {"FAX": "N2"}}}) + "\n")
