@@ -5,6 +5,8 @@ a pending state, or a request that has not yet returned, show that it took longe
 """
 
 from collections.abc import Hashable, Iterator
+from itertools import takewhile
+from typing import Final
 
 from clusckpt_model.logs.cluster import (
     FAILED,
@@ -15,11 +17,18 @@ from clusckpt_model.logs.cluster import (
     STOPPING,
     Log,
     Resource,
+    status_of,
 )
-from clusckpt_model.logs.moments import Moment, by_end, precedes
+from clusckpt_model.logs.moments import Moment, by_end, first_not_before, precedes
 from clusckpt_model.names import Folded
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN
+
+_CARRIED_OUT: Final = frozenset(
+    {None, Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING, Status.ERROR_RESOURCE_FAILED}
+)
+"""The statuses of a request on which the cluster has worked."""
 
 
 def logged_ends(log: Log, moment: Moment, resource: Resource, node: Folded) -> list[Moment]:
@@ -66,12 +75,15 @@ def shows_restart(log: Log, moment: Moment, resource: Resource) -> bool:
     )
 
 
+def _lines_after(log: Log, moment: Moment, kind: Hashable, subject: Hashable) -> Iterator[Moment]:
+    """Yield the lines of one kind that certainly follow a moment."""
+    lines = log.lines(kind, subject)
+    later = (lines[index] for index in range(first_not_before(lines, moment), len(lines)))
+    return (line for line in later if precedes(moment, line))
+
+
 def _after(log: Log, moment: Moment, kind: Hashable, subject: Hashable) -> Moment | None:
-    """Return the first line of one kind that certainly follows a moment."""
-    skip = 0
-    while (line := log.next(moment, kind, subject, skip)) and not precedes(moment, line):
-        skip += 1
-    return line
+    return next(_lines_after(log, moment, kind, subject), None)
 
 
 def may_die(log: Log, moment: Moment, resource: Resource) -> bool:
@@ -99,16 +111,32 @@ def outlives_failure(log: Log, moment: Moment, resource: Resource) -> bool:
     stop, start = (log.next(moment, kind, resource) for kind in (events.Stopped, events.Started))
     last = log.last(moment, events.Started, resource)
     is_between = stop and precedes(moment, stop) and (not last or precedes(last, moment))
-    if not (is_between or isinstance(moment.line.event, events.FailClusterResource)):
+    is_logged = isinstance(moment.line.event, events.FailClusterResource)
+    if not (stop and (is_between or is_logged)):
         return False  # The poll may show an earlier failure, or one after the save was due.
-    return bool(stop and log.is_near(moment, stop) and not (start and precedes(start, stop)))
+    # A later poll of Online shows that the failure is over, unless it lags behind a logged one.
+    polls = takewhile(
+        lambda poll: precedes(poll, stop), _lines_after(log, moment, ONLINE, resource)
+    )
+    if any(not (is_logged and log.is_near(moment, poll, log.detection_time)) for poll in polls):
+        return False
+    return log.is_near(moment, stop) and not (start and precedes(start, stop))
 
 
 def _open_until(log: Log, moment: Moment, resource: Resource, kind: type) -> Iterator[Moment]:
-    """Yield the requests that are in progress at a moment. One that never returns shows nothing."""
+    """Yield the requests on which the cluster is working at a moment.
+
+    One that never returns shows nothing, and nor does a refused one. An error is taken as a refusal
+    unless a poll of Failed follows it.
+    """
     found = (log.next(moment, own, resource.group) for own in (events.MoveClusterGroup, kind))
     for request in filter(None, found):
-        if request.line.returned != UNKNOWN and log.is_near(moment, request, 0):
+        status = status_of(request.line)
+        failures = (log.next(request, FAILED, member) for member in resource.group.members)
+        has_failed = status not in {UNKNOWN, Status.ERROR_INVALID_STATE} and any(
+            log.is_near(request, poll) for poll in failures
+        )
+        if (status in _CARRIED_OUT or has_failed) and log.is_near(moment, request, 0):
             yield request
 
 

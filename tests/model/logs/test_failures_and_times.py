@@ -54,6 +54,11 @@ FAILURES = {
         ["20 Started A N2 5"],
         ["20 Started A N2 1"],
     ),
+    "a poll of Online ends the failure": (
+        [START, WRITE, "5 poll A Failed"],
+        [STOP, "20 Started A N2 1"],
+        ["6 poll A Online", STOP, "20 Started A N2 1"],
+    ),
     "Stopped after the failure has no save": (
         [START, WRITE, "9 poll A Failed"],
         [STOP, "20 Started A N2 1"],
@@ -257,6 +262,16 @@ LOGGED = {
         [START, STOP],
         [stop_request(9, 450), *LATE_WRITE],
         [stop_request(9, 450, "unknown"), *LATE_WRITE],
+    ),
+    "a refused request": (
+        [START, STOP],
+        [stop_request(9, 450), *LATE_WRITE],
+        [stop_request(9, 450, 5023), *LATE_WRITE],
+    ),
+    "a poll of Online lags behind FailClusterResource": (
+        [START, "5 FailClusterResource A"],
+        ["60 poll A Online", "101 set N1 5", "150 Stopped A N1", "160 Started A N2 1"],
+        ["100 poll A Online", "101 set N1 5", "150 Stopped A N1", "160 Started A N2 1"],
     ),
     "a later request": (
         [START, STOP],

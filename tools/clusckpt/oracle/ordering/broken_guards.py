@@ -116,7 +116,7 @@ _TEXTS: Final = {
     ),
     "request": (
         "a sign of life long after the request to stop or to move",
-        "a request is carried out within the pending time-out",
+        "a request is carried out within the pending time",
         _MOVE,
     ),
     "crash": (
