@@ -98,7 +98,9 @@ class Definition:
         return [(moment, actions), (replace(end, first=end.last, early=end.last), [returns])]
 
     def _call(self, moment: Moment) -> list[tuple[Moment, list[Action]]]:
-        log, event, actions = self.log, moment.line.event, [*self.effects(moment)]
+        log, event = self.log, moment.line.event
+        # A call that cannot have its status needs an action too, so that a search stops there.
+        actions = [*self.effects(moment)] or [Action(event).needs("request")]
         if moment.is_open:  # It may take effect at any later time.
             is_issued = Var("open calls", moment.first)
             for action in actions:

@@ -144,11 +144,12 @@ def _allow_ties(moments: Sequence[Moment]) -> None:
 
 
 def _keep_file_order(moments: Sequence[Moment]) -> None:
-    """Where a clock steps back, widen the intervals that other clocks see."""
+    """Where a clock steps back, keep its latest time, and widen what other clocks see."""
     earliest = [*accumulate((m.early for m in reversed(moments)), min)][::-1]
     latest = [*accumulate((m.late for m in moments), max)]
-    for moment, early, late in zip(moments, earliest, latest, strict=True):
-        moment.first = moment.last = moment.first[0], 0, moment.first[2]
+    times = [*accumulate((m.begin for m in moments), max)]
+    for moment, time, early, late in zip(moments, times, earliest, latest, strict=True):
+        moment.first = moment.last = moment.first[0], time, moment.first[2]
         moment.early, moment.late = early, late
 
 

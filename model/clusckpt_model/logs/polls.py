@@ -190,6 +190,8 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
         ways.append([is_fresh, was_running, group.owner.is_(node)])
     kinds = events.Died, events.FailClusterResource
     is_fresh = any(log.is_just_after(moment, kind, resource, log.detection_time) for kind in kinds)
+    # What a call observes itself comes after its effect.
+    is_fresh &= not isinstance(moment.line.event, events.FailClusterResource)
     is_news = _is_news(log, moment, resource, label)
     return [*ways, [is_fresh, was_running], isinstance(is_news, Test) and ~is_news]
 

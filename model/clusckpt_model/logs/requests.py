@@ -311,7 +311,7 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
         )
         is_crash = later is not moment and isinstance(later.line.event, events.NodeCrash)
         is_next = is_slow and (later is moment or precedes(unfinished, later))
-        is_soon = is_next and log.is_near(unfinished, later)
+        is_soon = is_next and log.is_timed and log.is_near(unfinished, later)
         if is_unfinished:
             unfinished, end, is_slow = later, _until(log, moment, later), True
         elif is_crash and not is_soon:

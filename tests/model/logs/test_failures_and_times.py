@@ -178,6 +178,11 @@ def test_a_disk_is_not_offline_while_its_application_runs():
     assert not conforms([START, poll(2, Disk="Offline"), STOP], cluster=cluster)
 
 
+def fail(**states):
+    call = {"at": 2, "done": 3, "call": "FailClusterResource", "resource": "A"}
+    return call | {"observed": {"states": states}}
+
+
 LATE_WRITE = ["400 set N1 6", "500 Started A N2 6"]
 EARLY_READ = ["20 read N2 1", "500 Started A N2 1"]
 
@@ -272,6 +277,11 @@ LOGGED = {
         [START, "5 FailClusterResource A"],
         ["60 poll A Online", "101 set N1 5", "150 Stopped A N1", "160 Started A N2 1"],
         ["100 poll A Online", "101 set N1 5", "150 Stopped A N1", "160 Started A N2 1"],
+    ),
+    "what FailClusterResource itself observes does not lag": (
+        ["1 online A 0"],
+        [fail(A="Online"), "4 set N1 5", "5 move G N2", "300 read N2 5"],
+        [fail(A="Online"), "4 set N1 5", "5 move G N2", "300 read N2 1"],
     ),
     "a later request": (
         [START, STOP],

@@ -3,7 +3,6 @@
 import pytest
 
 from clusckpt.files.trace_file import parse_trace
-from clusckpt.oracle.decision.histories import follow_steps
 from clusckpt.oracle.following import OrdinaryFollower
 from clusckpt.oracle.ordering import linearizability, problem
 from clusckpt.oracle.ordering.linearizability import Taken
@@ -96,7 +95,7 @@ def replay(seed):
         run.append(Taken(moment, action, state, state := action.after(state)))
     steps = RunSteps(log, history, run, is_planned=False, is_rejected=False).steps
     follower = OrdinaryFollower(trace.header, RULES)
-    return follow_steps(follower, steps).kind.value if run else "no run"
+    return follower.follow_all(steps).kind.value if run else "no run"
 
 
 @pytest.mark.parametrize("first", [0, 100])

@@ -1,12 +1,8 @@
 """The steps of a report show each call as the log has it, and each read where it can be true."""
 
 from clusckpt.oracle import VerdictKind
-from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.decision.passes import full_report
-from clusckpt.oracle.following.factory import follower_for
-from clusckpt.oracle.ordering.search import OrderSearch
 from clusckpt.oracle.preparation import prepare
-from clusckpt.oracle.preparation.history import History
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats import events
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
@@ -44,14 +40,6 @@ def test_an_observation_comes_after_the_overlapping_write_that_it_saw():
 
 
 def test_a_write_without_an_outcome_that_a_read_contradicts_is_left_out():
-    """This is the model's own search. It could also put the write last, where nothing shows it."""
-    trace = tiny_log(ONLINE, WRITE | {"returned": "unknown"}, {"call": "Observe"} | seen(1))
-    history = History(trace.header, trace.lines)
-    follower = follower_for(trace.header, WINDOWS_OBSERVED_RULES)
-    follower.expect_steps(history.steps, is_ordered=False)
-    search = OrderSearch(history.ways, follower)
+    steps = accepted_steps(ONLINE, WRITE | {"returned": "unknown"}, {"call": "Observe"} | seen(1))
 
-    report = report_of(search.result().result().of_run(search.order))
-
-    assert report.kind is VerdictKind.CONFORMS
-    assert not any(isinstance(step.event, events.RegSetValueEx) for step in report.run)
+    assert not any(isinstance(step.event, events.RegSetValueEx) for step in steps)

@@ -11,15 +11,11 @@ from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common.budget import work_budget
-from clusckpt.oracle.common.steps import Ordering, precedes
 from clusckpt.oracle.decision.passes import full_report, ordinary_report
 from clusckpt.oracle.following.factory import follower_for
-from clusckpt.oracle.following.follower import Follower
-from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
-from clusckpt.oracle.ordering import search
 from clusckpt.oracle.preparation import prepare
-from clusckpt.oracle.preparation.history import History
 from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
+from clusckpt_spec.formats.trace import Trace
 from tests.support.benchmarks.survives import survives
 from tests.support.oracle.histories.agreement import verdict
 from tests.support.oracle.histories.threads import Recording, one_thread, simulate
@@ -46,7 +42,7 @@ def report_on(trace, rules, *, is_ordinary=False):
     return ordinary_report(prepared) if is_ordinary else full_report(prepared)
 
 
-def small_history(seed, *, lasting_requests):
+def small_history(seed):
     """Return a few overlapping writes, a move or a crash, and observations of likely values."""
     rng = Random(seed)  # noqa: S311 - repeatable
     header = {
@@ -75,7 +71,7 @@ def small_history(seed, *, lasting_requests):
         duration = 0 if status == "unknown" and rng.random() < 0.5 else 4
         add(call, "N1", 3, 7, duration, node="N1", key=key, name=name, returned=status, **data)
     if rng.random() < 0.7:
-        add("MoveClusterGroup", "op", 5, 10, 3 * lasting_requests, group="G", node="N2", returned=0)
+        add("MoveClusterGroup", "op", 5, 10, 0, group="G", node="N2", returned=0)
     else:
         add("NodeCrash", "op", 5, 10, 2, node="N1")
     for node, earliest, latest in (("N1", 3, 10), ("N2", 15, 16)):
@@ -94,7 +90,7 @@ def is_before(first, second, trace):
     """State the order of two lines directly, as the documentation does."""
     end = first.at if first.done is None else first.done
     if first.returned == "unknown" and first.done is None:
-        crashes = [line.done for line in trace.lines if type(line.event).__name__ == "NodeCrash"]
+        crashes = [x.done or x.at for x in trace.lines if type(x.event).__name__ == "NodeCrash"]
         end = min((done for done in crashes if done >= first.at), default=float("inf"))
     return end + (trace.header.skew if first.clock != second.clock else 0) < second.at
 
@@ -115,30 +111,17 @@ def _plain(line):
     return structs.replace(line, returned=returned, at=None, done=None, clock=None)
 
 
-def has_accepted_order(follower, ordering, choices, prefix):
-    """Try every order and every variant of some steps, without any reduction."""
-    moves = ordering.next_lines(prefix)
-    for index, longer in moves.items():
-        for step in choices[index]:
-            other = follower.fork()
-            other.follow(step)
-            assert not other.why_undecided
-            if not other.has_ended and has_accepted_order(other, ordering, choices, longer):
-                return True
-    return not moves
+def without_done(trace):
+    """Return a trace whose lines only `skew` and unknown outcomes leave unordered."""
+    lines = sorted(trace.lines, key=lambda line: line.at)
+    return Trace(trace.header, tuple(structs.replace(line, done=None) for line in lines))
 
 
-@pytest.fixture(params=[False, True], ids=["default", "short distances"])
-def _distances(request, monkeypatch):
-    """With short distances, a small history also goes back in stages."""
-    if request.param:
-        monkeypatch.setattr(search, "_SAVE_EVERY", 1)
-
-
-def test_search_agrees_with_every_order_of_the_lines():
+@pytest.mark.parametrize("form", [lambda trace: trace, without_done], ids=["timed", "skew"])
+def test_search_agrees_with_every_order_of_the_lines(form):
     kinds = []
     for seed in range(40):
-        trace, rules = small_history(seed, lasting_requests=False), RULEBOOKS[seed % 3]
+        trace, rules = form(small_history(seed)), RULEBOOKS[seed % 3]
         plain = structs.replace(trace.header, skew=None)
         is_possible = any(
             not report_of(follower_for(plain, rules).follow_all(order)).violation
@@ -148,37 +131,6 @@ def test_search_agrees_with_every_order_of_the_lines():
 
         assert kinds[-1] is (VerdictKind.CONFORMS if is_possible else VerdictKind.VIOLATES), seed
     assert min(map(kinds.count, (VerdictKind.CONFORMS, VerdictKind.VIOLATES))) >= 10
-
-
-@pytest.mark.usefixtures("_distances")
-@pytest.mark.parametrize(
-    ("create", "seeds"),
-    [
-        (OrdinaryFollower, [*range(100, 112), 151]),
-        (follower_for, range(104, 112)),
-        (Follower, range(100, 103)),
-    ],
-    ids=["ordinary", "full", "reference"],
-)
-def test_the_model_s_own_search_agrees_with_every_order_of_the_steps(create, seeds):
-    for seed in seeds:
-        trace, rules = small_history(seed, lasting_requests=True), RULEBOOKS[seed % 3]
-        rules = MSCS_PAGE_RULES if create is Follower else rules
-        history = History(trace.header, trace.lines)
-        choices = [*history.ways.values()]
-        ordering = Ordering(history.steps)
-        is_possible = has_accepted_order(
-            create(trace.header, rules), ordering, choices, ordering.start
-        )
-        follower = create(trace.header, rules)
-        follower.expect_steps(history.steps, is_ordered=False)
-        found = search.OrderSearch(history.ways, follower)
-        report = report_of(found.result().result().of_run(found.order))
-
-        assert report.kind is (VerdictKind.CONFORMS if is_possible else VerdictKind.VIOLATES), seed
-        ranks = sorted(step.rank for step in report.run if not step.planned)
-        assert ranks == sorted(s.rank for s in history.steps)
-        assert not any(precedes(late, early) for early, late in combinations(report.run, 2))
 
 
 @pytest.mark.parametrize("values", [0, 2])

@@ -9,11 +9,11 @@ import pytest
 
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle.common.budget import work_budget
+from clusckpt.oracle.common.steps import Ordering
 from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.following.factory import follower_for
 from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
-from clusckpt.oracle.ordering.search import OrderSearch
-from clusckpt.oracle.preparation import prepare
+from clusckpt.oracle.preparation import prepare, with_capture_delay
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.readings import READINGS
 from tests.support.benchmarks.every_version import conforms
@@ -94,6 +94,27 @@ OPERATOR_LOGS = [text for text in map(mixed_history, range(160)) if "Started" no
 """The model does not take an application's log at its word, so it would accept more of those."""
 
 
+def has_accepted_order(trace, *, is_ordinary, limit=12):
+    """Follow the likeliest orders of a history, except those that begin like a rejected one."""
+    ways, ordering = trace.history.ways, Ordering(trace.history.steps)
+    stack, rejected = [([], ordering.start)], [None]
+    while stack and limit:
+        order, prefix = stack.pop()
+        if order[: len(rejected)] == rejected:
+            continue
+        moves = ordering.next_lines(prefix).items()
+        stack += [([*order, step], rest) for index, rest in moves for step in ways[index]][::-1]
+        if not moves:
+            lines = with_capture_delay(trace, order, is_ordinary=is_ordinary)
+            steps = [*replace(lines, is_eager=True)]
+            follower = OrdinaryFollower if is_ordinary else follower_for
+            result = follower(trace.header, trace.rules).follow_all(steps)
+            if result.explained == len(steps):
+                return True
+            rejected, limit = [s for s in steps[: result.explained + 1] if s in order], limit - 1
+    return False
+
+
 @pytest.mark.parametrize("is_ordinary", [True, False])
 @pytest.mark.parametrize("reading", READINGS)
 def test_the_model_accepts_no_order_of_a_refuted_history(reading, is_ordinary):
@@ -101,13 +122,10 @@ def test_the_model_accepts_no_order_of_a_refuted_history(reading, is_ordinary):
     for text in OPERATOR_LOGS:
         trace = parse_trace(text, "mixed")
         prepared = prepare(trace.header, trace.lines, rules)
-        history = prepared.history
 
-        if GuardSearch(prepared, history, is_ordinary=is_ordinary).refuted_line:
+        if GuardSearch(prepared, is_ordinary=is_ordinary).refuted_line:
             refuted += 1
-            follower = (OrdinaryFollower if is_ordinary else follower_for)(trace.header, rules)
-            follower.expect_steps(history.steps, is_ordered=False)
-            assert OrderSearch(history.ways, follower).result().has_rejections, text
+            assert not has_accepted_order(prepared, is_ordinary=is_ordinary), text
     assert refuted >= 5
 
 

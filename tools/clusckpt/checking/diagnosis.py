@@ -16,6 +16,7 @@ from clusckpt.explain.traces import incident_in_run
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.oracle import JudgementKind
 from clusckpt.oracle.common import OutOfWork, default_budget, work_budget
+from clusckpt.oracle.preparation import with_capture_delay
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
 MAX_SEARCHED_LINES: Final = 100
@@ -62,7 +63,7 @@ def _lost_setting(checked: CheckedTrace) -> Incident | None:
     if checked.slice is not None and report.explained > MAX_SEARCHED_LINES:
         lines = checked.numbered_slice()
         return incident_in_run(checked.header, lines, checked.rules, report, MAX_SEARCHED_LINES)
-    run = checked.lines if found.full else found.trace.lines
+    run = with_capture_delay(found.trace, found.trace.lines, is_ordinary=not found.full)
     return incident_in_run(
         checked.header, run, checked.rules, report, MAX_SEARCHED_LINES, found.follower
     )

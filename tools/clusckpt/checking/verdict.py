@@ -1,6 +1,6 @@
 """Check one trace, and collect what the report says about it besides the verdict."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import Final
@@ -22,7 +22,6 @@ from clusckpt.oracle.decision import BudgetedLines, Decision, causes, crash_afte
 from clusckpt.oracle.explanation import header_hint, verdict_basis
 from clusckpt.oracle.preparation import is_failure, without_refused_writes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
-from clusckpt_spec.formats.trace import TraceLine
 
 ADDITION_SHARE: Final = 0.25
 """The budget of each part of the report other than the verdict, relative to the full search."""
@@ -92,7 +91,7 @@ class _Additions:
         checked = CheckedTrace(
             trace.path,
             trace.header,
-            self._replayed_lines(),
+            done.lines,
             done.judgement,
             options,
             assumptions=done.assumptions,
@@ -118,11 +117,6 @@ class _Additions:
             with self._part("check under other readings"):
                 checked = additions.with_other_readings(checked)
         return checked
-
-    def _replayed_lines(self) -> Iterable[TraceLine]:
-        if not self._options.strict or self._done.deciding.trace.history:
-            return self._done.lines
-        return self._done.deciding.trace.lines
 
     def _advice(self, checked: CheckedTrace) -> list[str]:
         trace, report, advice = self._trace, checked.judgement.deciding_report, []

@@ -125,7 +125,7 @@ def incident_in_trace(
             rules,
         )
     if trace.history or header.missing:
-        report = full_report(replace(trace, allows_failures=True), keep_going=True, has_delay=False)
+        report = full_report(replace(trace, allows_failures=True), keep_going=True)
     first = list(trace.lines)
     return incident_in_run(header, first, rules, report, limit)
 

@@ -4,7 +4,7 @@ A *run* is a sequence of steps of the model. A trace conforms if some run explai
 The packages are the stages, and each imports only earlier ones:
 
 1. `preparation` turns the lines into a `PreparedTrace`, once.
-2. `ordering` searches the guards of `clusckpt_model.logs` for a run, if the calls have times.
+2. `ordering` searches the guards of `clusckpt_model.logs` for a run, if the times matter.
 3. `following` applies each line to every possible state, and rejects a line that leaves none.
 4. `blame` chooses the rule that a rejected line violates.
 5. `decision` runs those stages one after the other, and gives the verdict.
@@ -22,7 +22,7 @@ To see how `check --strict` rejects docs/examples/lost-change.jsonl, read these 
 4. `Diagnosis.rejection` and `following.rejection.wrong_observation` list the allowed values.
 5. `blame.violations.report_of` chooses the rule.
 
-For a timed log, read `decision.histories` after `take_passes`.
+For a timed log, read `decision.engines` and `decision.histories` after `take_passes`.
 
 Other packages import only from this package and its direct members, never from their modules.
 

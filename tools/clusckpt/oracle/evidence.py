@@ -90,4 +90,4 @@ def record_ambiguities(
 def _verdict(trace: PreparedTrace, rules: Rulebook) -> VerdictKind:
     if is_from_system(trace.header):
         rules = replace(rules, of_product=True)
-    return full_report(trace.under(rules), has_delay=False).kind
+    return full_report(trace.under(rules)).kind

@@ -86,6 +86,16 @@ def share_of_budget(share: float) -> Iterator[None]:
         yield
 
 
+@contextmanager
+def without_budget() -> Iterator[None]:
+    """Do some small piece of work that must not fail, even if the budget is exhausted."""
+    token = _CURRENT.set(None)
+    try:
+        yield
+    finally:
+        _CURRENT.reset(token)
+
+
 def outermost_budget() -> Budget | None:
     """Return the budget that encloses all others. A cache that saves charges belongs to it."""
     budget = _CURRENT.get()

@@ -156,16 +156,19 @@ def windows(steps: Sequence[Step]) -> Iterator[tuple[Step, ...]]:
 
 
 def _latest_ends(known: list[Step], new: list[Step]) -> list[Step]:
-    return _two_clocks(
+    return _first_of_two_clocks(
         sorted(known + new, key=lambda step: (by_end(step.moment), step.rank), reverse=True)
     )
 
 
 def _earliest_begins(known: list[Step], new: list[Step]) -> list[Step]:
-    return _two_clocks(sorted(known + new, key=lambda step: (step.moment.early, step.rank)))
+    return _first_of_two_clocks(
+        sorted(known + new, key=lambda step: (step.moment.early, step.rank))
+    )
 
 
-def _two_clocks(steps: list[Step]) -> list[Step]:
+def _first_of_two_clocks(steps: list[Step]) -> list[Step]:
+    """Return the first step, and the first one with another clock, to which the skew applies."""
     return [steps[0], *[step for step in steps if step.moment.clock != steps[0].moment.clock][:1]]
 
 

@@ -3,7 +3,8 @@
 Start with `decide` in `whole_trace`. It takes the `passes`: the ordinary run, and if that fails
 the full search. If both reject the trace, it tries the `open_choices`. If only the full search
 accepts it, `causes` names the assumption that the verdict needs, and `advice` what to log.
-`histories` combines the search of the guards with the model, for calls that have times.
+`engines` chooses between `likely_order`, in which a follower takes the lines in one order, and
+`histories`, which combines the search of the guards with the model.
 `live` follows a running system, and hands a rejection to `decide`. `own_choices` keeps the open
 choices of such a system consistent over many traces.
 """

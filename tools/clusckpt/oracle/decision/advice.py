@@ -49,7 +49,13 @@ class Gaps:
     """
 
     def __init__(self, trace: PreparedTrace) -> None:
-        """Read the lines."""
+        """Find the gaps in one pass over the lines.
+
+        A group is *unsettled* once a line may have left its members pending, and *movable* once it
+        may change its owner unseen. From then on, a line without those states or that owner is a
+        gap. The other private attributes hold the present members of each group, and whether the
+        lines so far had an uncaptured change, a change with a time, or an open or protected key.
+        """
         self._trace, cluster = trace, trace.header.cluster
         self.states: dict[str, list[int]] = defaultdict(list)
         self.owners: dict[str, list[int]] = defaultdict(list)
@@ -212,7 +218,7 @@ def longer_time(found: Findings) -> list[str]:
 
     def helps(seconds: float) -> bool:
         longer = replace(trace, header=structs.replace(trace.header, pending_timeout=seconds))
-        search = GuardSearch(longer, history, is_ordinary=found.full is None)
+        search = GuardSearch(longer, is_ordinary=found.full is None)
         reached = order[search.refuted_line] if search.refuted_line else 0
         return search.has_run or reached > max(order[violation.line], order[refuted])
 

@@ -100,7 +100,7 @@ def suggestion(found: Findings) -> str:
         if found.search.holds_for_every_run and not found.search.needs_deadlines:
             return ""
         lenient = replace(trace, header=structs.replace(trace.header, capture_delay=None))
-        if GuardSearch(lenient, trace.history, is_ordinary=False).refuted_line:
+        if GuardSearch(lenient, is_ordinary=False).refuted_line:
             return ""
     named = _named_within_budget(
         trace, ordinary.run or trace.lines, ordinary, is_rewritten=bool(ordinary.run)
@@ -118,8 +118,8 @@ def _named_within_budget(
     first = list(islice(lines, MAX_LINES + 1))
     if len(first) <= MAX_LINES:
         with suppress(OutOfWork), work_budget(BASE_UNITS // 4):
-            if trace.history and trace.history.is_timed and not trace.header.missing:
-                return _named(trace, ordinary)
+            if not trace.header.missing:
+                return _named(replace(trace, lines=list(trace.lines)), ordinary)
             return _named(
                 replace(trace, lines=first, history=None), None if is_rewritten else ordinary
             )

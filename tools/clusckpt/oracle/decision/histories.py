@@ -1,11 +1,10 @@
-"""Decide a history: search the guards for a run, and let the model describe or confirm it.
+"""Search the guards for a run of a history, and let the model describe or confirm it.
 
-For a timed log with only the events that `clusckpt_model.logs` defines, the search decides. The
-model then replays the run only to say what is wrong with a rejected line. For other histories, the
-model has to agree. If it does not, and the log is not timed, the model searches the orders itself.
+`engines.engine_for` says what the search proves. The model replays the run to say what is wrong
+with a rejected line, and to confirm a run that has actions from outside the definition.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from copy import copy
 from dataclasses import replace
 from functools import cached_property
@@ -13,8 +12,11 @@ from typing import Any, Final
 
 from msgspec import structs
 
+from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import is_out_of_work, out_of_work_message
 from clusckpt.oracle.common.steps import Step, without_call
+from clusckpt.oracle.decision.engines import Engine, engine_for, history_of
+from clusckpt.oracle.decision.likely_order import Attempt, NewFollower
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factory import is_standard
 from clusckpt.oracle.following.follower import BaseFollower
@@ -31,10 +33,9 @@ from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
 from clusckpt.oracle.ordering.problem import Problem
 from clusckpt.oracle.ordering.relaxations import has_snapshot, search_for_run
 from clusckpt.oracle.ordering.run_steps import RunSteps, with_unknown_writes
-from clusckpt.oracle.ordering.search import OrderSearch
-from clusckpt.oracle.preparation.history import History
+from clusckpt.oracle.preparation.capture_delay import with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
-from clusckpt.oracle.verdict import VerdictKind
+from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.logs.actions import Action, Guard
 from clusckpt_model.logs.cluster import FAILED, OFFLINE, STOPPING
 from clusckpt_model.logs.lifetimes import logged_death
@@ -43,7 +44,10 @@ from clusckpt_model.rules import Part
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import LoggedEvent, TraceLine
 
-NewFollower = Callable[[], BaseFollower[Any]]
+_NOT_COVERED: Final = (
+    "the verdict depends on the times, and the search of the guards does not cover an event of "
+    "this trace or its reading"
+)
 
 _CHECKED_PARTS: Final = frozenset(
     {Part.REGISTRY, Part.CONTAINER, Part.COPY, Part.STATE, Part.OWNER}
@@ -54,13 +58,16 @@ class GuardSearch:
     """One search of the guards: for the ordinary run, or for any run."""
 
     def __init__(
-        self, trace: PreparedTrace, history: History, *, is_ordinary: bool, checks_data: bool = True
+        self, trace: PreparedTrace, *, is_ordinary: bool, checks_data: bool = True
     ) -> None:
-        """Run the search."""
+        """Run the search. Without `checks_data`, it only proposes an order to the model."""
+        history = history_of(trace)
         self._trace, self._history, self._is_ordinary = trace, history, is_ordinary
+        self._checks_data, self._is_too_eager = checks_data, False
+        engine = engine_for(trace, is_ordinary=is_ordinary, times_matter=True)
+        self._engine = engine if checks_data else Engine.MODEL
         self._problem = Problem(trace, history, is_ordinary=is_ordinary, checks_data=checks_data)
-        self._found: Result = search_for_run(self._problem, may_split=self._problem.is_exact)
-        self._is_standard = is_standard(trace.rules)
+        self._found: Result = search_for_run(self._problem, may_split=self._engine is Engine.GUARDS)
 
     @property
     def has_run(self) -> bool:
@@ -71,7 +78,7 @@ class GuardSearch:
     def refuted_line(self) -> int | None:
         """The number of the line that no run can take, if that is proved."""
         stuck = self._found.stuck
-        if stuck and self._found.is_decided and self._is_standard and self._problem.is_complete:
+        if stuck and self._found.is_decided and self._engine is not Engine.MODEL:
             return self._moment(stuck).line.number
         return None
 
@@ -89,14 +96,14 @@ class GuardSearch:
     @property
     def has_snapshots(self) -> bool:
         """Whether a line can see that a capture takes two steps, and the run may need that."""
-        is_needed = not (self.has_run and self._history.is_timed) or has_snapshot(self._found.run)
+        is_needed = not self.has_run or has_snapshot(self._found.run)
         return self._problem.has_snapshots and is_needed
 
     @property
     def exceptions(self) -> Exceptions:
         """What the model needs to replay a run, whose failures the guards have checked.
 
-        Those are failed restores, failed resources, and captures that found the quorum full.
+        Those are failed restores and failed resources.
         """
         given, log = self._trace.exceptions, self._problem.log
         is_checked = log.is_timed and self.has_run
@@ -105,7 +112,6 @@ class GuardSearch:
             given,
             failed_restores=given.failed_restores or bool(self._problem.logged_failures),
             unseen_restarts=given.unseen_restarts or (is_checked and has_failed),
-            late_captures=given.late_captures or (is_checked and self._problem.may_be_full),
         )
 
     def stop_that_a_crash_excuses(self, start: Step) -> TraceLine | None:
@@ -147,6 +153,34 @@ class GuardSearch:
             return self._history.moments[0]
         return stuck.taken.moment or self._history.moments[-1]
 
+    def report(self, create: NewFollower, attempt: Attempt | None) -> Report:
+        """Return the verdict, in view of what the followers have found if they were asked.
+
+        `create` makes the follower for this kind of run.
+        """
+        result = self.result(create) or self._in_some_order(create)
+        report = report_of(result)
+        if attempt is None or not self._found.is_decided:
+            return report
+        own = attempt.report
+        # The same calls then have the same violation with times and without.
+        if attempt.is_only_run and own.violation and own.explained >= report.explained:
+            return own
+        if not attempt.disproves(report):
+            return report
+        why = _NOT_COVERED
+        if wrong := attempt.eager.violation:
+            why += f"; in one order, line {wrong.line} {wrong.comparison}"
+        return replace(attempt.eager, kind=VerdictKind.UNDECIDED, violations=(), decisive=why)
+
+    def _in_some_order(self, create: NewFollower) -> FollowerResult:
+        """Let the model check the data, in an order that the other guards allow."""
+        order = GuardSearch(self._trace, is_ordinary=self._is_ordinary, checks_data=False)
+        name = self._trace.rules.reading.name
+        return order.result(create) or FollowerResult(
+            name, VerdictKind.UNDECIDED, 0, (), _NOT_COVERED
+        )
+
     def result(self, create: NewFollower) -> FollowerResult | None:
         """Return the verdict, or None if the guards and the model disagree."""
         found, name = self._found, self._trace.rules.reading.name
@@ -157,28 +191,29 @@ class GuardSearch:
             return FollowerResult(name, VerdictKind.UNDECIDED, explained, (), why, run=steps)
         if found.stuck:
             return self._violation(found.stuck, create)
-        if self._problem.is_exact and self._is_standard:
+        if self._engine is Engine.GUARDS:
             self._found = found._replace(run=with_unknown_writes(self._problem, found.run))
-            steps = self._steps(is_planned=self._plans[0])
-            return FollowerResult(name, VerdictKind.CONFORMS, len(steps), run=steps)
+            run = self._with_delay(self._steps(is_planned=self._plans[0]))
+            return FollowerResult(name, VerdictKind.CONFORMS, len(run), run=run)
         return self._confirmed(create)
 
-    def _confirmed(self, create: NewFollower) -> FollowerResult | None:
+    def _confirmed(self, create: NewFollower) -> FollowerResult:
         """Let the model check a run that has actions from outside the definition."""
         results = []
         for is_planned in self._plans:
-            results.append(follow_steps(create(), self._steps(is_planned=is_planned)))
+            results.append(self._followed(create(), self._steps(is_planned=is_planned)))
             if results[-1].kind is VerdictKind.CONFORMS:
                 return results[-1]
-        if not self._history.is_timed:
-            return None
         best = max(results, key=_progress)
-        return _undecided(best) if best.rejection and not self._is_certain(best) else best
+        if (wrong := best.rejection) is None or self._is_certain(best):
+            return best
+        why = f"{_NOT_COVERED}; in one order, line {wrong.line} {wrong.comparison}"
+        return replace(best, kind=VerdictKind.UNDECIDED, rejections=(), why_undecided=why)
 
     @cached_property
     def _plans(self) -> tuple[bool, ...]:
         """The values of `is_planned` with which to replay the run, in order; see `RunSteps`."""
-        if self._trace.rules.has_side_effects or not (self._is_standard and self._history.is_timed):
+        if self._trace.rules.has_side_effects or not is_standard(self._trace.rules):
             return (False,)
         return (True, False) if self._history.is_long_with_shared_keys else (False, True)
 
@@ -217,11 +252,11 @@ class GuardSearch:
             # The model checks more than the guards do, so it can find an earlier violation.
             if (
                 result.rejection
-                and not self._problem.is_exact
+                and self._engine is not Engine.GUARDS
                 and self._is_certain(result, needs_unchecked=True)
             ):
                 return result
-        if is_proved and self._history.is_timed:
+        if is_proved:
             return self._with_broken_guard([*steps[:-1], with_broken_guard(stuck, steps[-1])])
         return None
 
@@ -254,17 +289,38 @@ class GuardSearch:
             for last in (narrowed(whole, stuck), whole) if can_narrow else (whole,):
                 if is_out_of_work():
                     return
-                result = follow_steps(self._describer() if is_proved else create(), [*steps, last])
+                result = self._followed(
+                    self._describer() if is_proved else create(), [*steps, last]
+                )
                 yield result
                 if result.explained < len(steps):
                     break
 
+    def _followed(self, follower: BaseFollower[Any], steps: Sequence[Step]) -> FollowerResult:
+        """Follow steps in their order, up to the first one that is rejected."""
+        lines = self._with_delay(steps)
+        follower.expect_steps(lines)
+        for line in lines:
+            follower.follow(line)
+            if follower.unaccepted:
+                break
+        return follower.result().of_run(lines)
+
+    def _with_delay(self, steps: Sequence[Step]) -> Sequence[TraceLine]:
+        """Add the captures that the delay requires, unless a plan or a full quorum decides."""
+        if self._problem.may_be_full or (steps and steps[0].planned_roots):
+            return steps
+        lines = with_capture_delay(self._trace, steps, is_ordinary=self._is_ordinary)
+        # If the guards have not checked the data, only an eager capture is certainly in time.
+        lines.is_eager = not self._checks_data
+        marked = [*lines]
+        self._is_too_eager |= lines.is_eager and lines.has_doubt
+        return marked
+
     def _describer(self) -> ProductFollower:
         trace, exceptions = self._trace, self.exceptions
         if not self._is_ordinary:
-            exceptions = replace(
-                exceptions, late_captures=trace.header.capture_delay is None, failed_restores=True
-            )
+            exceptions = replace(exceptions, failed_restores=True)
         follower = OrdinaryFollower(trace.header, trace.rules, exceptions=exceptions)
         return follower if self._problem.has_snapshots else follower.without_snapshots()
 
@@ -287,7 +343,7 @@ class GuardSearch:
             or is_checked
             or step.event.traits.is_write
         ):
-            return not (self._history.has_choices or needs_unchecked)
+            return not (self._history.has_choices or needs_unchecked or self._is_too_eager)
         moment = step.moment
         return all(
             not other.is_open and (precedes(other, moment) or precedes(moment, other))
@@ -307,63 +363,3 @@ def _without_entries(step: Step, entries: frozenset[LoggedEvent]) -> Step:
 def _progress(result: FollowerResult) -> tuple[int, bool]:
     rest = (result.run or ())[result.explained :]
     return rest[0].number if rest else 0, bool(result.rejection)
-
-
-def _undecided(result: FollowerResult) -> FollowerResult:
-    wrong = result.rejections[0]
-    reason = (
-        "the calls overlap, and the search for their order does not cover this event or reading; "
-        f"in one order, line {wrong.line} {wrong.comparison}"
-    )
-    return replace(result, kind=VerdictKind.UNDECIDED, rejections=(), why_undecided=reason)
-
-
-def follow_steps(follower: BaseFollower[Any], steps: Sequence[Step]) -> FollowerResult:
-    """Follow steps in their order, up to the first one that is rejected."""
-    follower.expect_steps(steps, is_ordered=True)
-    for step in steps:
-        follower.follow(step)
-        if follower.unaccepted:
-            break
-    return follower.result().of_run(steps)
-
-
-def follow_history(
-    trace: PreparedTrace,
-    history: History,
-    create: NewFollower,
-    search: GuardSearch | None,
-    *,
-    is_ordinary: bool = True,
-) -> FollowerResult:
-    """Return the verdict on a history. `create` makes the follower for this kind of run."""
-    if trace.header.missing and not is_ordinary:
-        if (
-            history.is_timed
-            and search
-            and search.has_run
-            and (result := search.result(create))
-            and not result.rejection
-        ):
-            return result
-        return create().follow_incomplete(history.ways)
-    if (
-        search
-        and (result := search.result(create))
-        and (history.is_timed or result.kind is not VerdictKind.UNDECIDED)
-    ):
-        return result
-    if history.is_timed:
-        result = GuardSearch(trace, history, is_ordinary=is_ordinary, checks_data=False).result(
-            create
-        )
-        return result or FollowerResult(
-            trace.rules.reading.name,
-            VerdictKind.UNDECIDED,
-            0,
-            why_undecided="the search for an order does not cover an event of this trace",
-        )
-    follower = create()
-    follower.expect_steps(history.steps, is_ordered=False)
-    model_search = OrderSearch(history.ways, follower)
-    return model_search.result().result().of_run(model_search.order)

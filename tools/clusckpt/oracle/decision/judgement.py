@@ -8,7 +8,7 @@ from typing import Final
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.policy import rulebook_for
 from clusckpt.oracle.decision.passes import full_report
-from clusckpt.oracle.following.factory import follower_for
+from clusckpt.oracle.following.factory import follower_for, follower_for_any_rules
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook
@@ -157,11 +157,8 @@ def reports_by_reading(
     traces: Sequence[PreparedTrace], *, keep_going: bool = False
 ) -> dict[str, Report]:
     """Return the report on one trace under each of some readings. The lines are read once."""
-    if len(traces) <= 1 or traces[0].history:
-        return {
-            trace.rules.reading.name: full_report(trace, keep_going=keep_going, has_delay=False)
-            for trace in traces
-        }
+    if len(traces) <= 1 or _has_times(traces[0]):
+        return {trace.rules.reading.name: _report(trace, keep_going=keep_going) for trace in traces}
     followers = {
         trace.rules.reading.name: follower_for(trace.header, trace.rules, keep_going=keep_going)
         for trace in traces
@@ -176,4 +173,16 @@ def reports_by_reading(
 
 def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Report:
     """Check a trace until its end, its first violation, or a limit that leaves it undecided."""
-    return full_report(prepare(header, lines, rules), has_delay=False)
+    return _report(prepare(header, lines, rules))
+
+
+def _has_times(trace: PreparedTrace) -> bool:
+    return bool(trace.history) or trace.header.capture_delay is not None
+
+
+def _report(trace: PreparedTrace, *, keep_going: bool = False) -> Report:
+    """Like `full_report`, but without times it reads the lines once, and counts every one."""
+    if _has_times(trace):
+        return full_report(trace, keep_going=keep_going)
+    follower = follower_for_any_rules(trace.header, trace.rules, keep_going=keep_going)
+    return report_of(follower.follow_all(trace.lines))

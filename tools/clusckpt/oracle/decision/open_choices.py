@@ -230,7 +230,7 @@ class ChoiceSearch:
 def _test(given: PreparedTrace, first: Report, rules: Rulebook) -> Conflict | VerdictKind:
     trace, line, step = given.under(rules), first.violations[0].line, first.violating_step
     if trace.history and step and not trace.header.missing:
-        search = GuardSearch(trace, trace.history, is_ordinary=False)
+        search = GuardSearch(trace, is_ordinary=False)
         if step.broken or search.refuted_line == line:
             return conflict_of(trace, first)
     if is_out_of_work():

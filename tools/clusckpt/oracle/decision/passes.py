@@ -1,31 +1,39 @@
 """Every pass that a verdict under one reading can take over a trace.
 
 `PASSES` lists them in order. Each looks at the `Findings` so far, and reads the trace only if it
-can change them. Most conforming traces need only the first.
+can change them. Most conforming traces need only the first. `engines` says which traces the
+followers take, and which go to the guards.
 
 Within the full pass, the follower raises its own precision where a line needs it, which can mean
 reading the earlier lines again; see `following.bounds`. `decide` takes the passes a second
 time if a trace shows a failed resource without the failure.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Final
+from typing import Final
 
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.policy import is_settled
-from clusckpt.oracle.decision.histories import GuardSearch, follow_history
+from clusckpt.oracle.decision.engines import Engine, engine_for
+from clusckpt.oracle.decision.histories import GuardSearch
+from clusckpt.oracle.decision.likely_order import (
+    Attempt,
+    CountedLines,
+    NewFollower,
+    in_likely_order,
+)
 from clusckpt.oracle.following.factory import FollowerFactory, follower_for, follower_for_any_rules
-from clusckpt.oracle.following.follower import BaseFollower
-from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower, position_of
+from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
 from clusckpt.oracle.following.ordinary.unfinished import unfinished_work
 from clusckpt.oracle.preparation.accepted_run import accepted_lines
-from clusckpt.oracle.preparation.capture_delay import with_stated_delay
-from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
-from clusckpt.oracle.preparation.resource_failures import recounted
+from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
+from clusckpt.oracle.preparation.history import History
+from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt_model.logs.cluster import capture_seconds
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Header, TraceLine
 
@@ -43,7 +51,8 @@ class Findings:
         ordinary: the report on the ordinary run.
         full: the report of the full pass, if it was needed.
         follower: what replays the lines as the pass that gave the verdict did.
-        search: for a history, the search of the guards for the ordinary run.
+        attempt: what the followers found of the ordinary run, if they were asked.
+        search: the search of the guards for the ordinary run, if it was needed.
         may_guess, has_guessed: whether a pass may guess, and whether one did.
     """
 
@@ -52,6 +61,7 @@ class Findings:
     ordinary: Report
     full: Report | None = None
     follower: FollowerFactory = follower_for
+    attempt: Attempt | None = None
     search: GuardSearch | None = None
     may_guess: bool = True
     has_guessed: bool = False
@@ -77,64 +87,63 @@ class Findings:
     @property
     def lines(self) -> Iterable[TraceLine]:
         """The lines as the pass that gave the verdict followed them."""
-        lines = self.report.run or self.trace.lines
-        if self.full and not self.report.run:
-            lines = with_stated_delay(self.trace.header, lines)
-        return [*accepted_lines(lines, self.report)] if self.report.assumed else lines
+        trace, report = self.trace, self.report
+        lines = report.run or with_capture_delay(trace, trace.lines, is_ordinary=not self.full)
+        return [*accepted_lines(lines, report)] if report.assumed else lines
+
+
+def _attempt(found: Findings, create: Callable[..., OrdinaryFollower]) -> Attempt:
+    followers: list[OrdinaryFollower] = []
+
+    def new() -> OrdinaryFollower:
+        followers.append(create(found.trace.header, found.trace.rules, keep_going=found.is_strict))
+        return followers[-1]
+
+    attempt = in_likely_order(found.trace, new, is_ordinary=True)
+    found.has_guessed |= any(follower.has_guessed for follower in followers)
+    return attempt
+
+
+def _ordinary_followers(
+    exceptions: Exceptions, *, may_guess: bool = False, has_snapshots: bool = False
+) -> Callable[..., OrdinaryFollower]:
+    def create(header: Header, rules: Rulebook, *, keep_going: bool = False) -> OrdinaryFollower:
+        follower = OrdinaryFollower(
+            header, rules, keep_going=keep_going, exceptions=exceptions, may_guess=may_guess
+        )
+        return follower if has_snapshots else follower.without_snapshots()
+
+    return create
 
 
 def _quick(found: Findings) -> None:
     """Follow the ordinary run, with prompt steps and one-step captures."""
-    trace = found.trace
-    if trace.history:
-        found.search = GuardSearch(trace, trace.history, is_ordinary=True)
-    exceptions = (found.search or trace).exceptions
-    ordinary = partial(OrdinaryFollower, exceptions=exceptions, may_guess=found.may_guess)
-
-    def create(header: Header, rules: Rulebook, *, keep_going: bool = False) -> OrdinaryFollower:
-        follower = ordinary(header, rules, keep_going=keep_going)
-        return (
-            follower
-            if found.search and found.search.has_snapshots
-            else follower.without_snapshots()
-        )
-
-    found.ordinary, found.follower = _ordinary_report(found, create, found.search), create
+    if engine_for(found.trace, is_ordinary=True) is Engine.FOLLOWERS:
+        create = _ordinary_followers(found.trace.exceptions, may_guess=found.may_guess)
+        found.attempt = _attempt(found, create)
+        found.ordinary, found.follower = found.attempt.report, create
 
 
 def _with_look_ahead(found: Findings) -> None:
     """Follow the ordinary run exactly, and delay the work that later lines show as unfinished."""
-    trace, quick, history = found.trace, found.ordinary, found.trace.history
-    if quick.kind is VerdictKind.CONFORMS or found.is_refuted or (history and history.is_timed):
+    trace, quick = found.trace, found.ordinary
+    if found.attempt is None or quick.kind is VerdictKind.CONFORMS:
         return
-    lines = history.steps if history else trace.lines
+    lines = trace.history.steps if trace.history else trace.lines
     work = (
         {}
         if is_settled(trace.header)
         else unfinished_work(trace.header.cluster, lines, trace.rules)
     )
-    if isinstance(lines, Sequence):
-        work = {position_of(at, lines[at]) if at >= 0 else at: part for at, part in work.items()}
     if not work and (quick.kind is not VerdictKind.UNDECIDED or found.has_guessed):
         return
     create = partial(
         OrdinaryFollower, unfinished=work, exceptions=trace.exceptions, may_guess=found.may_guess
     )
-    report = _ordinary_report(found, create, None)
+    attempt = _attempt(found, create)
+    report = attempt.report
     if report.explained >= quick.explained or (quick.violation and not report.violation):
-        found.ordinary, found.follower = report, create
-
-
-def _ordinary_report(
-    found: Findings, create: Callable[..., OrdinaryFollower], search: GuardSearch | None
-) -> Report:
-    trace = found.trace
-    new = partial(create, trace.header, trace.rules, keep_going=found.is_strict)
-    if trace.history:
-        return report_of(follow_history(trace, trace.history, new, search))
-    report = counted_report(follower := new(), trace.lines)
-    found.has_guessed |= follower.has_guessed
-    return report
+        found.attempt, found.ordinary, found.follower = attempt, report, create
 
 
 def _without_guesses(found: Findings) -> None:
@@ -143,6 +152,19 @@ def _without_guesses(found: Findings) -> None:
         found.may_guess = found.has_guessed = False
         _quick(found)
         _with_look_ahead(found)
+
+
+def _with_guards(found: Findings) -> None:
+    """Search the guards for the ordinary run, unless the followers have decided it."""
+    trace, attempt = found.trace, found.attempt
+    if attempt and not attempt.times_matter:
+        return
+    found.search = search = GuardSearch(trace, is_ordinary=True)
+    create = _ordinary_followers(search.exceptions, has_snapshots=search.has_snapshots)
+    new = partial(create, trace.header, trace.rules, keep_going=found.is_strict)
+    found.ordinary = search.report(new, attempt)
+    if not (attempt and found.ordinary is attempt.report):
+        found.follower = create
 
 
 def _full(found: Findings) -> None:
@@ -156,15 +178,12 @@ def _full(found: Findings) -> None:
     found.is_strict &= not is_ordinary
     if ordinary.violation and (found.is_strict or found.binds_every_run):
         return
-    search = GuardSearch(trace, trace.history, is_ordinary=False) if trace.history else None
-    if (
-        search
-        and found.is_refuted
-        and found.search
-        and not trace.header.missing
-        and search.refuted_line == found.search.refuted_line
-    ):
-        return
+    search = None
+    # The followers name the rule for a trace with one order, so that times do not change it.
+    if found.search and found.is_refuted and not (found.attempt and found.attempt.is_only_run):
+        search = GuardSearch(trace, is_ordinary=False)
+        if search.refuted_line == found.search.refuted_line and not trace.header.missing:
+            return
     report = full_report(trace, keep_going=True, search=search)
     if report.violation or not found.is_strict:
         found.full, found.follower = report, follower_for
@@ -173,20 +192,26 @@ def _full(found: Findings) -> None:
 
 
 def full_report(
-    trace: PreparedTrace,
-    *,
-    keep_going: bool = False,
-    search: GuardSearch | None = None,
-    has_delay: bool = True,
+    trace: PreparedTrace, *, keep_going: bool = False, search: GuardSearch | None = None
 ) -> Report:
     """Return the verdict on every run that the rules allow, in the current budget."""
     new = partial(follower_for_any_rules, trace.header, trace.rules, keep_going=keep_going)
-    if history := trace.history:
-        search = search or GuardSearch(trace, history, is_ordinary=False)
-        return report_of(follow_history(trace, history, new, search, is_ordinary=False))
-    if not has_delay:
-        return report_of(new().follow_all(trace.lines))
-    return counted_report(new(), with_stated_delay(trace.header, trace.lines))
+    if trace.header.missing and trace.history:
+        return _with_missing_events(trace, trace.history, new)
+    attempt = None
+    if engine_for(trace, is_ordinary=False) is Engine.FOLLOWERS:
+        attempt = in_likely_order(trace, new, is_ordinary=False)
+        if not attempt.times_matter:
+            return attempt.report
+    return (search or GuardSearch(trace, is_ordinary=False)).report(new, attempt)
+
+
+def _with_missing_events(trace: PreparedTrace, history: History, create: NewFollower) -> Report:
+    """The guards cannot assume an event, so they can only show that none is needed."""
+    search = GuardSearch(trace, is_ordinary=False) if history.is_timed else None
+    if search and search.has_run and (result := search.result(create)) and not result.rejection:
+        return report_of(result)
+    return report_of(create().follow_incomplete(history.ways))
 
 
 _Pass = Callable[[Findings], None]
@@ -195,6 +220,7 @@ ORDINARY_PASSES: Final[Sequence[_Pass]] = (
     _quick,
     _with_look_ahead,
     _without_guesses,
+    _with_guards,
 )
 
 PASSES: Final[Sequence[tuple[float, Sequence[_Pass]]]] = (
@@ -213,7 +239,6 @@ def take_passes(
 ) -> Findings:
     """Check a trace. `budget` limits the work inside a `with` block to a share of the default."""
     found = Findings(trace, is_strict, Report(trace.rules.reading.name, VerdictKind.UNDECIDED, 0))
-    found.may_guess = trace.history is None
     for share, group in passes:
         with budget(share):
             for take in group:
@@ -226,21 +251,16 @@ def ordinary_report(trace: PreparedTrace) -> Report:
     return take_passes(trace, lambda _: nullcontext(), passes=PASSES[:1]).ordinary
 
 
-def counted_report(follower: BaseFollower[Any], lines: Iterable[TraceLine]) -> Report:
-    """Return a follower's report, in which inserted lines are not counted."""
-    counted = CountedLines(lines)
-    return counted.recounted(report_of(follower.follow_all(counted)))
-
-
 def shared_quick_pass(traces: Sequence[PreparedTrace]) -> dict[str, Report]:
     """Take the quick pass under several rulebooks at once. Return the reports that conform."""
-    lines = CountedLines(traces[0].lines)
+    given, seconds = traces[0].lines, capture_seconds(traces[0].header)
+    lines = CountedLines(WithCaptureDelay(given, seconds, is_eager=True))
     followers = [
         OrdinaryFollower(trace.header, trace.rules, may_guess=True).without_snapshots()
         for trace in traces
     ]
     for follower in followers:
-        follower.can_reread(traces[0].lines)
+        follower.can_reread(lines.lines)
     for line in lines:
         for follower in followers:
             follower.follow(line)
@@ -252,28 +272,3 @@ def shared_quick_pass(traces: Sequence[PreparedTrace]) -> dict[str, Report]:
         for report in reports
         if report.kind is VerdictKind.CONFORMS
     }
-
-
-@dataclass(slots=True)
-class CountedLines:
-    """Wraps the lines of a trace, and notes during iteration whether any of them was inserted.
-
-    An inserted line, such as an implied failure, has the same number as its neighbour. A report
-    must count only the lines of the file. If none was inserted, its counts are right already, and
-    the trace need not be read again.
-    """
-
-    lines: Iterable[TraceLine]
-    _has_insertions: bool = False
-
-    def __iter__(self) -> Iterator[TraceLine]:
-        """Yield the lines."""
-        number = None
-        for line in self.lines:
-            self._has_insertions |= line.number == number
-            number = line.number
-            yield line
-
-    def recounted(self, report: Report) -> Report:
-        """Return a report in which the inserted lines are not counted."""
-        return recounted(report, self.lines) if self._has_insertions else report

@@ -12,16 +12,16 @@ from clusckpt.oracle.common.budget import BASE_LINES, Budget, Progress, default_
 from clusckpt.oracle.common.policy import Policy, is_from_system
 from clusckpt.oracle.decision import causes
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind, reports_by_reading
+from clusckpt.oracle.decision.likely_order import CountedLines
 from clusckpt.oracle.decision.open_choices import try_open_choices
 from clusckpt.oracle.decision.passes import (
     ORDINARY_SHARE,
     PASSES,
-    CountedLines,
     Findings,
     shared_quick_pass,
     take_passes,
 )
-from clusckpt.oracle.preparation.capture_delay import with_stated_delay
+from clusckpt.oracle.preparation.capture_delay import with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
 from clusckpt.oracle.preparation.refused_requests import WithoutRefusedRequests
 from clusckpt.oracle.preparation.resource_failures import (
@@ -196,12 +196,13 @@ class _Decider:
         others = [trace.under(rules) for name, rules in reported.items() if name not in reports]
         reports |= self._others(others) if others else {}
         ordered = {name: reports[name] for name in (*reported, *findings)}
-        lines = trace.history.lines if trace.history else with_stated_delay(header, trace.lines)
+        marked = with_capture_delay(trace, trace.lines, is_ordinary=policy.strict)
+        lines = trace.history.lines if trace.history else marked
         return Decision(lines, Judgement(ordered, tuple(findings)), findings)
 
     def _others(self, traces: Sequence[PreparedTrace]) -> dict[str, Report]:
         """Check the readings that do not decide. They share a pass over the lines, and a budget."""
-        header, policy, given = self.header, self.policy, traces[0]
+        policy, given = self.policy, traces[0]
         take = partial(take_passes, budget=self.source.budget, is_strict=policy.strict)
         if given.history:
             # A reading that the guards do not cover could otherwise use every budget.
@@ -218,7 +219,9 @@ class _Decider:
                 trace.rules.reading.name: take(trace, passes=PASSES[:1]).ordinary
                 for trace in traces
             }
-        lines = CountedLines(with_stated_delay(header, given.lines))
+        if given.header.capture_delay is not None:
+            return reports | {trace.rules.reading.name: take(trace).report for trace in traces}
+        lines = CountedLines(given.lines)
         with self.source.budget(len(traces)):
             found = reports_by_reading(
                 [replace(trace, lines=lines) for trace in traces], keep_going=True

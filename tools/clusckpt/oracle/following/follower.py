@@ -6,13 +6,12 @@ and after every event.
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
-from copy import copy
 from dataclasses import dataclass, field
 from functools import partial
 from operator import attrgetter
-from typing import Any, Final, Generic, Self, TypeVar, cast
+from typing import Final, Generic, Self, TypeVar, cast
 
 from msgspec.structs import replace
 
@@ -78,10 +77,6 @@ class Progress(Generic[States]):
     why_undecided: str = ""
     last_observation: Observation | None = None
     calls: Mapping[int, Folded] = field(default_factory=dict)
-
-    def fork(self) -> Self:
-        """Return an independent copy. It shares `log`, which only a trace with `missing` uses."""
-        return copy(self)
 
 
 class BaseFollower(ABC, Generic[States]):
@@ -176,40 +171,13 @@ class BaseFollower(ABC, Generic[States]):
     def can_reread(self, lines: Iterable[TraceLine]) -> None:
         """Name the lines that will be followed, for a follower that may read them again."""
 
-    def expect_steps(self, expected: Sequence[steps.Step], *, is_ordered: bool) -> None:
-        """Name the steps of a history that will be followed, in this order or in any."""
-
-    @property
-    def why_undecided(self) -> str:
-        """Why the verdict is undecided, if it is."""
-        return self._now.why_undecided
+    def expect_steps(self, expected: Sequence[TraceLine]) -> None:
+        """Name the steps of a run of the guards, which will be followed in this order."""
 
     @property
     def unaccepted(self) -> int:
         """How many lines were not accepted."""
         return len(self._now.rejections) + bool(self._now.why_undecided)
-
-    def fork(self) -> Self:
-        """Return a follower that continues from here without affecting this one."""
-        other = copy(self)
-        other._now = self._now.fork()  # noqa: SLF001
-        return other
-
-    def trial(self) -> Self:
-        """Return a fork that only finds out whether it accepts a line."""
-        return self.fork()
-
-    @abstractmethod
-    def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
-        """Remember the states at a place of a search, and return whether any is new there."""
-
-    def leave_undecided(self, why_undecided: str) -> None:
-        """Turn the last rejection into a part of the reason for an undecided verdict."""
-        *earlier, last = self._now.rejections
-        self._now.rejections = tuple(earlier)
-        self._now.why_undecided = (
-            f"{why_undecided}; in one order, line {last.line} {last.comparison}"
-        )
 
     def follow_incomplete(self, ways: Mapping[int, Sequence[steps.Step]]) -> FollowerResult:
         """Check a history with missing events. Each call takes effect, and does so at once."""
@@ -359,13 +327,6 @@ class Follower(BaseFollower[ExplicitStates]):
     def candidates(self) -> list[Candidate]:
         """The states that remain possible."""
         return self._now.states.candidates
-
-    def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
-        """Remember the states at a place of a search, and return whether any is new there."""
-        known = visited.setdefault((place, frozenset(self._now.calls)), set())
-        count = len(known)
-        known.update(candidate.state for candidate in self.candidates)
-        return len(known) > count
 
     def _would_decide(self, _reason: Exception, line: TraceLine, /) -> str:
         """Return advice on how to get a verdict for a trace that is undecided at a line."""

@@ -1,4 +1,4 @@
-"""Stage 2: search for a run of a history. Other traces skip this stage.
+"""Stage 2: search for a run of a history. A trace whose times cannot matter skips this stage.
 
 A *history* is a trace whose file does not give the order, or the outcome, of every call. The guards
 of `clusckpt_model.logs` define which runs are allowed. Start with `linearizability`, which has the
@@ -11,8 +11,7 @@ search and knows almost nothing of clusters.
 3. `run_steps` translates the run into steps of the reference model, on which every report is built.
    `broken_guards` describes a rejected line that the model alone would accept.
 
-`search` is a slower fallback for histories that are not timed. It is used if the model rejects the
-run that the guards propose. `decision.histories` calls all of these.
+`decision.histories` calls all of these, and `decision.engines` says what a search proves.
 """
 
 __all__: list[str] = []

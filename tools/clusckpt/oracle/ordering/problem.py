@@ -3,12 +3,12 @@
 The additions are the events of `rare_events`, restores that fail, the `early_restores` of some
 readings, and the runs that are not ordinary, in which the cluster may be arbitrarily slow.
 
-The additions only approximate the reference model, so two properties state what a search proves. If
-the problem `is_complete`, its actions allow every run of the model, and the lack of a run proves a
-violation. If it `is_exact`, they also allow nothing else, and a run proves that the log conforms.
+The additions only approximate the reference model, so two functions state what a search proves. If
+a log `is_covered`, its actions allow every run of the model, and the lack of a run proves a
+violation. If it also `is_defined`, they allow nothing else, and a run proves that the log conforms.
 
-For example, a timed log with only `Started`, `Stopped` and writes is exact under the default
-reading. With a `BackupClusterDatabase` line it is only complete, because the action for a backup
+For example, a timed log with only `Started`, `Stopped` and writes is defined under the default
+reading. With a `BackupClusterDatabase` line it is only covered, because the action for a backup
 does not check everything that the model does. The model then has to replay the run that was found.
 """
 
@@ -32,21 +32,21 @@ from clusckpt_model.logs.cluster import (
     Log,
     Resource,
     Write,
-    capture_seconds,
     down,
     status_of,
 )
-from clusckpt_model.logs.definition import Definition
+from clusckpt_model.logs.definition import Definition, shows_copy
 from clusckpt_model.logs.lifetimes import ended
 from clusckpt_model.logs.moments import Moment, Place
 from clusckpt_model.logs.requests import ACCEPTED, REQUESTS
 from clusckpt_model.names import Folded, fold, overlap
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
+from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import LoggedEvent, Observation
-from clusckpt_spec.readings import READINGS
+from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
 
 _OF_CLUSTER: Final = events.NodeCrash, events.NodeJoin, events.CaptureDelayPasses
 
@@ -68,7 +68,24 @@ _CHOICES_WITHOUT_ACTIONS: Final = (
 )
 """The predicates of a reading, among those that move data, which only the model has."""
 
+_CHOICES_OF_LISTS: Final = (
+    AmbiguityID.A6,
+    AmbiguityID.A8,
+    AmbiguityID.A20,
+    AmbiguityID.A21,
+    AmbiguityID.A33,
+    AmbiguityID.A41,
+    AmbiguityID.A42,
+)
+"""The actions that add or delete checkpoints make the default choice for each of these."""
+
 _ANY_RUN: Final = Exceptions(unseen_restarts=True, failed_restores=True)
+
+
+def log_of(trace: PreparedTrace, history: History, *, is_ordinary: bool) -> Log:
+    """Return the log of a history, with the capture delay of the ordinary run or of every run."""
+    delay, allows_failures = trace.capture_delay(is_ordinary=is_ordinary), trace.allows_failures
+    return Log(trace.header, history.moments, trace.rules, delay, allows_failures=allows_failures)
 
 
 class Problem(Definition):
@@ -78,49 +95,18 @@ class Problem(Definition):
         self, trace: PreparedTrace, history: History, *, is_ordinary: bool, checks_data: bool = True
     ) -> None:
         """Without `checks_data`, only the order of starts and stops is searched."""
-        header = trace.header
-        is_stated = header.capture_delay is not None and not header.missing
-        has_bound = not trace.exceptions.late_captures if is_ordinary else is_stated
-        # The lines of other histories settle as `following.ordinary` says, which the model checks.
-        self._is_prompt, self._checks_data = is_ordinary and history.is_timed, checks_data
-        self._exceptions = trace.exceptions if self._is_prompt else _ANY_RUN
-        self._fails_unlogged = self._exceptions.failed_restores or header.conform is not None
-        delay = capture_seconds(header) if has_bound else None
-        log = Log(
-            header, history.moments, trace.rules, delay, allows_failures=trace.allows_failures
-        )
+        self._is_ordinary = is_ordinary
+        self._exceptions = trace.exceptions if is_ordinary else _ANY_RUN
+        self._fails_unlogged = self._exceptions.failed_restores or trace.header.conform is not None
+        log = log_of(trace, history, is_ordinary=is_ordinary)
         super().__init__(log)
         if not checks_data:
-            for _, ways in self.moments:
+            for moment, ways in self.moments:
                 ways[:] = [way.without("data") for way in ways]
+                if isinstance(moment.line.event, events.ClusterResourceControl):
+                    ways[:] = [way.without("request") for way in ways]  # It depends on the data.
         for checkpoint in () if self._fails_unlogged else self._blockable:
             self.final.needs("restore", _unlogged_failure(checkpoint).is_unset)
-
-    @cached_property
-    def is_exact(self) -> bool:
-        """Whether the actions allow only what the model does, so that a run needs no replay."""
-        log = self.log
-        has_copies = all(checkpoint.has_copy.value(self.initial) for checkpoint in log.checkpoints)
-        return (
-            log.is_timed
-            and self._checks_data
-            and log.reading in READINGS.values()
-            and not (log.rules.has_side_effects or log.header.conform)
-            and (has_copies or not log.reading.missing_copy_is_fatal)
-            and not any(group.preferred for group in log.start.groups.values())
-            and all(_is_defined(log, moment) for moment in log.other_lines)
-            and self.is_complete
-        )
-
-    @cached_property
-    def is_complete(self) -> bool:
-        """Whether the actions allow all that the model does, so that no run means a violation."""
-        log, rules = self.log, self.log.rules
-        return not (
-            rules.leaves_keys_out
-            or any(getattr(log.reading, name) for name in _CHOICES_WITHOUT_ACTIONS)
-            or any(self._is_unclear(moment.line.event) for moment in log.moments)
-        )
 
     @property
     def has_only_time_limits(self) -> bool:
@@ -129,23 +115,12 @@ class Problem(Definition):
             resource.is_logging for resource in self.log.resources.values()
         )
 
-    def _is_unclear(self, event: events.Event) -> bool:
-        """Return whether the model may allow an outcome of an event that no action has."""
-        if type(event) is events.RegSetValueEx:
-            return False
-        if isinstance(event, events.ClusterResourceControl):
-            is_change = control_code(event.code).needs_all_access
-            return is_change and bool(event.input_bytes or event.caller)
-        if isinstance(event, events.CreateClusterResource):
-            return self.log.group_of(event) is not self.log.groups[fold(event.group)]
-        return type(event) not in KNOWN_EVENTS or not getattr(event, "exportable", True)
-
     def is_prompt(self, moment: Moment, group: Group) -> bool:
         """Return whether a group must finish the work of a line in time, as in the ordinary run."""
         slow = self._exceptions.slow
         numbers = (slow[name] for member in group.members if (name := fold(member.name)) in slow)
         begins = (self._begins.get(number, moment.early) for number in numbers)
-        return self._is_prompt and all(moment.early < begin for begin in begins)
+        return self._is_ordinary and all(moment.early < begin for begin in begins)
 
     @cached_property
     def _begins(self) -> dict[int, Place]:
@@ -222,8 +197,7 @@ class Problem(Definition):
                 for checkpoint in self._blockable
                 if _is_about(entry, checkpoint)
             ]
-            is_free = not (named and self.log.is_timed)
-            action.needs("poll", is_free, *(var.is_set for var in named)).clears(*named)
+            action.needs("poll", not named, *(var.is_set for var in named)).clears(*named)
         return action
 
     @cached_property
@@ -280,7 +254,7 @@ class Problem(Definition):
             yield from self._failed_restores(checkpoint)
             yield from self._early_restores.steps(checkpoint) if has_side_effects else ()
         for resource in log.resources.values():
-            if not resource.is_logging and (self._exceptions.slow or not self._is_prompt):
+            if not resource.is_logging and (self._exceptions.slow or not self._is_ordinary):
                 is_stuck = [resource.group.target.is_unset, resource.state.is_(STOPPING)]
                 action = Action(events.DllTerminate(resource.name))
                 action.needs("stop", [_may_hang(resource).is_set, *is_stuck])
@@ -352,7 +326,45 @@ def _is_about(entry: LoggedEvent, checkpoint: Checkpoint) -> bool:
     )
 
 
-def _is_defined(log: Log, moment: Moment) -> bool:
+def is_covered(log: Log, *, is_ordinary: bool) -> bool:
+    """Return whether the actions allow all that the model does, so that no run is a violation."""
+    has_other_lists = any(log.reading[name] != WINDOWS_OBSERVED[name] for name in _CHOICES_OF_LISTS)
+    # Where the cluster may take any step unseen, a line that logs one can only rule runs out.
+    has_every_step = not (is_ordinary or any(group.is_logging for group in log.groups.values()))
+
+    def has_actions(event: events.Event) -> bool:
+        if isinstance(event, events.ClusterResourceControl):
+            is_change = control_code(event.code).needs_all_access
+            return not (is_change and (event.input_bytes or event.caller or has_other_lists))
+        if isinstance(event, events.CreateClusterResource):
+            return log.group_of(event) is log.groups[fold(event.group)]
+        if isinstance(event, events.DeleteClusterResource):
+            return not (has_other_lists and any(shows_copy(m.line) for m in log.other_lines))
+        if type(event) in KNOWN_EVENTS:
+            return getattr(event, "exportable", True)
+        return has_every_step and event.traits.origin == "service"
+
+    return not (
+        log.rules.leaves_keys_out
+        or any(getattr(log.reading, name) for name in _CHOICES_WITHOUT_ACTIONS)
+    ) and all(has_actions(moment.line.event) for moment in log.moments)
+
+
+def is_defined(log: Log) -> bool:
+    """Return whether the actions allow only what the model does, so that a run needs no replay."""
+    start = log.start
+    has_copies = len(start.copies) == sum(len(r.checkpoints) for r in start.resources.values())
+    return (
+        log.is_timed
+        and log.reading in READINGS.values()
+        and not (log.rules.has_side_effects or log.header.conform)
+        and (has_copies or not log.reading.missing_copy_is_fatal)
+        and not any(group.preferred for group in start.groups.values())
+        and all(_is_defined_line(log, moment) for moment in log.other_lines)
+    )
+
+
+def _is_defined_line(log: Log, moment: Moment) -> bool:
     line = moment.line
     seen, event, status = line.observed or Observation(), line.event, status_of(line)
     has_more = seen.checkpoints or seen.backup_files or seen.logged

@@ -159,6 +159,7 @@ class Writers:
                 numbers for value, numbers in constants.items() if (value in values) is not expected
             )
         yield from filter(None, map(self._copies.get, (var, Var(var.table))))
-        # A limit makes a number of None, and a smaller number of any other.
+        # `AtMost` gives an unset variable a number, and can lower one that is set. That cannot
+        # falsify "is below x", but it can falsify the opposite, and any test for certain values.
         if var in self._limits and (isinstance(values, Below) is not expected):
             yield self._limits[var]

@@ -221,6 +221,7 @@ class RunSteps:
             self._arrived.add(group)
 
     def _stop(self, position: int, resource: Resource, step: Step) -> None:
+        """Give the last step, which begins a stop, its status: 997 if a line can see it pending."""
         # A call that returns 0 would also finish the stop of a dependent.
         is_seen = (
             any(map(self._open.get, resource.dependents))
@@ -321,6 +322,8 @@ class RunSteps:
         is_poll, seen = isinstance(event, events.Observe), self._history.step(moment, 0).observed
         look = position if is_poll else self._next_part(position, moment, Part.OBSERVATION)
         takes_time = slow or (group and group.is_logging) or "event" in changes
+        # A planned capture can come between a write and what its line sees.
+        takes_time = takes_time or (self._is_planned and event.traits.is_write)
         if look is None or (takes_time and not is_poll):
             seen, _ = _split(seen)
         else:
@@ -361,19 +364,15 @@ class RunSteps:
         if group.is_logging and is_accepted:  # The hidden steps that carry it out are the calls.
             return {"event": _OBSERVE, "returned": None}
         is_pending = is_accepted and self._next_part(position, moment, Part.RETURN) is None
-        status = (
-            {"returned": _PENDING}
-            if is_pending and slow
-            else {"returned": None}
-            if has_failed
-            else {}
-        )
-        return (self._opening(slow[0]) if slow else {}) | status
+        changes = self._opening(slow[0]) if slow else {}
+        if is_pending and slow:
+            return changes | {"returned": _PENDING}
+        return changes | {"returned": None} if has_failed else changes
 
     def _slow_groups(self, position: int, moment: Moment) -> Iterator[Group]:
         """Yield the groups in which something can see the work that a line causes."""
         (_, _, before, after), event = self._run[position], moment.line.event
-        if event.traits.is_write or not self._log.is_timed:
+        if event.traits.is_write:
             return
         for group in (group for group in self._log.groups.values() if group.members):
             if group.is_logging:
@@ -394,7 +393,9 @@ class RunSteps:
     def _next_part(self, position: int, origin: Moment, part: Part) -> int | None:
         """Return the position of another part of a line, if no other line comes first."""
         for later in range(position + 1, len(self._run)):
-            moment = self._run[later].moment
+            moment, action, _, _ = self._run[later]
+            if moment is None and isinstance(action.subject, Moment):
+                return None  # the late effect of a call that never returned
             if moment and (moment.line is not origin.line or moment.part is part):
                 return later if moment.line is origin.line else None
         return None

@@ -7,6 +7,7 @@ that times and observations imply.
 """
 
 from clusckpt.oracle.preparation.accepted_run import accepted_lines, exact_header
+from clusckpt.oracle.preparation.capture_delay import with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
 from clusckpt.oracle.preparation.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.preparation.resource_failures import WithImpliedFailures, is_failure
@@ -18,6 +19,7 @@ __all__ = [
     "exact_header",
     "is_failure",
     "prepare",
+    "with_capture_delay",
     "without_refused_write",
     "without_refused_writes",
 ]

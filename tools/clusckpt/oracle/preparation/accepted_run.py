@@ -9,11 +9,6 @@ from clusckpt.oracle.verdict import Assumption, Report
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
-def is_exact(header: Header) -> bool:
-    """Return whether a trace has every event, in the order in which they happened."""
-    return header.skew is None and not header.missing
-
-
 def exact_header(header: Header) -> Header:
     """Return the header for the lines of `accepted_lines`."""
     return replace(header, skew=None, missing=())

@@ -1,18 +1,28 @@
-"""Apply a bound on the capture delay, in seconds, to the times of a trace.
+"""Show a follower, which has no clock, where the capture delay has passed.
 
-The model has no clock. Its event `CaptureDelayPasses` says that every change so far has been
-captured, so the bound is applied by inserting that event where the times prove it.
+The guards define what the delay means, but their search keeps a whole log in memory. Most traces do
+not need it. The model's event `CaptureDelayPasses` says that every change so far has been captured,
+so it can be inserted while the lines are streamed. Reports need the event too: it limits the
+allowed values, and lets a slice reproduce a late capture.
+
+The event cannot say that an old change was captured and a young one perhaps not. For example, the
+delay is 60 seconds, writes come at 10 and 50, the stored copy is read at 55, and the node crashes
+at 80. Before the read, the event would force a capture too early, and after it, that of the young
+write too. Leaving it out allows too much, and inserting it allows too little. If those two verdicts
+differ, the guards decide.
 """
 
 from collections import deque
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from math import inf
 from typing import Final
 
-from clusckpt.oracle.preparation.accepted_run import is_exact
+from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats.trace import TraceLine
 
 IMPLIED_DELAY: Final = events.CaptureDelayPasses()
 """The inserted event. A recorded one is equal to it, but is another object."""
@@ -20,56 +30,72 @@ IMPLIED_DELAY: Final = events.CaptureDelayPasses()
 _MAX_HELD_LINES: Final = 100_000
 
 
-def with_stated_delay(header: Header, lines: Iterable[TraceLine]) -> Iterable[TraceLine]:
-    """Insert `CaptureDelayPasses` lines where the header's `capture_delay` implies them.
-
-    The lines stay as they are if a change can be missing or misplaced, because the bound then
-    proves nothing.
-    """
-    if header.capture_delay is None or not is_exact(header):
-        return lines
-    return WithCaptureDelay(lines, header.capture_delay)
+def with_capture_delay(
+    trace: PreparedTrace, lines: Iterable[TraceLine], *, is_ordinary: bool
+) -> "WithCaptureDelay":
+    """Return some lines of a trace with the delay of its ordinary run, or of every run."""
+    seconds = trace.capture_delay(is_ordinary=is_ordinary) if trace.rules.delays_captures else None
+    return WithCaptureDelay(lines, inf if seconds is None else seconds + (trace.header.skew or 0))
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class WithCaptureDelay:
     """Trace lines in which a change is captured once it is more than `seconds` old.
 
     Most calls cannot show whether a capture has happened. The event goes before the next line that
-    can, and before the writes that are still young then. It cannot go further back, because it
-    would force a capture too early. So it is left out while an earlier change is young.
+    can, and before the writes that are still young then.
+
+    Attributes:
+        is_eager: whether to insert the event even if a young change comes before it.
+        has_doubt: whether the lines read so far had such a place.
     """
 
     lines: Iterable[TraceLine]
     seconds: float
+    is_eager: bool = False
+    has_doubt: bool = False
 
     def __iter__(self) -> Iterator[TraceLine]:
         """Yield the lines. An inserted one has the number of the line before it."""
+        return iter(self.lines) if self.seconds == inf else self._marked()
+
+    def _marked(self) -> Iterator[TraceLine]:
         times: deque[tuple[int, float]] = deque()
         held: deque[tuple[int, TraceLine]] = deque()  # the young lines that show no capture
         old = -1  # the index of the last line that is old
-        change = None  # the index of the last change that was yielded, unless it is captured
+        oldest, newest = inf, -1  # the indexes of the yielded changes that may be uncaptured
         number = 0
         for index, line in enumerate(self.lines):
             if line.at is not None:
-                times.append((index, line.done or line.at))
+                # No line is younger than a later one, even if a clock stepped back. But the time of
+                # a step can be that of an earlier line.
+                end = line.done or line.at
+                while times and times[-1][1] > end and not isinstance(line, Step):
+                    times.pop()
+                times.append((index, end))
                 while times[0][1] + self.seconds < line.at:
                     old = times.popleft()[0]
+            elif not times:  # The lines before the first time all become old together.
+                oldest, newest, number = 0, index, line.number
+                yield line
+                continue
             held.append((index, line))
-            is_revealing = may_show_capture(line)
+            is_revealing = _may_show_capture(line)
             while held and (is_revealing or held[0][0] <= old or len(held) > _MAX_HELD_LINES):
                 position, first = held.popleft()
-                is_due = change is not None and change <= old
-                if is_revealing and is_due and (position > old or first is line):
-                    change = None
-                    yield TraceLine(number, IMPLIED_DELAY)
+                if is_revealing and oldest <= old and (position > old or first is line):
+                    self.has_doubt |= newest > old
+                    if newest <= old or self.is_eager:
+                        oldest = inf
+                        yield TraceLine(number, IMPLIED_DELAY)
                 yield first
                 number = first.number
-                change = position if _may_need_capture(first) else change
+                if _may_need_capture(first):
+                    oldest, newest = min(oldest, position), position
         yield from (line for _, line in held)
 
 
-def may_show_capture(line: TraceLine) -> bool:
+def _may_show_capture(line: TraceLine) -> bool:
     """Return whether it can matter that a capture came before a line, and not after it."""
     if line.observed and line.observed.stored:
         return True
@@ -87,5 +113,7 @@ def is_query(event: events.Event) -> bool:
 def _may_need_capture(line: TraceLine) -> bool:
     """Return whether a tree can differ from its copy after an event. A restore can change both."""
     traits = line.event.traits
-    can_change = traits.can_change("registry", "containers", "lists", "copies")
+    if traits.is_write:  # Nearly every line is one.
+        return True
+    can_change = traits.can_change("registry", "containers", "lists", "copies", "quorum")
     return traits.starts != "none" or (can_change and not is_query(line.event))

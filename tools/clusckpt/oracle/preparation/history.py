@@ -38,10 +38,26 @@ class History:
         return any(map(orders_by_time, self.lines))
 
     @cached_property
+    def has_lifetimes(self) -> bool:
+        """Whether it has `Started` or `Stopped` lines, whose meaning only the guards define."""
+        return any(isinstance(line.event, events.RunEvent) for line in self.lines)
+
+    @cached_property
     def has_choices(self) -> bool:
         """Whether there is another order, or a call with an unknown outcome."""
-        is_total = all(precedes(*pair) for pair in pairwise(self.moments))
-        return not is_total or any(line.returned == UNKNOWN for line in self.lines)
+        return bool(self.moments) and not self.is_fixed_until(self.moments[-1])
+
+    def is_fixed_until(self, last: Moment) -> bool:
+        """Return whether the lines up to one have a single order and known outcomes."""
+        if last.line.returned == UNKNOWN:
+            return False
+        end = self.moments.index(last) + 1
+        first, later = self.moments[:end], self.moments[end:]
+        return (
+            all(starmap(precedes, pairwise(first)))
+            and all(precedes(last, moment) for moment in later)
+            and all(moment.line.returned != UNKNOWN for moment in first)
+        )
 
     @cached_property
     def is_long_with_shared_keys(self) -> bool:
@@ -88,7 +104,7 @@ class History:
 
     @cached_property
     def ways(self) -> Mapping[int, tuple[Step, ...]]:
-        """By rank, the ways to take each line, for a search that only the model decides.
+        """By rank, the ways to take each line, for a follower that does without the guards.
 
         The order is the most likely one. Each call takes effect at once, as does the start or stop
         that a line of the application implies.

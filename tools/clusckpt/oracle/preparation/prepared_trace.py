@@ -1,6 +1,6 @@
 """The form in which every later stage takes a trace."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, Self
 
@@ -39,11 +39,6 @@ class Exceptions:
 NO_EXCEPTIONS: Final = Exceptions()
 
 
-def longest_delay(header: Header) -> float:
-    """Return the most time that the clocks can show between a change and its capture."""
-    return capture_seconds(header) + (header.skew or 0)
-
-
 @dataclass(frozen=True, slots=True)
 class PreparedTrace:
     """A trace, and the rules to check it with.
@@ -65,9 +60,20 @@ class PreparedTrace:
         """Return the same trace with other rules."""
         return replace(self, rules=rules)
 
+    def capture_delay(self, *, is_ordinary: bool) -> float | None:
+        """Return the seconds within which a change is captured, or None if nothing limits that.
+
+        Only a delay that the header states binds every run, and only if no change can be missing.
+        """
+        if is_ordinary:
+            return None if self.exceptions.late_captures else capture_seconds(self.header)
+        return None if self.header.missing else self.header.capture_delay
+
 
 def prepare(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> PreparedTrace:
-    """Prepare a trace. Lines that are not in memory are read only if the header has `skew`."""
+    """Prepare a trace. Lines that are not in memory stay so, unless the header needs them."""
+    if header.capture_delay is not None and isinstance(lines, Iterator):
+        lines = list(lines)  # The delay can make it necessary to read them again.
     if header.skew is None and not (isinstance(lines, Sequence) and any(map(is_extended, lines))):
         return PreparedTrace(header, lines, rules)
     given = list(lines)

@@ -33,8 +33,9 @@ def relevant_steps(
 ) -> Iterator[list[TraceLine]]:
     """Yield subsequences that may reproduce the violation of the last step, shortest first.
 
-    For each wrong value, the first keeps the last write of what was seen, and the last write of
-    all. Later ones keep more writes, and the lifetimes before those writes.
+    For example, Port is set to 1, 2, 3 and 4, and the last step sees 2. The `essential` writes are
+    that of the value which was seen, 2, and the final one, 4. The `near` ones add the write that
+    replaced it, 3. Later subsequences keep all writes to Port, and the lifetimes before them.
     """
     earlier, last = _with_instant_stops(steps[:-1]), steps[-1]
     claims = _claims(cluster, last, violation)
@@ -46,21 +47,21 @@ def relevant_steps(
         if isinstance(event := step.event, events.RegistryWrite)
         and step.returned in SUCCESS_OR_OMITTED
     ]
-    few, by_claim, origin = set[int](), list[list[int]](), 0
-    fewest: set[int] = set()
+    near, by_claim, origin = set[int](), list[list[int]](), 0
+    essential: set[int] = set()
     for (path, name), seen in claims.items():
         effects = ((index, _effect(event, key, path, name)) for index, key, event in writes)
         changes = [(index, data) for index, data in effects if data is not _UNCHANGED]
         same = [n for n, (_, data) in enumerate(changes) if _agrees(data, seen)]
         around = changes[same[-1] : same[-1] + 2] if same else changes[:1] * (seen is None)
-        few.update(index for index, _ in (*around, *changes[-1:]))
-        fewest.update(index for index, _ in (*around[:1], *changes[-1:]))
+        near.update(index for index, _ in (*around, *changes[-1:]))
+        essential.update(index for index, _ in (*around[:1], *changes[-1:]))
         by_claim.append([index for index, _ in changes])
         origin = max(origin, changes[same[-1]][0] if same and seen not in (None, _EXISTS) else 0)
     # In a mixture of versions, it matters what the other values were when the newest was written.
     for indexes in by_claim:
-        few.update(indexes[: bisect(indexes, origin)][-1:])
-    fewest = fewest if len(claims) == 1 else few
+        near.update(indexes[: bisect(indexes, origin)][-1:])
+    essential = essential if len(claims) == 1 else near
     # Which rule is named can depend on whether the key changed at all.
     nearby = [
         n
@@ -68,7 +69,7 @@ def relevant_steps(
         if isinstance(event, events.RegSetValueEx)
         and any(lies_under(path, key) for path, _ in claims)
     ][-1:]
-    every = {*chain(nearby, *by_claim)}
+    all_writes = {*chain(nearby, *by_claim)}
     others = _unrelated_names(cluster, claims)
     controls = {
         index
@@ -76,16 +77,16 @@ def relevant_steps(
         if not (step.event.traits.is_write or _subject(step) in others)
     }
     starts = sorted(index for index in controls if _is_arrival(earlier[index]))
-    oldest = min([*few, *starts[-2:]], default=0)
+    oldest = min([*near, *starts[-2:]], default=0)
     recent = max((index for index in starts if index <= oldest), default=0)
     # Lifetimes without a kept write usually pass the tree on unchanged.
-    used = {bisect(starts, index) for index in (*fewest, *starts[-2:])}
+    used = {bisect(starts, index) for index in (*essential, *starts[-2:])}
     own_runs = {index for index in controls if bisect(starts, index) in used}
-    yield [*(_reduced(earlier[n], {}) for n in sorted(own_runs | fewest)), last]
-    for first, kept in product(dict.fromkeys([recent, 0]), [few, {*few, *nearby}, every]):
+    yield [*(_reduced(earlier[n], {}) for n in sorted(own_runs | essential)), last]
+    for first, kept in product(dict.fromkeys([recent, 0]), [near, {*near, *nearby}, all_writes]):
         yield [*(_reduced(earlier[n], {}) for n in sorted(controls | kept) if n >= first), last]
     # An earlier observation can be what rules out the old version.
-    yield [*(_reduced(earlier[n], claims) for n in sorted(controls | every)), last]
+    yield [*(_reduced(earlier[n], claims) for n in sorted(controls | all_writes)), last]
 
 
 def _claims(cluster: Cluster, line: TraceLine, violation: Violation) -> _Claims:

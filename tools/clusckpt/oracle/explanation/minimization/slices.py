@@ -5,7 +5,7 @@ from dataclasses import replace
 from typing import Final
 
 from clusckpt.oracle.blame.violations import report_of
-from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.common.steps import Step, is_planned
 from clusckpt.oracle.decision.passes import ordinary_report
 from clusckpt.oracle.explanation.minimization.minimize import (
     FIRST_LINE,
@@ -19,8 +19,8 @@ from clusckpt.oracle.following.ordinary.follower import (
     OrdinaryFollower,
 )
 from clusckpt.oracle.preparation.accepted_run import exact_header
-from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay
-from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, longest_delay
+from clusckpt.oracle.preparation.capture_delay import with_capture_delay
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import Report, Slice, Violation
 from clusckpt_spec.formats.events import (
     Observe,
@@ -105,11 +105,11 @@ def _steps_to_slice(
     follower = OrdinaryFollower if is_strict else follower_for
     if isinstance(steps[-1], Step) and steps[-1].broken:
         return None
-    has_choices = history and history.has_choices
+    # A plain trace has no plan, so it needs the capture delay to repeat what the plan has done.
+    has_choices = (history and history.has_choices) or any(map(is_planned, steps))
     rules = {violation.rule, violation.or_else and violation.or_else.rule}
     for subset in relevant_steps(header.cluster, steps, violation) if has_choices else ():
-        has_bound = header.capture_delay is not None and not is_strict
-        timed = [*WithCaptureDelay(subset, longest_delay(header))] if has_bound else subset
+        timed = [*with_capture_delay(trace, subset, is_ordinary=is_strict)]
         plain = _plain_run(timed)
         reproduced = report_of(
             follower(exact_header(header), trace.rules).follow_all(plain)

@@ -25,7 +25,6 @@ from clusckpt.oracle.common.budget import (
     spend,
 )
 from clusckpt.oracle.common.candidates import NoLikelyState
-from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.bounds.upper_bound import UpperBound
 from clusckpt.oracle.following.factored.component import MAX_PRODUCTS, Inexact
 from clusckpt.oracle.following.factored.follower import FactoredProgress, ProductFollower
@@ -110,12 +109,12 @@ class FactoredFollower(ProductFollower):
         if self._has_bounds and not self._now.count and not isinstance(lines, Iterator):
             self._now.source = lines
 
-    def expect_steps(self, expected: Sequence[Step], *, is_ordered: bool) -> None:
+    def expect_steps(self, expected: Sequence[TraceLine]) -> None:
         """Announce the steps of a history, and follow them with the high limit and no bounds.
 
-        The bounds cannot handle planned restores and captures, or steps in another order.
+        The bounds cannot handle planned restores and captures.
         """
-        super().expect_steps(expected, is_ordered=is_ordered)
+        super().expect_steps(expected)
         now = self._now
         self._has_bounds, now.is_thorough, now.lines = False, True, list(expected)
         now.states = replace(now.states, max_controls=MAX_PRODUCTS, keeps_unfinished=True)

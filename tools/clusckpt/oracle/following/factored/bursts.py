@@ -14,7 +14,7 @@ writes could have left.
 
 from collections import defaultdict
 from collections.abc import Container, Iterable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import partial
 from operator import attrgetter
 from typing import Final
@@ -33,7 +33,7 @@ from clusckpt.oracle.following.factored.versions import (
     summarized_apart,
     with_value,
 )
-from clusckpt_model.names import Folded, FoldedPath, fold, parse_path
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, parse_path
 from clusckpt_model.registry import (
     EMPTY_KEY,
     MAX_LEVELS_PER_CALL,
@@ -52,7 +52,7 @@ from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View
-from clusckpt_spec.formats.trace import Observation, TraceLine
+from clusckpt_spec.formats.trace import Observation, ObservedKey, TraceLine
 
 
 @dataclass(slots=True)
@@ -88,20 +88,6 @@ class Bursts:
         """Start without deferred writes."""
         self._bursts: dict[int, dict[tuple[Cell, Place], Burst]] = defaultdict(dict)
         self._by_key: dict[tuple[str, str, View], Burst] = {}
-        self.changed: Burst | None = None
-        """The burst of the last deferred write, if that write changed its tree."""
-
-    def fork(self) -> "Bursts":
-        """Return a copy that can take other writes."""
-        other = Bursts()
-        for number, bursts in self._bursts.items():
-            for place, burst in bursts.items():
-                copied = replace(
-                    burst, trees=[*burst.trees], keys={**burst.keys}, paths={**burst.paths}
-                )
-                other._bursts[number][place] = copied
-                other._by_key |= dict.fromkeys(copied.paths, copied)
-        return other
 
     def cells(self, number: int) -> Iterable[Cell]:
         """Return the cells of a component that have deferred writes."""
@@ -111,7 +97,6 @@ class Bursts:
         """Accept a write or read without the model if all states allow it; else return false."""
         event, seen = line.event, line.observed
         if isinstance(event, events.Observe) and isinstance(line, Step) and not line.closes:
-            self.changed = None
             return seen is None or self._explains(states, seen)
         if not isinstance(event, events.RegistryWrite) or (
             seen is not None and any(_other_parts(seen))
@@ -130,16 +115,62 @@ class Bursts:
             tree = _after_other_write(burst, event, path, line.returned)
         elif line.returned in SUCCESS_OR_OMITTED and (value := valid_value(event)):
             tree = with_value(burst.trees[-1], path, value)
-        if tree is None or (
-            seen is not None and not _agrees(seen, event, find(tree, path), burst.control)
-        ):
+        if tree is None or (seen and not self._agrees(states, seen, event, burst, tree)):
             return False
-        self.changed = None
         if tree is not burst.trees[-1]:
-            self.changed = burst
             burst.trees.append(tree)
             burst.keys[key_path(event.key, event.view, burst.control.platform)] = None
         return True
+
+    def _agrees(
+        self,
+        states: FactoredStates,
+        seen: Observation,
+        event: events.RegistryWrite,
+        burst: Burst,
+        tree: RegistryKey,
+    ) -> bool:
+        """Return whether every state agrees with what is seen after a write that leaves `tree`."""
+        for node, keys in seen.registry.items():
+            for text, key in keys.items():
+                if (node, text) != (event.node, event.key) or event.view == "32":
+                    is_right = self._has_key(states, node, text, key, (burst, tree))
+                elif isinstance(event, events.RegSetValueEx) and key == {event.name: event.value}:
+                    is_right = True
+                else:
+                    written = find(tree, burst.paths[node, text, event.view])
+                    is_right = observed_matches(written, key)
+                if not is_right:
+                    return False
+        return _has_control_state(burst.control, seen)
+
+    def _has_key(
+        self,
+        states: FactoredStates,
+        node: str,
+        text: str,
+        key: ObservedKey,
+        latest: tuple[Burst, RegistryKey],
+    ) -> bool:
+        """Return whether every state has some key, which no hidden step can change.
+
+        A test may read all its keys after every write. Without this, each write would add rows.
+        """
+        path, layout = key_path(text), states.layout
+        cell = layout.cell_of_key(path)
+        component = states.components[number := layout.cells[cell]]
+        is_plain = len(cell.roots) <= 1 and not (
+            path in layout.roots_below or cell in layout.coupled
+        )
+        if not (is_plain and component.is_at_rest) or component.model.rules.has_side_effects:
+            return False
+        for burst in self._bursts[number].values():
+            if burst.cell == cell and burst.top.owner == fold(node):
+                top, tree = burst.top.path, latest[1] if burst is latest[0] else burst.trees[-1]
+                return lies_under(top, path) and observed_matches(find(tree, path[len(top) :]), key)
+        part = Observation(registry={node: {text: key}})
+        every = (product.cells[cell] for product in component.products)
+        return all(rows.matching(part) is rows for rows in every)
 
     def _explains(self, states: FactoredStates, seen: Observation) -> bool:
         """Return whether an observation shows only trees that are being written, and correctly."""
@@ -244,20 +275,8 @@ _other_parts: Final = attrgetter(
 )
 
 
-def _agrees(
-    seen: Observation,
-    event: events.RegistryWrite,
-    written: RegistryKey | None,
-    control: ClusterState,
-) -> bool:
-    """Whether an observation shows only the written key and the control state, both correctly."""
-    for node, tree in seen.registry.items():
-        for text, key in tree.items():
-            if node != event.node or text != event.key or event.view == "32":
-                return False
-            is_echo = isinstance(event, events.RegSetValueEx) and key == {event.name: event.value}
-            if not is_echo and not observed_matches(written, key):
-                return False
+def _has_control_state(control: ClusterState, seen: Observation) -> bool:
+    """Return whether a control state has the states and the owners that an observation shows."""
     for name, label in seen.states.items():
         resource = control.resources.get(fold(name))
         if resource is None or state_label(resource.state) != label:

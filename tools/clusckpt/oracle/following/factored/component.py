@@ -334,17 +334,6 @@ class Component(Struct, frozen=True):
             products.append(product.updated(changed))
         return self.with_products(products)
 
-    def covers(self, other: "Component") -> bool:
-        """Whether every product of another component is covered by one of this component."""
-        spend(len(self.products) * len(other.products))
-        return all(
-            any(
-                mine.control.state == product.control.state and mine.covers(product)
-                for mine in self.products
-            )
-            for product in other.products
-        )
-
     def map_cells(self, change: Callable[[CellStates], CellStates]) -> "Component":
         """Apply a function to the states of every cell."""
         once = cache(change)

@@ -13,21 +13,20 @@ the result has too many states, that raises `Overflow`, and the merge is repeate
 precision. If only a sample of the states is left and it rejects a line, the verdict is undecided.
 """
 
-from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
-from copy import copy, deepcopy
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import product as combinations
-from typing import Any, ClassVar, Self, TypeVar
+from typing import ClassVar, Self, TypeVar
 
 from msgspec import structs
 
+from clusckpt.oracle.common.budget import without_budget
 from clusckpt.oracle.common.candidates import (
     MAX_CANDIDATES,
     Candidate,
     NoLikelyState,
-    TooManyCandidates,
 )
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.factored.bursts import Bursts
@@ -73,7 +72,6 @@ class FactoredProgress(Progress[FactoredStates]):
         skips_snapshots: whether each capture takes one step.
         bursts: the writes that the states do not have yet.
         last, deferred: the last line, and the last one that went into `bursts`.
-        shares_layout: whether a fork has the same layout object, which must then not change.
         later: a second reader of the lines, if they can be read twice.
     """
 
@@ -84,15 +82,7 @@ class FactoredProgress(Progress[FactoredStates]):
     bursts: Bursts = field(default_factory=Bursts)
     last: TraceLine | None = None
     deferred: TraceLine | None = None
-    shares_layout: bool = False
     later: LookAhead | None = None
-
-    def fork(self) -> Self:
-        """Return a copy that shares nothing that changes."""
-        self.shares_layout = True
-        other = copy(self)
-        other.lost_at, other.bursts = dict(self.lost_at), self.bursts.fork()
-        return other
 
 
 class ProductFollower(BaseFollower[FactoredStates]):
@@ -116,12 +106,10 @@ class ProductFollower(BaseFollower[FactoredStates]):
         """
         start = initial_state(header)
         model = transitions_for(rules, restores_succeed=restores_succeed)
-        states, rules = (
-            initial_states(start, model, keeps_going=keep_going, settled=settled),
-            model.rules,
-        )
-        now = self._record(states, IncompleteLog(header, rules))
-        super().__init__(header, rules, now, keep_going=keep_going)
+        with without_budget():  # The first line reports that an earlier pass has used it up.
+            states = initial_states(start, model, keeps_going=keep_going, settled=settled)
+        now = self._record(states, IncompleteLog(header, model.rules))
+        super().__init__(header, model.rules, now, keep_going=keep_going)
         self._may_guess = False
 
     @property
@@ -157,9 +145,9 @@ class ProductFollower(BaseFollower[FactoredStates]):
         if is_first and not self._header.missing and not isinstance(lines, Iterator):
             self._now.later = LookAhead(lines)
 
-    def expect_steps(self, expected: Sequence[Step], *, is_ordered: bool) -> None:
-        """Name the steps of a history that will be followed, in this order or in any."""
-        self._now.later = LookAhead(expected, is_ordered=is_ordered)
+    def expect_steps(self, expected: Sequence[TraceLine]) -> None:
+        """Name the steps of a run of the guards, which will be followed in this order."""
+        self._now.later = LookAhead(expected)
 
     def follow(self, line: TraceLine) -> None:
         """Check one more line or step. Keep a backup only until the last line that reads it.
@@ -235,7 +223,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
     def _guesses(self, line: TraceLine) -> bool:
         """Drop states that would make a line slow; return whether any were. See `guesses`."""
         now, later, event = self._now, self._now.later, line.event
-        if not (later and later.is_ordered) or self.unaccepted:
+        if not later or self.unaccepted:
             return False
         changes: list[Callable[[Component], Component | None]] = [
             partial(with_fewest_persistent, tolerated=1 if now.has_guessed else 2)
@@ -275,25 +263,6 @@ class ProductFollower(BaseFollower[FactoredStates]):
         self._now.last = window[-1]
         super().follow_window(window)
 
-    def trial(self) -> Self:
-        """Return a fork that only finds out whether it accepts a line."""
-        other = self.fork()
-        other._now.states = replace(other._now.states, is_trial=True)  # noqa: SLF001
-        return other
-
-    def visit(self, visited: dict[Hashable, Any], place: Hashable) -> bool:
-        """Remember the states at a place of a search, and return whether any is new there."""
-        known: list[FactoredStates] = visited.setdefault((place, frozenset(self._now.calls)), [])
-        with suppress(TooManyCandidates):
-            states = self._attempt(lambda states: self._flush_all(states.components), ())
-            self._now.shares_layout = True
-            for index, old in enumerate(known):
-                if united := old.union(states):
-                    known[index] = united
-                    return united is not old
-            known.append(states)
-        return True
-
     def _attempt(self, operation: Callable[[FactoredStates], _T], lines: Sequence[TraceLine]) -> _T:
         """Run an operation, with a coarser layout or a lower precision if it needs one."""
         request = None
@@ -315,9 +284,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
 
     def _regroup(self, request: LayoutTooFine) -> None:
         states = self._flush_all(self._now.states.components)
-        if self._now.shares_layout:
-            states = replace(states, layout=deepcopy(states.layout))
-        self._now.states, self._now.shares_layout = regrouped(states, request), False
+        self._now.states = regrouped(states, request)
 
     def _flush(self, line: TraceLine) -> None:
         """Apply the deferred writes that a line can depend on."""

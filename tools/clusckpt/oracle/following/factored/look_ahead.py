@@ -12,7 +12,6 @@ from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import islice
-from math import inf
 from typing import Final
 
 from clusckpt.oracle.common.budget import spend
@@ -30,9 +29,9 @@ UNREAD_BACKUP: Final = events.BackupClusterDatabase("<unread>")
 class LookAhead:
     """A second reader of a trace. It reads nothing until it is asked."""
 
-    def __init__(self, lines: Iterable[TraceLine], *, is_ordered: bool = True) -> None:
-        """`lines` must be iterable more than once. `is_ordered`: they are followed as given."""
-        self._lines, self.is_ordered = lines, is_ordered
+    def __init__(self, lines: Iterable[TraceLine]) -> None:
+        """`lines` must be iterable more than once."""
+        self._lines = lines
         self._rest: Iterator[TraceLine] | None = None
         self._window: deque[TraceLine] = deque()
         self._first = 0
@@ -42,9 +41,9 @@ class LookAhead:
         return self._last_reads.get(fold(path), -1) >= index
 
     @cached_property
-    def _last_reads(self) -> Mapping[Folded, float]:
+    def _last_reads(self) -> Mapping[Folded, int]:
         return {
-            fold(path): index if self.is_ordered else inf
+            fold(path): index
             for index, line in enumerate(self._lines)
             for path in backups_read_by(line)
         }

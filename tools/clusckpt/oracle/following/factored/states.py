@@ -5,7 +5,6 @@ and drops those that contradict the observation. If none is left, it repeats the
 the violation. The docstring of this package has an example.
 """
 
-from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import partial, reduce
@@ -30,7 +29,6 @@ from clusckpt.oracle.following.factored.component import (
     Overflow,
     Product,
     TooManyControls,
-    insert_product,
 )
 from clusckpt.oracle.following.factored.diagnosis import Diagnosis, with_control
 from clusckpt.oracle.following.factored.layout import (
@@ -68,7 +66,7 @@ class FactoredStates:
     `max_controls` limits the control states of a component that is followed exactly.
     `keeps_unfinished` makes a sample keep states in which the cluster service is behind.
     With a `pace`, only the ordinary run is followed.
-    `is_trial` means that nobody reads the description of a violation.
+    `is_trial` is set after a guess, when nobody reads the description of a violation.
     """
 
     components: dict[int, Component]
@@ -131,35 +129,6 @@ class FactoredStates:
         is_refuted = isinstance(line, Step) and line.is_refuted
         return LineApplier(self, line, self.route(line)).result(earlier, trusts_sample=is_refuted)
 
-    def union(self, other: "FactoredStates") -> "FactoredStates | None":
-        """Return the states that are in either set: this object if the other adds none.
-
-        The result is None if the sets differ in more than one component, or in their form.
-        """
-        if self.layout is not other.layout and self.layout != other.layout:
-            return None
-        differing = {}
-        for number, mine in self.components.items():
-            if (theirs := other.components[number]) is mine:
-                continue
-            if mine.precision is not theirs.precision:
-                return None
-            differing[number] = _with_closed_cells(mine), _with_closed_cells(theirs)
-        extra = {number for number, (mine, theirs) in differing.items() if not mine.covers(theirs)}
-        if not extra:
-            return self
-        lacking = {
-            number for number, (mine, theirs) in differing.items() if not theirs.covers(mine)
-        }
-        if not lacking or len(extra | lacking) > 1:
-            return None if lacking else other
-        mine, theirs = differing[min(extra)]
-        by_control: dict[ClusterState, list[Product]] = defaultdict(list)
-        for product in (*mine.products, *theirs.products):
-            insert_product(by_control[product.control.state], product)
-        products = [*chain.from_iterable(by_control.values())]
-        return self.with_components({min(extra): mine.with_products(products)})
-
     def cell_states(
         self, number: int, cell: Cell | None, rows: int | None = None
     ) -> list[ClusterState]:
@@ -196,10 +165,6 @@ class FactoredStates:
             for states in product.cells.values()
         ]
         return with_data(product.control, cells)
-
-
-def _with_closed_cells(component: Component) -> Component:
-    return component.with_products([*map(component.with_closed_cells, component.products)])
 
 
 def initial_states(

@@ -13,6 +13,6 @@ The rules allow much more, such as a resource that takes a day to start. A trace
 run explains conforms under an assumption. In strict mode it violates a rule.
 
 `follower` follows a trace under this definition, with the steps of `factored.pace` and what
-`unfinished` finds in later lines. `decision.passes` has the passes that do so. `causes` names what
-another trace needs.
+`unfinished` finds in later lines. It has no clock, so it leaves the last two conditions to
+`decision.passes`. `causes` names what another trace needs.
 """
