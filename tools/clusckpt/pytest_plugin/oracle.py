@@ -49,6 +49,11 @@ _NOTHING_TESTED = (
     "nothing was tested because no result was recorded; pass saw() a return value "
     "(returned=...) or an observation (states=..., registry=...)"
 )
+_ADVICE = "; to get a verdict, "
+_SHORTER_TEST = (
+    "split the test into shorter ones, or save checkpoint_oracle.text() in a file and run "
+    "clusckpt check --budget 10 on it"
+)
 
 
 class UndecidedWarning(UserWarning):
@@ -132,7 +137,7 @@ class CheckpointOracle:
         if self._watch:
             self._watch.finish()
         header, self._watch = _header_of(cluster), None
-        self._live = LiveCheck(header, self._policy_for(header))
+        self._live = LiveCheck(header, self._policy_for(header), is_lazy=True)
         self._names, self._expected = ClusterNames.of(header.cluster), None
 
     def watch(
@@ -314,7 +319,11 @@ class CheckpointOracle:
 
     def _why_undecided(self) -> str:
         is_undecided = self._lines and self.judgement.kind is JudgementKind.UNDECIDED
-        return self.judgement.deciding_report.decisive if is_undecided else ""
+        why = self.judgement.deciding_report.decisive if is_undecided else ""
+        problem, _, advice = why.partition(_ADVICE)
+        # pytest has no option for the budget, and `watch` chooses what to record.
+        is_for_logs = advice and (self._watch or "--budget" in advice)
+        return f"{problem}{_ADVICE}{_SHORTER_TEST}" if is_for_logs else why
 
     @property
     def trace(self) -> Trace | None:

@@ -10,6 +10,7 @@ from typing import Any, Final
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin.interception import Method, intercept, is_intercepted, wrap_classes
+from clusckpt.pytest_plugin.read_back import ExpectedTrees
 from clusckpt.testkit.conformance.execution.observations import observation_request
 from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED, not_listed, observe_trees
 from clusckpt.testkit.conformance.programs.program import Program
@@ -23,7 +24,7 @@ from clusckpt.testkit.systems.objects import (
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_spec.formats.adapter import LIST_SUBKEYS, ResetParams
-from clusckpt_spec.formats.events import AnyEvent, Observe, RegCreateKeyEx
+from clusckpt_spec.formats.events import AnyEvent, Observe, RegCreateKeyEx, RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation
 from clusckpt_spec.formats.values import RawValue
 
@@ -35,9 +36,15 @@ _BACKGROUND_WORK: Final = {"set_value", "delete_value", "create_key", "delete_ke
 """The operations with which a thread of the object may capture or replicate."""
 _FIELD_OF_KEYWORD: Final = {"root": "input", "subkey": "key"}
 
+FULLY_READ_WRITES: Final = 16
+"""After each of so many writes, every key is read. After a later one, only the written key is."""
+
 
 class Watch:
     """Creates an object. After each of its operations, reads every key used so far.
+
+    That would take quadratic time for many writes. So a later write is only read back, and every
+    key is read before the next other operation, and at the end.
 
     Attributes:
         target: the object.
@@ -53,6 +60,9 @@ class Watch:
         self._start = ResetParams(header.cluster, header.registry)
         self._events: dict[object, AnyEvent] = {}  # one for each key and value name
         self._seen: Observation | None = None
+        self._writes = 0
+        self._expected: ExpectedTrees | None = None  # set while `_seen` lacks some writes
+        self._unchecked_method = ""  # one that may have changed the cluster since `_seen`
         self._fault: SystemFault | None = None  # of the last observation
         self._own_threads: set[threading.Thread] = set()
         self._other_threads: set[threading.Thread] | None = None  # set during a call
@@ -125,10 +135,11 @@ class Watch:
     ) -> object:
         __tracebackhide__ = True
         values, arguments, keywords = _bound(name, method, arguments, keywords)
+        event = RegCreateKeyEx(*values) if name == "create_key" else event_of(name, *values)
         if self._callers:
             self._note_direct_change(self._callers[-1])
         self._seen, refusal = self._seen or self._observe(), None
-        event = RegCreateKeyEx(*values) if name == "create_key" else event_of(name, *values)
+        expected = self._before(event, self._seen)
         try:
             with self._internal():
                 try:
@@ -137,6 +148,9 @@ class Watch:
                 except SystemFault as fault:  # The object may refuse it with its own exception.
                     refusal = fault
                 result = method(*arguments, **keywords)
+                is_right = (
+                    expected and isinstance(event, RegistryWrite) and expected.match_after(event)
+                )
         except Exception:
             self._note_direct_change(name)
             raise
@@ -151,8 +165,26 @@ class Watch:
             raise self.error()
         self._adapter.record(event)
         self._events.setdefault((name, *values[:3]), event)
-        self._report(event)
+        if is_right:
+            self._expected = expected
+            self._saw(event)
+        else:
+            self._report(event)
         return result
+
+    def _before(self, event: AnyEvent, seen: Observation) -> ExpectedTrees | None:
+        """Return the trees with which to read back a write, or else check the unread writes."""
+        __tracebackhide__ = True
+        if isinstance(event, RegistryWrite):
+            self._writes += 1
+            with self._internal():
+                if self._writes > FULLY_READ_WRITES:
+                    expected = self._expected or ExpectedTrees(seen, self.target.read_key)
+                    if expected.match(event):
+                        return expected
+        if self._expected:
+            self._report(Observe())
+        return None
 
     def _observe(self) -> Observation:
         program = Program(self._start, tuple(self._events.values()))
@@ -183,9 +215,14 @@ class Watch:
     def _report(self, event: AnyEvent) -> None:
         __tracebackhide__ = True
         self._note_replaced_methods()
-        before, self._seen = self._seen, self._observe()
+        before, self._seen = None if self._expected else self._seen, self._observe()
+        gap, method = self.gap, self._unchecked_method
+        self._expected, self._unchecked_method = None, ""
+        if method and isinstance(event, Observe):  # A mismatch can have either cause.
+            self.gap = gap or f"{method}() changed the cluster, or a write damaged other data"
         if self._seen != before or not isinstance(event, Observe):
             self._saw(event, observed=self._seen)
+        self.gap = gap
         if self._fault:
             raise self._fault
 
@@ -199,7 +236,9 @@ class Watch:
                 self._note_hidden_call(f"{name}() was replaced after watch()")
 
     def _note_direct_change(self, name: str) -> None:
-        if self._is_active and not self.gap and self._observe() != self._seen:
+        if self._expected:
+            self._unchecked_method = name
+        elif self._is_active and not self.gap and self._observe() != self._seen:
             self.gap = f"{name}() changed the cluster without completing an operation"
 
     def read_again(self) -> None:
@@ -232,15 +271,13 @@ def _bound(
 
     The keywords may be the method's own, or those of `CheckpointMachine`.
     """
-    fields = _FIELDS[name]
-    try:
-        bound = signature(method).bind(*arguments, **keywords)
-    except (TypeError, ValueError):
-        values = [*arguments]
-    else:
-        arguments, keywords = bound.args, bound.kwargs
-        bound.apply_defaults()
-        values = [*bound.args]
+    fields, values = _FIELDS[name], [*arguments]
+    if keywords or len(values) < len(fields):  # Getting a signature is slow.
+        with suppress(TypeError, ValueError):
+            bound = signature(method).bind(*arguments, **keywords)
+            arguments, keywords = bound.args, bound.kwargs
+            bound.apply_defaults()
+            values = [*bound.args]
     if len(values) < len(fields):
         named = {_FIELD_OF_KEYWORD.get(key, key): value for key, value in keywords.items()}
         arguments = values = [*values, *(named.pop(f) for f in fields[len(values) :] if f in named)]

@@ -10,7 +10,7 @@ from clusckpt.testkit.exclusions import is_plain, kinds_of
 from clusckpt.testkit.systems.objects import OPERATIONS, method_of
 from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats.adapter import ResetParams
-from clusckpt_spec.formats.events import AnyEvent, RegistryWrite
+from clusckpt_spec.formats.events import AnyEvent, Observe, RegistryWrite
 from clusckpt_spec.formats.trace import Header, Trace
 from clusckpt_spec.formats.values import RawValue
 
@@ -60,7 +60,8 @@ def exclusion_advice(
 
 def regression_test(trace: Trace, factory: str) -> list[str]:
     """Return a pytest test that repeats a trace on a class, or nothing if a call has no method."""
-    calls = [(method_of(line.event), line.event) for line in trace.lines]
+    # `watch` makes its own observations.
+    calls = [(method_of(x.event), x.event) for x in trace.lines if not isinstance(x.event, Observe)]
     if not all(name for name, _ in calls):
         return []
     body = [*_cluster(trace.header), f"system = checkpoint_oracle.watch({factory}, cluster)"]
@@ -68,6 +69,7 @@ def regression_test(trace: Trace, factory: str) -> list[str]:
     for loop, (_, *arguments), (name, *_) in _loops(rows):
         body += [f"{loop}:"] * bool(loop)
         body.append(f"{'    ' * bool(loop)}system.{name}({', '.join(arguments)})")
+    body += ["checkpoint_oracle.check()", "checkpoint_oracle.warn(fail=True)  # if it is undecided"]
     if any("RawValue(" in line for line in body):
         body.insert(0, f"from {RawValue.__module__} import RawValue")
     head = "def test_regression(checkpoint_oracle, checkpoint_cluster):"

@@ -11,6 +11,7 @@ from clusckpt.oracle.common.policy import Policy
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind
 from clusckpt.oracle.decision.whole_trace import BudgetedLines, Decision, decide, decide_rejected
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
+from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
 from clusckpt.oracle.preparation.prepared_trace import prepare
 from clusckpt.oracle.preparation.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.preparation.resource_failures import WithImpliedFailures
@@ -30,9 +31,19 @@ class LiveCheck:
     """
 
     def __init__(
-        self, header: Header, policy: Policy, reconsider: Reconsider | None = None
+        self,
+        header: Header,
+        policy: Policy,
+        reconsider: Reconsider | None = None,
+        *,
+        is_lazy: bool = False,
     ) -> None:
-        """Start before the first line. With `reconsider`, the check can adopt open choices."""
+        """Start before the first line. With `reconsider`, the check can adopt open choices.
+
+        With `is_lazy`, a follower reads nothing as long as the ordinary run explains the lines, as
+        in `decide`. That is far less work, but the caller cannot ask it for the possible states.
+        """
+        self._is_lazy = is_lazy
         self.header, self.policy, self._reconsider = policy.header(header), policy, reconsider
         self.rulebooks = {rules.reading.name: rules for rules in policy.rulebooks}
         self.lines: list[TraceLine] = []
@@ -44,10 +55,15 @@ class LiveCheck:
         self._start()
 
     def _start(self) -> None:
-        self._spent = 0
+        self._spent, self._steps = 0, list[TraceLine]()
         # A budget has caches of its own, so that other tests do not affect the count.
         with work_budget(0) if self.policy.budget else nullcontext():
             self.followers = {name: self._follower(rules) for name, rules in self.rulebooks.items()}
+            self._ordinary = {
+                name: OrdinaryFollower(self.header, rules).without_snapshots()
+                for name, rules in self.rulebooks.items()
+                if self._is_lazy
+            }
 
     def _follower(self, rules: Rulebook) -> FactoredFollower:
         if not self.policy.calls_finish:
@@ -91,9 +107,14 @@ class LiveCheck:
     def _follow(self, line: TraceLine) -> None:
         factor = (self.policy.budget or 0) * len(self.followers)
         units = default_budget(len(self.lines), factor) - self._spent
+        self._steps.append(line)
         with work_budget(units) if factor else nullcontext() as budget, suppress(OutOfWork):
-            for follower in self.followers.values():
-                follower.follow(line)
+            for name, follower in self.followers.items():
+                self._ordinary.get(name, follower).follow(line)
+                if name in self._ordinary and self._ordinary[name].has_ended:
+                    del self._ordinary[name]
+                    for step in self._steps:
+                        follower.follow(step)
         self._spent += budget.spent if budget else 0
 
     def _retry_with_failures(self) -> None:
@@ -133,9 +154,10 @@ class LiveCheck:
     @property
     def judgement(self) -> Judgement:
         """The verdict on the lines so far."""
-        reports = {name: report_of(follower.result()) for name, follower in self.followers.items()}
+        followers = self.followers | self._ordinary
+        reports = {name: report_of(follower.result()) for name, follower in followers.items()}
         found, policy = Judgement(reports | self._verdicts, tuple(reports)), self.policy
-        # The followers know neither the ordinary run nor the times of lines.
+        # The followers know neither the whole of the ordinary run nor the times of lines.
         if not (self.is_history or policy.strict) and self.header.capture_delay is None:
             if found.kind is JudgementKind.CONFORMS:
                 return found
